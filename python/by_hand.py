@@ -437,9 +437,15 @@ class Group(_Object):
                 return self._wait_cooperatively(request, timeout)
             return self._coordinator._dispatcher.wait(self, request, timeout)
         except Error as error:
-            if getattr(request, "_departure", 0) and _failures.is_already_delivered(error):
+            if not _failures.is_already_delivered(error):
+                raise
+            if getattr(request, "_departure", 0):
                 return RequestDone(int(request))
-            raise
+            if not (outcome := self._outcomes.finished.pop(int(request), None)):
+                raise
+            if outcome.error:
+                raise outcome.error from None
+            return outcome
         finally:
             if _failures.deferred:
                 _failures.flush()
@@ -1003,7 +1009,7 @@ def _call_machine(reference: weakref.ref[StateMachine], name: str, propagated: t
     except Exception as error:
         import traceback  # imported lazily, to keep `import quorate` fast
 
-        _failures.logger().exception('state machine "%s": %s() failed', name, method)
+        _failures.log_exception(error, 'state machine "%s": %s() failed', name, method)
         return "".join(traceback.format_exception_only(type(error), error)).strip()
 
 

@@ -26,7 +26,8 @@ _periods: dict[str, tuple[float, int]] = {}  # for each source: the end of its p
 
 # The Dispatcher of each Coordinator that is not simulated, keyed by id().
 dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
-deferred: deque[tuple[Any, ...]] = deque()  # the format and arguments of each warning that flush() has yet to log
+# The lines that flush() has yet to log: the exception of an error or None for a warning, the format, and its arguments.
+deferred: deque[tuple[Any, ...]] = deque()
 _armed_process = 0
 _last_handler: logging.Handler | None = None  # exists once the interpreter exits
 _logging_has_ended = False
@@ -45,11 +46,17 @@ def log(source: str, problem: object) -> None:
         end, count = now + _PERIOD, 0
     _periods[source] = end, count + 1
     if count < _BURST:
-        deferred.append(("%s failed: %s", source, problem))
+        deferred.append((None, "%s failed: %s", source, problem))
     elif count == _BURST:
-        deferred.append(("%s keeps failing: its failures are not logged for %.0f s", source, end - now))
+        deferred.append((None, "%s keeps failing: its failures are not logged for %.0f s", source, end - now))
     if deferred:
         flush()
+
+
+def log_exception(error: Exception, message: str, *arguments: object) -> None:
+    """Logs an error with its traceback. Unlike logger().exception(), it is safe under a Coordinator's lock."""
+    deferred.append((error, message, *arguments))
+    flush()
 
 
 def _all_dispatchers() -> list[Dispatcher]:
@@ -57,7 +64,7 @@ def _all_dispatchers() -> list[Dispatcher]:
 
 
 def flush() -> None:
-    """Logs the deferred warnings, or does so after the dispatch if the caller holds a Coordinator's lock.
+    """Logs the deferred lines, or does so after the dispatch if the caller holds a Coordinator's lock.
 
     Another thread may be waiting for that lock inside a logging handler, and so hold the handler's lock.
     """
@@ -70,11 +77,13 @@ def flush() -> None:
         each.listeners.discard(flush)
     while True:
         try:
-            message, *arguments = deferred.popleft()
+            error, message, *arguments = deferred.popleft()
         except IndexError:
             return
         if _logging_has_ended:
             _log_to_last_resort(message % tuple(arguments))
+        elif error is not None:
+            logger().error(message, *arguments, exc_info=error)
         else:
             logger().warning(message, *arguments)
 
@@ -172,6 +181,8 @@ class Outcomes:
         self.departures = 0  # the number of Left events, which complete leave_group()
         self.refusal: quorate.Error | None = None  # set if the group refused this member, and no handler was set
         self._writes: dict[int, str] = {}  # the function of each outstanding registry write that has no callback
+        # The outcomes that finish_writes() has consumed. A later atexit function may still wait for them.
+        self.finished: dict[int, quorate.RequestDone] = {}
         self.untrack = self._writes.pop  # C++ calls untrack(request, None) when it delivers an outcome
 
     def source(self, function: str) -> str:
@@ -214,8 +225,10 @@ class Outcomes:
                 dispatcher.sleep(_green.PAUSE)
             if self.untrack(request, None):
                 log(self.source(function), "the Coordinator was closed first, so the change may not have been applied")
-            elif outcome and outcome.error and not is_already_delivered(outcome.error):
-                log(self.source(function), outcome.error)
+            elif outcome and not (outcome.error and is_already_delivered(outcome.error)):
+                self.finished[request] = outcome
+                if outcome.error:
+                    log(self.source(function), outcome.error)
 
 
 def is_already_delivered(error: quorate.Error) -> bool:

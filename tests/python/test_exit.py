@@ -63,6 +63,25 @@ def test_networkzero_works_in_an_exit_function_that_precedes_the_import(plant):
     assert (ran.stdout, ran.stderr) == ("None\n", "")
 
 
+def test_an_exit_function_that_runs_after_loggings_can_wait_for_a_write():
+    ran = run_python("""
+        import atexit, sys, quorate
+        assert "logging" not in sys.modules
+        @atexit.register
+        def clean_up():
+            print(group.wait(created).ok())
+            try:
+                group.wait(removed)
+            except quorate.Error as error:
+                print(error.code)
+        me = quorate.Coordinator(beacon="")
+        group = me.join_group("feeder", "A", size=1)
+        group.wait(group.sync())
+        created, removed = group.registry().create("/a"), group.registry().remove("/absent")
+        """)
+    assert ran.stdout == "True\nno_node\n"
+
+
 @pytest.mark.parametrize("method", [pytest.param("fork", marks=pytest.mark.forks), "forkserver", "spawn"])
 def test_a_pools_worker_leaves_cleanly_after_its_threads(plant, tmp_path, method):
     peers = Peers(plant)

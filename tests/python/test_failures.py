@@ -132,20 +132,27 @@ def test_completed_writes_are_not_logged_while_a_handler_runs(plant, anna, caplo
     assert caplog.messages == []
 
 
-def test_a_logging_handler_may_wait_for_the_coordinator_on_another_thread():
-    ran = run_python("""
+@pytest.mark.parametrize("cause, line", [('group.registry().remove("/absent")', "Registry.remove() failed: no_node"),
+                                         ('table.submit("x")', "apply() failed")])
+def test_a_logging_handler_may_wait_for_the_coordinator_on_another_thread(cause, line):
+    ran = run_python(f"""
         import logging, threading, quorate
         from members import PATIENCE, until
         me = quorate.Coordinator(beacon="")
         group = me.join_group("feeder", "A", size=1)
-        until(group.am_leader, me)
+        class Faulty(quorate.StateMachine):
+            def apply(self, command, info): raise ValueError
+            def snapshot(self): return b""
+            def restore(self, snapshot): pass
+        table = quorate.Replicated(group, "table", Faulty())
+        until(table.is_current, me)
         failed, lines = threading.Event(), []
         class Ship(logging.Handler):
             def filter(self, record):  # runs before the handler's lock is taken
                 return record.name != "quorate" or failed.set() or True
             def emit(self, record):
                 if record.name != "quorate":
-                    group.registry().remove("/absent")
+                    {cause}
                     me.dispatch_in_background()
                     assert failed.wait(PATIENCE)
                     group.registry().find("/")  # needs the Coordinator's lock
@@ -154,7 +161,7 @@ def test_a_logging_handler_may_wait_for_the_coordinator_on_another_thread():
         logging.warning("first")
         print(until(lambda: lines[1:]))
         """)
-    assert "Registry.remove() failed: no_node" in ran.stdout
+    assert line in ran.stdout
 
 
 def test_a_failure_at_exit_reaches_the_log_file_or_else_standard_error(tmp_path):
