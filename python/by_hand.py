@@ -1140,7 +1140,8 @@ def update(
 
     def edit_or_fail(data: bytes) -> object:
         try:
-            return edit(data)
+            result = edit(data)
+            return result if result is None or isinstance(result, (bytes, str)) else bytes(memoryview(result))
         except Exception as error:  # C++ abandons the update without reporting an outcome
             outcome.append((None, error, None))
             raise

@@ -286,15 +286,17 @@ def test_a_handlers_exception_does_not_end_an_unrelated_await(plant, caplog):
     assert [each.exc_info[0] for each in caplog.records] == [ZeroDivisionError]
 
 
-def test_await_raises_the_exception_of_a_repeated_edit(plant):
+@pytest.mark.parametrize("edit, error, message", [(lambda now: str(int(now or 0) + 1), ValueError, "no number"),
+                                                  (lambda now: len(now) or "1", TypeError, "not 'int'")])
+def test_await_raises_the_exception_of_a_repeated_edit(plant, edit, error, message):
     (anna,) = plant.found(1)
     registry = anna.registry()
     registry.create("/count", "no number")  # the first edit does not see this yet, and so is repeated
 
     async def scenario():
-        await quorate.update(registry, "/count", lambda now: str(int(now or 0) + 1))
+        await quorate.update(registry, "/count", edit)
 
-    with pytest.raises(ValueError, match="no number"):
+    with pytest.raises(error, match=message):
         asyncio.run(asyncio.wait_for(scenario(), PATIENCE))
 
 
