@@ -782,7 +782,7 @@ class Lock(_Closing):
         """Appends the caller to `_users`, and removes it on an exception. Yields a test of whether it is first."""
         me = _green.get_ident(), _current_task()
         if me in self._users.copy():
-            raise Error(ErrorCode.bad_argument, f"{self._path}: the caller is already inside the lock's `with` block")
+            raise Error(ErrorCode.bad_argument, f"{self._path}: the caller already holds this Lock, or waits for it")
         self._in_use[id(self)] = self
         try:
             self._users.append(me)
@@ -864,21 +864,20 @@ class BlockingLock(Lock):
     def __init__(self, client: Client, path: str, options: LockOptions) -> None:
         super().__init__(client.registry, path, options)
         self._client = client
-        self._is_acquired = False
 
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> Any:  # a bool, unlike in Lock
         """Waits until the lock is held, and returns True. Raises the error `timeout` after `timeout` seconds.
 
-        Without `blocking`, returns False instead of waiting for another contender.
+        Without `blocking`, returns False instead of waiting for another contender. A `timeout` of 0 likewise waits only
+        for the group. The lock is held until release() or the Client's close().
         """
         self._check_loop_can_block()
         self._check_not_pulled()
         client, dispatcher = self._client, self._dispatcher
         connected_at = dispatcher.now()
-        deadline = connected_at + (math.inf if timeout is None else timeout)
-
-        def is_contended() -> bool:
-            return not all(each.has_turn for each in contenders(client.registry, self._path, self._holders))
+        deadline = connected_at + (timeout or math.inf)
+        may_queue = blocking and timeout != 0
+        timed_out = Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {timeout} s")
 
         def wait_for(is_ready: Callable[[], bool], is_blocked: Callable[[], bool]) -> None:
             def is_decided() -> bool:
@@ -889,32 +888,37 @@ class BlockingLock(Lock):
                     connected_at = dispatcher.now()
                 elif dispatcher.now() - connected_at >= client.timeout:
                     raise client._timed_out()
-                if not blocking and is_blocked():
+                if not may_queue and is_blocked():
                     raise BlockingIOError
                 return False
 
             if not dispatcher.until(is_decided, deadline - dispatcher.now()):
-                raise Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {timeout} s")
+                raise timed_out
 
-        if not blocking:
-            if self._users:
-                return False
-            client._sync()  # the local copy may still show earlier contenders
         try:
+            if self._users and not may_queue:
+                raise BlockingIOError
             with self._queueing() as is_first:
                 wait_for(is_first, lambda: True)
                 with self._acquiring() as is_held:
-                    wait_for(is_held, is_contended)
+                    wait_for(is_held, self.is_blocked)
         except BlockingIOError:
+            if blocking:
+                raise timed_out from None
             return False
-        self._is_acquired = True
+        dispatcher.acquired_locks.add(self)
         return True
 
     def release(self) -> None:
         """Releases the lock, if acquire() or a `with` statement has acquired it."""
-        if self._is_acquired:
-            self._is_acquired = False
+        if self in self._dispatcher.acquired_locks:
+            self._dispatcher.acquired_locks.discard(self)
             super().__exit__()
+
+    def close(self) -> None:
+        """Releases the lock, and destroys the underlying C++ object."""
+        super().close()
+        self._dispatcher.acquired_locks.discard(self)
 
     def __enter__(self) -> BlockingLock:
         self.acquire()
@@ -922,7 +926,7 @@ class BlockingLock(Lock):
 
     async def __aenter__(self) -> BlockingLock:
         await super().__aenter__()
-        self._is_acquired = True
+        self._dispatcher.acquired_locks.add(self)
         return self
 
     def __exit__(self, *exception: object) -> None:

@@ -62,6 +62,8 @@ class Dispatcher:
         self.listeners: set[Callable[[], object]] = set()
         # Run in order after the current dispatch. Unlike a handler, a job may wait and sees the current registry.
         self.jobs: deque[Callable[[], object]] = deque()
+        # As in kazoo, a lock stays held even if the program keeps no reference to it.
+        self.acquired_locks: set[quorate.BlockingLock] = set()
         self.forever_tasks = 0  # the number of running dispatch_forever() calls
         self.waiters: dict[object, Waiters] = {}  # keyed by event loop
         self._runs_jobs = _thread.allocate_lock()

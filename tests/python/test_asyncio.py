@@ -171,7 +171,7 @@ def test_a_cancelled_wait_leaves_the_locks_queue(run):
                 each.cancel()
             await until(lambda: len(quorate.contenders(bert.registry(), "/disk")) == 1)
         async with lock:
-            with pytest.raises(quorate.Error, match="already inside"):
+            with pytest.raises(quorate.Error, match="already holds"):
                 await lock.__aenter__()
         with pytest.raises(quorate.Error, match="bad_argument"):
             await quorate.Lock(anna.registry(), "no path").__aenter__()

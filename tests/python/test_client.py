@@ -306,6 +306,41 @@ def test_acquire_waits_for_the_lock_as_in_kazoo(zk):
         zk.commit(quorate.Transaction().held(first))
 
 
+def test_an_acquired_lock_is_held_without_a_reference_until_close(plant):
+    (anna,) = plant.found(1)
+    assert quorate.Client(anna).Lock("/first").acquire()
+    with quorate.Client(anna) as zk:
+        assert zk.Lock("/second").acquire()
+        gc.collect()
+        assert not zk.Lock("/first").acquire(blocking=False) and not zk.Lock("/second").acquire(blocking=False)
+    assert quorate.Client(anna).Lock("/second").acquire(timeout=PATIENCE)
+
+
+def test_a_released_lock_is_collected(zk):
+    with zk.Lock("/lock") as lock:
+        reference = weakref.ref(lock)
+    del lock
+    gc.collect()
+    assert reference() is None
+
+
+def test_one_of_two_simultaneous_attempts_gets_a_free_lock(zk):
+    start = threading.Barrier(2)
+
+    def attempt(path):
+        start.wait(PATIENCE)
+        return zk.Lock(path).acquire(blocking=False)
+
+    with ThreadPoolExecutor(2) as pool:
+        assert [sum(pool.map(attempt, [f"/lock/{n}"] * 2)) for n in range(50)] == [1] * 50
+
+
+def test_a_timeout_of_zero_waits_for_the_group_but_not_for_a_contender(zk):
+    assert zk.Lock("/lock").acquire(timeout=0)
+    with pytest.raises(quorate.Error, match="timeout"):
+        zk.Lock("/lock").acquire(timeout=0)
+
+
 def test_a_lock_waits_for_a_quorum_only_until_the_timeout(connect):
     with pytest.raises(quorate.Error, match="no_quorum"):
         connect(3, timeout=0.1).Lock("/lock").acquire(timeout=PATIENCE)

@@ -63,6 +63,39 @@ def test_greenlets_contend_for_a_tooz_lock(patch):
     assert ran.stdout == "[b'anna', b'bert']\n" and "Traceback" not in ran.stderr
 
 
+def test_the_background_greenlet_dispatches_without_free_descriptors():
+    ran = run_patched("gevent", """
+        import resource
+        from members import until
+        zk, seen = quorate.Client("site.A", size=1, beacon=""), []
+        zk.DataWatch("/a", lambda data, stat: seen.append(data))
+        limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (3, limits[1]))
+        for value in b"1", b"2":  # the first may use a descriptor from before the limit
+            zk.create("/a", value)
+            until(lambda: seen[-1] == value)
+            zk.delete("/a")
+        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+        """)
+    assert ran.stderr == ""
+
+
+def test_the_hub_can_close_a_client_while_a_handler_is_suspended():
+    ran = run_patched("gevent", """
+        import gevent.event
+        zk = quorate.Client("site.A", size=1, beacon="")
+        zk.DataWatch("/a", lambda data, stat: None)
+        suspended, resume = gevent.event.Event(), gevent.event.Event()
+        view = zk.registry.watch("/", lambda change: suspended.set() or resume.wait())
+        suspended.wait()
+        green.get_hub().loop.run_callback(zk.close)
+        green.get_hub().loop.run_callback(resume.set)
+        resume.wait()
+        print(zk.state)
+        """)
+    assert (ran.stdout, ran.stderr) == ("lost\n", "")
+
+
 @pytest.mark.parametrize("patch", ["gevent", "eventlet"])
 def test_waits_yield_and_handlers_may_switch_greenlets(patch):
     ran = run_patched(patch, """
