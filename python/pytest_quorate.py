@@ -23,20 +23,15 @@ def quorate_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
     An indirect parameter sets the seed, or is a dict of Cluster's arguments. QUORATE_TEST_SEED overrides the seed.
     """
-    from quorate.testing import Cluster
+    from quorate.testing import Abort, Cluster
 
     given = getattr(request, "param", None)
     cluster = _clusters[request.node] = Cluster(**given) if isinstance(given, dict) else Cluster(seed=given)
+    # After any other BaseException in a teardown, pytest skips the remaining ones, and reuses their fixtures.
+    cluster._abort_class = type("Abort", (Abort, pytest.fail.Exception), {"msg": "", "pytrace": True})
     yield cluster
     del _clusters[request.node]
     cluster.close()
-
-
-@pytest.hookimpl(tryfirst=True)  # type: ignore[misc]
-def pytest_runtest_teardown(item: pytest.Item) -> None:
-    # After a BaseException, pytest skips the remaining finalizers, and the next test would get this test's cluster.
-    if item in _clusters:
-        _clusters[item]._uses_abort = False
 
 
 @pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]

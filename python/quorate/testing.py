@@ -45,7 +45,7 @@ class Abort(BaseException):
     """
 
     def __init__(self, error: Exception) -> None:
-        super().__init__(error)
+        BaseException.__init__(self, error)  # not super(): the pytest plugin's subclass has another base
         self.error = error
 
     def __str__(self) -> str:
@@ -194,12 +194,16 @@ class _Process(Dispatcher):
         self._unwind_if_crashed()
         return result
 
-    def has_crashed(self) -> bool:
+    def is_due_to_crash(self, error: Exception) -> bool:
+        """Returns whether `error` merely ends a callback that has crashed its own host, and has run on."""
+        return isinstance(error, quorate.Error) and error.code == "left" and self._has_crashed()
+
+    def _has_crashed(self) -> bool:
         """Returns whether the Cluster has ended the process. After its own close(), its code continues as usual."""
         return not self._has_closed_itself and not self.is_running()
 
     def _unwind_if_crashed(self) -> None:
-        if self.cluster._current is self and self.has_crashed():
+        if self.cluster._current is self and self._has_crashed():
             raise _ProcessEnded from None
 
     def _sleep(self, seconds: float) -> None:
@@ -223,6 +227,8 @@ class _Process(Dispatcher):
         try:
             yield
         except Exception as error:  # in production, the caller of dispatch() could not catch it either
+            if self.is_due_to_crash(error):
+                raise
             self.cluster._abort(error)
 
     @contextlib.contextmanager
@@ -240,12 +246,14 @@ class _Process(Dispatcher):
     def close(self) -> None:
         if self.has_ended():
             return
-        is_running = self.is_running()  # raises Failure on another thread
+        self._has_closed_itself = self.is_running()  # raises Failure on another thread
+        self.cluster._call(lambda _: self._shut_down())  # the component's finalizer may wait
+
+    def _shut_down(self) -> None:
         try:
-            if is_running:
+            if self.is_running():
                 self.finish_writes()
         finally:
-            self._has_closed_itself = is_running
             self.component = None
             for group in list(getattr(self.coordinator, "_groups").values()):
                 with contextlib.suppress(quorate.Error):  # the member has left already
@@ -281,7 +289,7 @@ class Cluster:
         # The failures during the innermost _call(), or None outside one. That call raises the first, even if Python has
         # discarded its Abort in a finalizer or a `finally` block.
         self._failures: list[Exception] | None = None
-        self._uses_abort = True
+        self._abort_class = Abort
 
     def close(self) -> None:
         """Ends all hosts at once, and closes their Coordinators. Runs no handler."""
@@ -532,9 +540,7 @@ class Cluster:
         """Raises the test's failure `error` in a component's code."""
         if self._failures is not None:
             self._failures.append(error)
-        if self._uses_abort:
-            raise Abort(error) from error
-        raise error
+        raise self._abort_class(error) from error
 
     def _callback(self, function: Callable[..., object], process: _Process | None = None) -> Callable[..., object]:
         """Wraps a function that the kit may call while components block. `process` is the process that it runs in."""
@@ -546,10 +552,9 @@ class Cluster:
             except _ProcessEnded:
                 return None
             except Exception as error:
-                # A callback that crashes its own host runs on until a request fails, which is not the test's failure.
-                if isinstance(error, quorate.Error) and error.code == "left" and process and process.has_crashed():
+                if process and process.is_due_to_crash(error):
                     return None
-                raise Abort(error) from error
+                self._abort(error)
             finally:
                 self._current = outer
 

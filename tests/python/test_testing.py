@@ -391,7 +391,8 @@ def test_a_program_cannot_swallow_a_failure_with_a_bare_except(cluster):
 
 
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
-def test_a_failure_during_a_components_finalizer_reaches_the_test(cluster):
+@pytest.mark.parametrize("end", ["stop", "close"])
+def test_a_failure_during_a_components_finalizer_reaches_the_test(cluster, end):
     class Component:
         def __init__(self, host):
             self.group = join(host)
@@ -404,7 +405,7 @@ def test_a_failure_during_a_components_finalizer_reaches_the_test(cluster):
     host = cluster.add(program=Component)
     cluster.run_for(1)
     with pytest.raises(ZeroDivisionError):
-        cluster.stop(host)
+        cluster.stop(host) if end == "stop" else host.close()
 
 
 @pytest.mark.parametrize("end, call, code", [("close", "get", "no_node"), ("crash", "get", "no_node"),
@@ -528,6 +529,14 @@ def test_a_crash_ends_a_blocked_task_quietly(cluster, wait):
     cluster.after(0.012, lambda: cluster.crash(a))
     cluster.run_for(1)
     assert set(outputs) == {"before the crash"} and len(outputs) < 1000 and "FAILED" not in cluster.timeline()
+
+
+def test_a_client_callback_may_crash_its_own_host(cluster):
+    b, (at_a, at_b, _) = cluster.hosts()[1], cluster.components()
+    quorate.Client(at_b).DataWatch("/x", lambda data, stat: data and (cluster.crash(b), at_b.send("x")))
+    at_a.registry().create("/x", "1")
+    cluster.run_for(1)
+    assert cluster.component(b) is None
 
 
 def test_an_actuator_may_crash_its_own_host(cluster):
@@ -705,12 +714,13 @@ def test_fails(quorate_cluster):
 
 
 def test_a_failure_in_a_fixtures_teardown_does_not_affect_the_next_test(tmp_path):
-    ran = run_pytest(tmp_path, """import pytest
+    ran = run_pytest(tmp_path, """import contextlib, pytest
 @pytest.fixture
 def host(quorate_cluster):
     made = quorate_cluster.add()
     yield made
-    made.dispatch(1)
+    with contextlib.suppress(Exception):
+        made.dispatch(1)
 def test_fails(quorate_cluster, host):
     quorate_cluster.add_invariant("never", lambda: False)
     host.dispatch(1)
