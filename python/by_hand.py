@@ -869,14 +869,14 @@ class BlockingLock(Lock):
         """Waits until the lock is held, and returns True. Raises the error `timeout` after `timeout` seconds.
 
         Without `blocking`, returns False instead of waiting for another contender. A `timeout` of 0 likewise waits only
-        for the group. The lock is held until release() or the Client's close().
+        for the group. The lock is held until release() or the member's departure, even without a reference to it.
         """
         self._check_loop_can_block()
         self._check_not_pulled()
         client, dispatcher = self._client, self._dispatcher
         connected_at = dispatcher.now()
-        deadline = connected_at + (timeout or math.inf)
-        may_queue = blocking and timeout != 0
+        deadline = connected_at + (timeout if timeout and timeout > 0 else math.inf)
+        may_queue = blocking and (timeout is None or timeout > 0)
         timed_out = Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {timeout} s")
 
         def wait_for(is_ready: Callable[[], bool], is_blocked: Callable[[], bool]) -> None:

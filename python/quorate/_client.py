@@ -96,12 +96,9 @@ class Client:
             raise
 
     def close(self) -> None:
-        """Ends the watches, registrations and locks. Also leaves the group, if the constructor joined it."""
+        """Ends the watches and registrations. Also leaves the group, if the constructor joined it."""
         if self._owns_coordinator:
             self._dispatcher.close()  # first, because only this works in a greenlet hub while a handler is suspended
-        for lock in self._dispatcher.acquired_locks.copy():
-            if getattr(lock, "_client") is self:
-                lock.release()
         while self._kept:
             self._kept.pop().close()
 

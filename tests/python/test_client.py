@@ -306,14 +306,11 @@ def test_acquire_waits_for_the_lock_as_in_kazoo(zk):
         zk.commit(quorate.Transaction().held(first))
 
 
-def test_an_acquired_lock_is_held_without_a_reference_until_close(plant):
+def test_an_acquired_lock_is_held_without_a_reference(plant):
     (anna,) = plant.found(1)
-    assert quorate.Client(anna).Lock("/first").acquire()
-    with quorate.Client(anna) as zk:
-        assert zk.Lock("/second").acquire()
-        gc.collect()
-        assert not zk.Lock("/first").acquire(blocking=False) and not zk.Lock("/second").acquire(blocking=False)
-    assert quorate.Client(anna).Lock("/second").acquire(timeout=PATIENCE)
+    assert quorate.Client(anna).Lock("/lock").acquire()
+    gc.collect()
+    assert not quorate.Client(anna).Lock("/lock").acquire(blocking=False)
 
 
 def test_a_released_lock_is_collected(zk):
@@ -335,10 +332,11 @@ def test_one_of_two_simultaneous_attempts_gets_a_free_lock(zk):
         assert [sum(pool.map(attempt, [f"/lock/{n}"] * 2)) for n in range(50)] == [1] * 50
 
 
-def test_a_timeout_of_zero_waits_for_the_group_but_not_for_a_contender(zk):
-    assert zk.Lock("/lock").acquire(timeout=0)
+@pytest.mark.parametrize("timeout", [0, -1])
+def test_an_expired_timeout_waits_for_the_group_but_not_for_a_contender(zk, timeout):
+    assert zk.Lock("/lock").acquire(timeout=timeout)
     with pytest.raises(quorate.Error, match="timeout"):
-        zk.Lock("/lock").acquire(timeout=0)
+        zk.Lock("/lock").acquire(timeout=timeout)
 
 
 def test_a_lock_waits_for_a_quorum_only_until_the_timeout(connect):
