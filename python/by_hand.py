@@ -340,10 +340,10 @@ class Coordinator(_Closing):
         """Runs the handlers of at most `max_events` pending events. If none are pending, waits up to `timeout` seconds.
 
         Returns the number of events handled, plus the number of registry callbacks, which `max_events` does not limit.
-        Returns 0 on timeout and if called from a handler. The wait ends early after a signal, when the Coordinator is
-        closed, or if a group that uses pull_events() has pending events. An exception from a handler propagates to the
-        caller, and the remaining events stay queued for the next call. Each call outside a handler resets the
-        component_timeout watchdog.
+        Returns 0 on timeout and if called from a handler. The wait ends early after a signal or a Client's callback,
+        when the Coordinator is closed, or if a group that uses pull_events() has pending events. An exception from a
+        handler propagates to the caller, and the remaining events stay queued for the next call. Each call outside a
+        handler resets the component_timeout watchdog.
         """
         dispatcher = self._dispatcher
         if "greenlet" in sys.modules or dispatcher.jobs:

@@ -229,14 +229,15 @@ class Dispatcher:
     def joining(self) -> Iterator[None]:
         """Surrounds the joining of a group."""
         _green.is_active()  # C++ must know of greenlets before any handler runs
+        # A failure must not extend the pause, because a retry may depend on the thread's dispatch of Left.
+        paused_until = min(self._paused_until, time.monotonic() + _PAUSE_AFTER_JOIN)
         self._paused_until = math.inf
-        pause = 0.0  # after a failure, because a retry may depend on the thread's dispatch of Left
         try:
             yield
             self.descriptor = self.coordinator.descriptor()
-            pause = _PAUSE_AFTER_JOIN if self._wants_thread else 0.0
+            paused_until = time.monotonic() + _PAUSE_AFTER_JOIN if self._wants_thread else 0.0
         finally:
-            self._paused_until = time.monotonic() + pause
+            self._paused_until = paused_until
         if self._wants_thread:
             self.start_thread()
 

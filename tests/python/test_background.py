@@ -128,6 +128,16 @@ def test_a_failed_join_does_not_pause_the_thread(me, monkeypatch):
     until(lambda: heard)
 
 
+def test_a_failed_join_does_not_end_the_pause_of_an_earlier_one(me, monkeypatch):
+    monkeypatch.setattr(quorate._dispatcher, "_PAUSE_AFTER_JOIN", 10 * PATIENCE)
+    group, joined = me.join_group("site", "A", size=1), []
+    with pytest.raises(quorate.Error, match="bad_argument"):
+        me.join_group("invalid name!", "A")
+    until(group.am_leader)
+    group.on_joined(joined.append)
+    assert me.dispatch() and joined
+
+
 def test_looking_up_a_joined_group_does_not_pause_the_thread(me, monkeypatch):
     group, heard = me.join_group("site", "A", size=1), []
     group.on_message(heard.append)
