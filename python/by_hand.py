@@ -137,7 +137,8 @@ class Request(int):
         if self._departure:  # This request has no callback in C++, and cannot fail.
             await dispatcher.until_async(lambda: self._group._outcomes.departures >= self._departure)
             return RequestDone(int(self))
-        outcome: RequestDone = await dispatcher.until_async(partial(_native.known_outcome, self))
+        outcome: RequestDone = (self._group._outcomes.finished.get(int(self))
+                                or await dispatcher.until_async(partial(_native.known_outcome, self)))
         if outcome.error:
             raise outcome.error
         return outcome
@@ -441,7 +442,7 @@ class Group(_Object):
                 raise
             if getattr(request, "_departure", 0):
                 return RequestDone(int(request))
-            if not (outcome := self._outcomes.finished.pop(int(request), None)):
+            if not (outcome := self._outcomes.finished.get(int(request))):
                 raise
             if outcome.error:
                 raise outcome.error from None
@@ -1131,6 +1132,17 @@ def contenders(registry: Registry, path: str, holders: int = 1) -> list[Contende
     return found
 
 
+def _edited_bytes(result: Any) -> bytes | None:
+    """Converts the result of an edit as C++ would, but raises where the caller can observe that."""
+    result = result.__fspath__() if hasattr(result, "__fspath__") else result
+    if isinstance(result, str):
+        return result.encode(errors="surrogateescape")
+    try:
+        return None if result is None else bytes(memoryview(result))
+    except TypeError:
+        raise TypeError(f"edit must return bytes, str or None, not {type(result).__name__}") from None
+
+
 def update(
     registry: Registry,
     path: str,
@@ -1144,8 +1156,7 @@ def update(
 
     def edit_or_fail(data: bytes) -> object:
         try:
-            result = edit(data)
-            return result if result is None or isinstance(result, (bytes, str)) else bytes(memoryview(result))
+            return _edited_bytes(edit(data))
         except Exception as error:  # C++ abandons the update without reporting an outcome
             outcome.append((None, error, None))
             raise

@@ -81,7 +81,7 @@ def flush() -> None:
         except IndexError:
             return
         if _logging_has_ended:
-            _log_to_last_resort(message % tuple(arguments))
+            _log_to_last_resort(message % tuple(arguments) + ("" if error is None else f": {error!r}"))
         elif error is not None:
             logger().error(message, *arguments, exc_info=error)
         else:

@@ -287,7 +287,8 @@ def test_a_handlers_exception_does_not_end_an_unrelated_await(plant, caplog):
 
 
 @pytest.mark.parametrize("edit, error, message", [(lambda now: str(int(now or 0) + 1), ValueError, "no number"),
-                                                  (lambda now: len(now) or "1", TypeError, "not 'int'")])
+                                                  (lambda now: len(now) or "1", TypeError, "not int"),
+                                                  (lambda now: "\ud800" if now else "1", UnicodeError, "surrogate")])
 def test_await_raises_the_exception_of_a_repeated_edit(plant, edit, error, message):
     (anna,) = plant.found(1)
     registry = anna.registry()

@@ -69,7 +69,9 @@ def test_an_exit_function_that_runs_after_loggings_can_wait_for_a_write():
         assert "logging" not in sys.modules
         @atexit.register
         def clean_up():
-            print(group.wait(created).ok())
+            import asyncio
+            async def outcome(): return await created
+            print(group.wait(created).ok() and asyncio.run(outcome()).ok())
             try:
                 group.wait(removed)
             except quorate.Error as error:
