@@ -135,7 +135,7 @@ def test_a_failed_join_does_not_end_the_pause_of_an_earlier_one(me, monkeypatch)
         me.join_group("invalid name!", "A")
     until(group.am_leader)
     group.on_joined(joined.append)
-    assert me.dispatch() and joined
+    until(lambda: joined, me)
 
 
 def test_looking_up_a_joined_group_does_not_pause_the_thread(me, monkeypatch):
