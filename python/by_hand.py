@@ -137,8 +137,9 @@ class Request(int):
         if self._departure:  # This request has no callback in C++, and cannot fail.
             await dispatcher.until_async(lambda: self._group._outcomes.departures >= self._departure)
             return RequestDone(int(self))
-        outcome: RequestDone = (self._group._outcomes.finished.get(int(self))
-                                or await dispatcher.until_async(partial(_native.known_outcome, self)))
+        finished = self._group._outcomes.finished
+        outcome: RequestDone = await dispatcher.until_async(
+            lambda: _native.known_outcome(self) or finished.get(int(self)))
         if outcome.error:
             raise outcome.error
         return outcome

@@ -25,10 +25,16 @@ def quorate_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """
     from quorate.testing import Abort, Cluster
 
+    outcome: Any = pytest.fail.Exception
+
+    class FixtureAbort(Abort, outcome):  # type: ignore[misc]
+        """An outcome of pytest. Any other BaseException in a teardown would make pytest skip the remaining ones."""
+
+        msg, pytrace = "", True
+
     given = getattr(request, "param", None)
     cluster = _clusters[request.node] = Cluster(**given) if isinstance(given, dict) else Cluster(seed=given)
-    # After any other BaseException in a teardown, pytest skips the remaining ones, and reuses their fixtures.
-    cluster._abort_class = type("Abort", (Abort, pytest.fail.Exception), {"msg": "", "pytrace": True})
+    cluster._abort_class = FixtureAbort
     yield cluster
     del _clusters[request.node]
     cluster.close()
