@@ -139,7 +139,7 @@ class Request(int):
             return RequestDone(int(self))
         finished = self._group._outcomes.finished
         outcome: RequestDone = await dispatcher.until_async(
-            lambda: _native.known_outcome(self) or finished.get(int(self)))
+            lambda: finished.get(int(self)) or _native.known_outcome(self))
         if outcome.error:
             raise outcome.error
         return outcome
