@@ -11,7 +11,8 @@ told=$(mktemp -d)
 relays=
 trap 'kill $relays 2>/dev/null; rm -rf "$told"' EXIT
 for name in anna bert carl; do
-    "$1" $name >"$told/$name" &
+    : >"$told/$name"  # tail may start before the background job has opened the file
+    "$1" $name >>"$told/$name" &
     relays="$relays $!"
 done
 for name in anna bert carl; do
