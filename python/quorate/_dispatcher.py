@@ -41,6 +41,12 @@ def _can_run_threads() -> bool:
     return bool(getattr(sys.modules.get("uwsgi"), "has_threads", True))
 
 
+def _is_uwsgi_master() -> bool:
+    """Returns whether uWSGI may fork this process. It forks without the GIL, so any thread can deadlock the workers."""
+    worker_id = getattr(sys.modules.get("uwsgi"), "worker_id", None)
+    return worker_id is not None and worker_id() == 0
+
+
 class Dispatcher:
     """The dispatching of one Coordinator. Any thread may call its methods."""
 
@@ -305,7 +311,7 @@ class _Watchdog:
 
     def add(self, dispatcher: Dispatcher) -> None:
         self._checks_left[dispatcher] = self._CHECKS_AT_START
-        if _can_run_threads() and self._claim_thread():
+        if _can_run_threads() and not _is_uwsgi_master() and self._claim_thread():
             import signal  # imported lazily, to keep `import quorate` fast
 
             mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())

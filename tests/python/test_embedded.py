@@ -62,8 +62,9 @@ def test_import_names_the_reason_why_it_cannot_work(host, steps, cause):
 
 
 SERVICE = """
-import quorate
+import os, quorate
 before_fork = quorate.Coordinator(beacon="")
+print("threads before the fork:", len(os.listdir("/proc/self/task")), flush=True)
 
 def create():
     with quorate.Client("site.A", size=1, beacon="") as client, client.Lock("/lock"):
@@ -87,6 +88,7 @@ def test_a_uwsgi_worker_runs_or_names_the_missing_option(tmp_path, options, outc
                      f"--wsgi-file={tmp_path / 'service.py'}", *options)
     try:
         address = server.says(r"bound to TCP address (127.0.0.1:\d+)")[1]
+        assert server.says(r"threads before the fork: (\d+)")[1] == "1"
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         inherited, own = direct.open(f"http://{address}", timeout=PATIENCE).read().decode().splitlines()
     finally:
