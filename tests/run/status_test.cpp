@@ -31,16 +31,22 @@ TEST_F(StandbyStatus, ShowsCrashingStandbyEverywhere) {
     EXPECT_EQ(listed("bert")["program"], "failed");
     EXPECT_EQ(listed("bert")["last_exit"], "exit status 3");
     EXPECT_FALSE(listed("third").contains("program"));
-    const std::string status = command({"status"}).output;
+    // A follower reports may_fail as 0 until it has heard the leader for election_max.
+    std::string status;
+    std::string metrics;
+    EXPECT_TRUE(eventually([&] {
+        status = command({"status"}).output;
+        metrics = scrape(url);
+        return status.find("may_fail     1\n") != std::string::npos &&
+               metrics.find(R"(quorate_may_fail{group="test.A"} 1)") != std::string::npos;
+    })) << status
+        << metrics;
     EXPECT_PRED_FORMAT2(IsSubstring, "redundancy   degraded: no standby is ready\n", status);
     EXPECT_PRED_FORMAT2(IsSubstring, "program      anna: active\n", status);
-    EXPECT_PRED_FORMAT2(IsSubstring, "may_fail     1\n", status);
     EXPECT_PRED_FORMAT2(IsSubstring, "last exit: exit status 3\n", command({"members"}).output);
-    const std::string metrics = scrape(url);
     for (const char* line : {R"(quorate_program_state{group="test.A",state="failed"} 1)",
                              R"(quorate_program_state{group="test.A",state="ready"} 0)",
-                             R"(quorate_program_restarts_total{group="test.A"} )",
-                             R"(quorate_may_fail{group="test.A"} 1)"}) {
+                             R"(quorate_program_restarts_total{group="test.A"} )"}) {
         EXPECT_PRED_FORMAT2(IsSubstring, line, metrics);
     }
     remove("bert.broken");
