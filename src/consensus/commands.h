@@ -23,16 +23,17 @@ namespace quorate::consensus {
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
-inline constexpr std::uint16_t newest_level = 4;
+inline constexpr std::uint16_t newest_level = 5;
 /// From which on a group can change its timing.
 inline constexpr std::uint16_t level_of_retiming = 3;
 /// The level that adds user state machines.
 inline constexpr std::uint16_t level_of_machines = 4;
 /// Returns the level that a group adopts by itself if all its members support `supported`. A group
-/// adopts level_of_machines only when a state machine is used, so that it otherwise keeps admitting
-/// members of the level before.
+/// adopts the levels from level_of_machines to newest_level only when a command needs them, so that
+/// it otherwise keeps admitting older members.
 constexpr std::uint16_t automatic_level(std::uint16_t supported) {
-    return supported == level_of_machines ? level_of_machines - 1 : supported;
+    const bool on_demand = supported >= level_of_machines && supported <= newest_level;
+    return on_demand ? level_of_machines - 1 : supported;
 }
 
 /// What the roster knows of a member.

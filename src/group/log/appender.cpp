@@ -104,7 +104,8 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         return std::nullopt;
     }
     if (group_.machine->level() < consensus::level_of_machines && is_for_machine(command)) {
-        if (auto error = raise_level_for_machines()) return error;
+        if (auto error = raise_level(consensus::level_of_machines, io::machines_unsupported()))
+            return error;
     }
     // Append the buffered votes first, so that a leaving member's vote is counted.
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
@@ -123,22 +124,22 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     return error;
 }
 
-/// Ensures that the group has the protocol level of state machines before the next entry is
-/// applied. RaiseLevel takes effect only if all members support the level at that point of the log,
-/// so this also checks the members whose Join is not yet applied.
-std::optional<Error> Appender::raise_level_for_machines() {
-    if (raised_in_ == group_.term()) return std::nullopt;
-    constexpr std::uint16_t level = consensus::level_of_machines;
+/// Ensures that the group has `level` before the next entry is applied, or returns `unsupported`.
+/// RaiseLevel takes effect only if all members support the level at that point of the log, so this
+/// also checks the members whose Join is not yet applied.
+std::optional<Error> Appender::raise_level(std::uint16_t level, const Error& unsupported) {
+    if (raised_in_ == group_.term() && raised_to_ >= level) return std::nullopt;
     bool supported = group_.machine->level_of_all() >= level;
     group_.for_each_unapplied([&](const consensus::Command& command) {
         const auto* join = std::get_if<consensus::Join>(&command);
         if (join != nullptr && join->member.level < level) supported = false;
     });
-    if (!supported) return io::machines_unsupported();
+    if (!supported) return unsupported;
     const consensus::RaiseLevel raise{level};
-    auto error = put_in(raise, consensus::encode(raise));
-    if (!error) raised_in_ = group_.term();
-    return error;
+    if (auto error = put_in(raise, consensus::encode(raise))) return error;
+    raised_in_ = group_.term();
+    raised_to_ = level;
+    return std::nullopt;
 }
 
 /// Adds the leader's timestamp to a command that needs one. Returns true if `command` changed.

@@ -53,7 +53,7 @@ public:
 private:
     bool is_too_early(const consensus::Command& command) const;
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
-    std::optional<Error> raise_level_for_machines();
+    std::optional<Error> raise_level(std::uint16_t level, const Error& unsupported);
     bool put_time_on(consensus::Command& command) const;
     std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
 
@@ -64,7 +64,8 @@ private:
     PollManager& polls_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     raft::Term early_in_ = 0;    ///< The term in which `early_` was filled.
-    raft::Term raised_in_ = 0;   ///< The term in which raise_level_for_machines() succeeded.
+    raft::Term raised_in_ = 0;   ///< The term in which raise_level() last succeeded.
+    std::uint16_t raised_to_ = 0;
 };
 
 /// Forwards a follower's commands to the leader. The commands of one loop iteration share a frame,

@@ -36,8 +36,7 @@ bool agrees_with_majority(const UserMachine::Control& control,
 
 }  // namespace
 
-bool supports_machines(const GroupState& group, const Peers& peers) {
-    constexpr std::uint16_t needed = consensus::level_of_machines;
+bool supports_level(const GroupState& group, const Peers& peers, std::uint16_t needed) {
     if (group.machine->level() >= needed) return true;
     const auto is_older = [&](MemberId id) {
         const Peer* const peer = group.has(id) ? nullptr : peers.find(id);
