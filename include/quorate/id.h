@@ -16,6 +16,8 @@
 #include <string>
 #include <string_view>
 
+#include "quorate/detail/standard.h"
+
 namespace [[gnu::visibility("default")]] quorate {
 
 namespace detail {

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "quorate/detail/standard.h"
 #include "quorate/result.h"
 
 namespace [[gnu::visibility("default")]] quorate {

@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 
+#include "quorate/detail/standard.h"
 #include "quorate/result.h"
 
 namespace [[gnu::visibility("default")]] quorate {

@@ -18,6 +18,10 @@
 // for five minutes, the cluster reports a deadlock.
 #pragma once
 
+#ifndef __cpp_rtti
+#error "quorate/testing.h needs RTTI, and reports failures as exceptions: compile your tests with -frtti -fexceptions"
+#endif
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>

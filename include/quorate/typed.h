@@ -34,6 +34,12 @@
 // includes Cap'n Proto.
 #pragma once
 
+#include "quorate/detail/standard.h"
+
+#ifndef __cpp_exceptions
+#error "quorate/typed.h needs exceptions, by which Cap'n Proto reports an invalid message: compile this file with -fexceptions"
+#endif
+
 #include <capnp/any.h>
 #include <capnp/message.h>
 #include <capnp/serialize.h>
@@ -77,7 +83,11 @@ public:
     kj::ArrayPtr<capnp::word> allocateSegment(unsigned int minimum) override {
         const std::size_t header = storage_.empty() ? 1 : 0;
         const std::size_t words = std::max<std::size_t>(minimum, first_words_ << storage_.size());
+#if __cpp_lib_shared_ptr_arrays >= 201707L
         storage_.push_back(std::make_shared<std::uint64_t[]>(words + header));
+#else  // g++ 11
+        storage_.push_back(std::make_unique<std::uint64_t[]>(words + header));
+#endif
         auto* first = reinterpret_cast<capnp::word*>(storage_.back().get()) + header;
         return kj::arrayPtr(first, words);
     }

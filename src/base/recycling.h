@@ -2,7 +2,7 @@
 // given out to it again. So a loop that has warmed up asks malloc for nothing, and waits for none
 // of its locks. (With malloc alone, `quorate bench ordered-throughput` has a sixth fewer.)
 //
-//   auto bytes = std::allocate_shared<char[]>(base::RecyclingAllocator<char>{}, size);
+//   auto bytes = base::shared_array<char>(size);
 //
 // Any thread. A worker's block that another thread gives back returns to it (block_owner.h). What
 // a thread keeps is bounded: of each of six sizes 32 KiB, and 512 KiB where it says that much comes

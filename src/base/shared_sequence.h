@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/recycling.h"
+#include "base/shared_array.h"
 
 namespace quorate::base {
 
@@ -178,7 +179,7 @@ private:
     /// unless reserve() asked for more. They start over at one after append() shares a chunk.
     void begin_piece() {
         const std::size_t room = std::max(next_, std::exchange(wanted_, 0));
-        auto memory = std::allocate_shared<T[]>(RecyclingAllocator<T>{}, room);
+        auto memory = shared_array<T>(room);
         T* const first = memory.get();
         pieces_.push_back({std::move(memory), first, dropped_ + size_, 0});
         room_ = room;
@@ -187,7 +188,7 @@ private:
     /// Copies the remaining elements of a partly dropped chunk into new memory, so that they do not
     /// keep the dropped elements alive.
     void move_to_own_memory(Piece& piece) {
-        auto memory = std::allocate_shared<T[]>(RecyclingAllocator<T>{}, piece.count);
+        auto memory = shared_array<T>(piece.count);
         std::copy_n(piece.first, piece.count, memory.get());
         piece.first = memory.get();
         piece.memory = std::move(memory);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/large_blocks.h"
 #include "base/recycling.h"
+#include "base/shared_array.h"
 
 namespace quorate::consensus {
 
@@ -31,10 +32,9 @@ constexpr std::size_t worth_sharing = 64 * 1024;
 
 /// What comes from the system is zeroed already.
 std::shared_ptr<std::uint64_t[]> take_zeros(std::size_t words) {
-    const base::RecyclingAllocator<std::uint64_t> allocator;
     const bool are_zeros = base::recycles_blocks && words * word_bytes > base::longest_kept_block;
-    return are_zeros ? std::allocate_shared_for_overwrite<std::uint64_t[]>(allocator, words)
-                     : std::allocate_shared<std::uint64_t[]>(allocator, words);
+    return are_zeros ? base::shared_array_for_overwrite<std::uint64_t>(words)
+                     : base::shared_array<std::uint64_t>(words);
 }
 
 }  // namespace
@@ -59,8 +59,7 @@ std::pair<Payload, Payload> FlatBuilder::copy(std::string_view prefix, std::size
     if (!first_used_ || segments.size() != 1) return {finish(prefix), {}};  // a copy anyway
     const std::size_t bytes = segments[0].size() * word_bytes;
     const std::size_t copied = bytes > own + worth_sharing ? own : bytes;
-    auto start = std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{},
-                                                            prefix.size() + copied);
+    auto start = base::shared_array_for_overwrite<char>(prefix.size() + copied);
     std::copy(prefix.begin(), prefix.end(), start.get());
     const char* const built = segments[0].asChars().begin();
     std::memcpy(start.get() + prefix.size(), built, copied);
@@ -111,8 +110,7 @@ std::optional<std::size_t> length_in_front(std::string_view bytes) {
 Payload align(const Payload& bytes) {
     const std::string_view view = bytes.view();
     if (reinterpret_cast<std::uintptr_t>(view.data()) % alignof(std::uint64_t) == 0) return bytes;
-    auto copy = std::allocate_shared_for_overwrite<std::uint64_t[]>(
-        base::RecyclingAllocator<std::uint64_t>{}, words_for(view.size()));
+    auto copy = base::shared_array_for_overwrite<std::uint64_t>(words_for(view.size()));
     std::memcpy(copy.get(), view.data(), view.size());
     return Payload({reinterpret_cast<const char*>(copy.get()), view.size()}, copy);
 }

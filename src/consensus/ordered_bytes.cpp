@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/recycling.h"
+#include "base/shared_array.h"
 #include "consensus/flat_message.h"
 
 namespace quorate::consensus {
@@ -63,8 +64,7 @@ void write_ordered_head(const OrderedMessage& message, char* at) {
 Payload to_bytes(const OrderedMessage& message) {
     const std::string_view data = message.data.view();
     const std::size_t count = words_for(head_bytes + data.size());
-    auto words =
-        std::allocate_shared_for_overwrite<Word[]>(base::RecyclingAllocator<Word>{}, count);
+    auto words = base::shared_array_for_overwrite<Word>(count);
     words[count - 1] = 0;  // zero the padding after the data
     char* const at = reinterpret_cast<char*>(words.get());
     write_ordered_head(message, at);

@@ -1,4 +1,5 @@
 #include "storage/block_reader.h"
+#include "base/shared_array.h"
 
 #include <algorithm>
 #include <limits>
@@ -21,7 +22,8 @@ Result<BlockReader> BlockReader::open(Folder& folder, MemberId owner, std::uint6
     if (!file) return file.error();
     const std::uint64_t length = (*file)->size();
     const std::size_t size = std::min<std::uint64_t>(length, at_most);
-    const auto memory = std::make_shared_for_overwrite<std::uint64_t[]>(size / word + 1);
+    const auto memory =
+        base::shared_array_for_overwrite<std::uint64_t, std::allocator>(size / word + 1);
     auto* text = reinterpret_cast<char*>(memory.get());
     if (auto read = (*file)->read(0, text, size); !read) return read.error();
     const std::string_view bytes(text, size);

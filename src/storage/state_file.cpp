@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/shared_array.h"
 #include "codec/stored.h"
 #include "storage/file_names.h"
 
@@ -26,8 +27,8 @@ public:
     Result<Payload> next(std::size_t bytes) {
         if (file_.size() < at_ + word + bytes) return damage();
         // Allocate whole words, because Cap'n Proto needs word alignment.
-        const auto room =
-            std::make_shared_for_overwrite<std::uint64_t[]>(1 + (bytes + word - 1) / word);
+        const auto room = base::shared_array_for_overwrite<std::uint64_t, std::allocator>(
+            1 + (bytes + word - 1) / word);
         auto* text = reinterpret_cast<char*>(room.get());
         if (auto got = file_.read(at_, text, word + bytes); !got) return got.error();
         const std::string_view piece(text + word, bytes);

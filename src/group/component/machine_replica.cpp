@@ -1,7 +1,5 @@
 #include "group/component/machine_replica.h"
 
-#include <cxxabi.h>
-
 #include <algorithm>
 #include <chrono>
 #include <exception>
@@ -29,9 +27,9 @@ std::optional<std::string> exception_of(const std::function<void()>& call) {
         return std::nullopt;
     } catch (const std::exception& exception) {
         return exception.what();
-    } catch (const abi::__forced_unwind&) {
-        throw;  // The thread is being cancelled, and glibc aborts if the unwinding stops.
     } catch (...) {
+        // Thread cancellation is not a C++ exception, and glibc aborts if its unwinding stops.
+        if (!std::current_exception()) throw;
         return "an exception that is not a std::exception";
     }
 }

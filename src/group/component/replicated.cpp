@@ -1,6 +1,7 @@
 // Implements Replicated, the public handle of a MachineReplica.
 #include <utility>
 
+#include "base/shared_array.h"
 #include "group/component/group_impl.h"
 #include "quorate/state_machine.h"
 
@@ -46,7 +47,7 @@ public:
             addressed.write(bytes);
             return group.submit(Payload({bytes, addressed.size()}, nullptr), std::move(done));
         }
-        auto bytes = std::make_shared_for_overwrite<char[]>(addressed.size());
+        auto bytes = base::shared_array_for_overwrite<char, std::allocator>(addressed.size());
         addressed.write(bytes.get());
         const std::string_view view(bytes.get(), addressed.size());
         return group.submit(Payload(view, std::move(bytes)), std::move(done));

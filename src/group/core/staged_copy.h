@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/recycling.h"
+#include "base/shared_array.h"
 #include "group/core/copy_budget.h"
 
 namespace quorate::group {
@@ -28,8 +29,7 @@ public:
           header_bytes_(header_bytes),
           data_bytes_(source_.size()),
           words_((header_bytes_ + data_bytes_ + sizeof(Word) - 1) / sizeof(Word)),
-          block_(std::allocate_shared_for_overwrite<Word[]>(base::RecyclingAllocator<Word>{},
-                                                            words_)) {
+          block_(base::shared_array_for_overwrite<Word>(words_)) {
         block_.get()[words_ - 1] = 0;  // Zero the padding.
     }
 

@@ -1,4 +1,5 @@
 #include "group/messages/mirrors.h"
+#include "base/shared_array.h"
 
 #include <algorithm>
 #include <memory>
@@ -130,8 +131,7 @@ void Mirrors::offer(const OpenMirror& mirror, MemberId to, Subscriber& subscribe
     }
     if (!copy) {
         // The component may publish a larger block at any time, so allow for the whole capacity.
-        auto bytes = std::allocate_shared_for_overwrite<std::byte[]>(
-            base::RecyclingAllocator<std::byte>{}, channel.capacity);
+        auto bytes = base::shared_array_for_overwrite<std::byte>(channel.capacity);
         const io::BlockHeader header = *channel.newest({bytes.get(), channel.capacity});
         const std::string_view data(reinterpret_cast<const char*>(bytes.get()),
                                     static_cast<std::size_t>(header.size));

@@ -6,6 +6,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/shared_array.h"
 #include "quorate/bytes.h"
 #include "registry/changes.h"
 
@@ -31,8 +32,7 @@ std::size_t bytes_of(const io::Command& command) {
 }
 
 Payload owned_copy_of(std::string_view bytes) {
-    auto block =
-        std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{}, bytes.size());
+    auto block = base::shared_array_for_overwrite<char>(bytes.size());
     const std::string_view copy(block.get(), bytes.copy(block.get(), bytes.size()));
     return {copy, std::move(block)};
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/recycling.h"
+#include "base/shared_array.h"
 
 namespace quorate::net {
 
@@ -119,8 +120,7 @@ void IncomingStream::Frame::make_room(std::size_t coming) {
     // Cap the intermediate sizes, so that the last reallocation copies at most a quarter of the
     // frame.
     if (room < size) room = std::min(room, size / growth);
-    const auto former = std::exchange(
-        bytes, std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{}, room));
+    const auto former = std::exchange(bytes, base::shared_array_for_overwrite<char>(room));
     if (filled > 0) std::memcpy(bytes.get(), former.get(), filled);
 }
 
