@@ -5,7 +5,7 @@
 //   quorate::MemberOptions options;
 //   options.log = {*levels, [](const quorate::LogLine& line) { syslog(LOG_INFO, "%s", line.text.c_str()); }};
 //
-// A sink that writes to standard error through spdlog is in quorate/log_to_stderr.h. Lines that
+// A sink that writes to standard error is in quorate/log_to_stderr.h. Lines that
 // nobody wants are never composed.
 #pragma once
 

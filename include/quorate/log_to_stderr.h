@@ -1,5 +1,4 @@
-// A sink for quorate/log.h that writes to standard error through spdlog. In the library
-// quorate::observe.
+// A sink for quorate/log.h that writes to standard error. In the library quorate::observe.
 //
 //   options.log = {*quorate::parse_log_levels("raft=debug"), quorate::log_to_stderr()};
 //

@@ -1,16 +1,16 @@
 #include "quorate/log_to_stderr.h"
 
 #include <poll.h>
-#include <spdlog/details/log_msg.h>
-#include <spdlog/pattern_formatter.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <climits>
-#include <iterator>
+#include <cstdio>
+#include <ctime>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -62,22 +62,17 @@ private:
     std::uint64_t lost_ = 0;
 };
 
-spdlog::level::level_enum level_of(LogLevel level) {
-    switch (level) {
-        case LogLevel::off:
-            return spdlog::level::off;
-        case LogLevel::error:
-            return spdlog::level::err;
-        case LogLevel::warning:
-            return spdlog::level::warn;
-        case LogLevel::info:
-            return spdlog::level::info;
-        case LogLevel::debug:
-            return spdlog::level::debug;
-        case LogLevel::trace:
-            return spdlog::level::trace;
-    }
-    return spdlog::level::off;
+/// Returns `time` in the format of RFC 3339, in UTC and with microseconds.
+std::string timestamp_of(std::chrono::system_clock::time_point time) {
+    const auto second = std::chrono::floor<std::chrono::seconds>(time);
+    const std::time_t since_epoch = std::chrono::system_clock::to_time_t(second);
+    std::tm utc{};
+    gmtime_r(&since_epoch, &utc);
+    char text[48];
+    const std::size_t length = std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &utc);
+    std::snprintf(text + length, sizeof text - length, ".%06dZ",
+                  static_cast<int>((time - second) / std::chrono::microseconds{1}));
+    return text;
 }
 
 /// A value as logfmt has it: in quotes, on one line, whatever it holds.
@@ -90,8 +85,7 @@ std::string quoted(const std::string& text) {
     return result + '"';
 }
 
-/// Queues lines for one thread, which writes them to standard error. spdlog's asynchronous logger
-/// is not used, because a worker would wait for its queue's mutex without priority inheritance.
+/// Queues lines for one thread, which writes them to standard error.
 class StderrLog {
 public:
     StderrLog() {
@@ -114,62 +108,49 @@ public:
 
     void write(const LogLine& line) {
         if (in_child()) return;  // nobody would write it
-        Entry entry{spdlog::log_clock::now(), line.module, line.level, spdlog::memory_buf_t()};
-        fmt::format_to(std::back_inserter(entry.text), "group={} name={} member={} msg={}",
-                       line.group, quoted(line.name), line.member, quoted(line.text));
+        const Entry entry{std::chrono::system_clock::now(), line.module, line.level,
+                          "group=" + line.group + " name=" + quoted(line.name) +
+                              " member=" + line.member + " msg=" + quoted(line.text)};
         {
             const std::lock_guard lock(mutex_);
             if (pushed_ - popped_ == waiting_lines) {
                 ++popped_;
                 ++overrun_;
             }
-            queue_[pushed_++ % waiting_lines].assign(entry);
+            queue_[pushed_++ % waiting_lines] = entry;
         }
         changed_.notify();
     }
 
 private:
+    /// Copied, never moved, so that the log's thread frees no memory that a worker allocated.
     struct Entry {
-        spdlog::log_clock::time_point time;
+        std::chrono::system_clock::time_point time;
         LogModule module{};
         LogLevel level{};
-        spdlog::memory_buf_t text;
-
-        /// Copies, so that the log's thread never frees memory that a worker allocated.
-        void assign(const Entry& other) {
-            time = other.time;
-            module = other.module;
-            level = other.level;
-            text.clear();
-            text.append(other.text.begin(), other.text.end());
-        }
+        std::string text;
     };
 
     void run() {
         Entry entry;
-        spdlog::memory_buf_t line;
+        std::string line;
         std::unique_lock lock(mutex_);
         while (true) {
             changed_.wait(lock, [this] { return ends_ || popped_ != pushed_; });
             if (popped_ == pushed_) return;
-            entry.assign(queue_[popped_++ % waiting_lines]);
+            entry = queue_[popped_++ % waiting_lines];
             const std::uint64_t overrun = std::exchange(overrun_, 0);
             lock.unlock();
-            line.clear();
-            formatter_.format({entry.time,
-                               {},
-                               to_string(entry.module),
-                               level_of(entry.level),
-                               {entry.text.data(), entry.text.size()}},
-                              line);
-            stderr_.print({line.data(), line.size()}, overrun);
+            line = "time=" + timestamp_of(entry.time);
+            line.append(" level=").append(to_string(entry.level));
+            line.append(" module=").append(to_string(entry.module));
+            line.append(" ").append(entry.text).append("\n");
+            stderr_.print(line, overrun);
             lock.lock();
         }
     }
 
     const io::ForkWatch fork_;
-    spdlog::pattern_formatter formatter_{"time=%Y-%m-%dT%H:%M:%S.%fZ level=%l module=%n %v",
-                                         spdlog::pattern_time_type::utc};
     PatientStderr stderr_;
 
     io::Mutex mutex_;
