@@ -7,7 +7,7 @@ set(embedded ${CMAKE_CURRENT_BINARY_DIR}/files.cpp)
 add_custom_command(OUTPUT ${embedded}
                    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${embedded} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
                    DEPENDS ${web} embed.cmake VERBATIM)
-set_source_files_properties(${embedded} http_server.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_library(quorate_live_page STATIC ${sources} ${embedded})
-target_link_libraries(quorate_live_page PUBLIC quorate_reading quorate::observe PRIVATE quorate_flags)
+target_link_libraries(quorate_live_page PUBLIC quorate_reading quorate::observe PRIVATE quorate_http quorate_flags)

@@ -27,7 +27,8 @@ int add_listener(const std::string& host, Listeners& all) {
                                         AI_NUMERICHOST);
     if (!lookup) return EADDRNOTAVAIL;
     const addrinfo& where = lookup.first();
-    Descriptor listener(socket(where.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    http::Socket listener(
+        [&] { return socket(where.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (!listener) return errno;
     const int fd = listener.get();
     const int on = 1;

@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "apps/common/descriptor.h"
+#include "http/server.h"
 #include "quorate/result.h"
 
 namespace quorate::apps::page {
 
 struct Listeners {
-    std::vector<Descriptor> sockets;  ///< non-blocking, and all on the same port
-    std::string host;                 ///< the unresolved host, as it appears in a URL
+    std::vector<http::Socket> sockets;  ///< non-blocking, and all on the same port
+    std::string host;                   ///< the unresolved host, as it appears in a URL
     std::uint16_t port = 0;
     bool on_loopback = false;
 };

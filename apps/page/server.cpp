@@ -5,9 +5,9 @@
 #include <set>
 
 #include "apps/page/files.h"
-#include "apps/page/http_server.h"
 #include "apps/page/listeners.h"
 #include "apps/page/text.h"
+#include "http/server.h"
 #include "support/address_lookup.h"
 
 namespace quorate::apps::page {
@@ -67,8 +67,8 @@ private:
     bool is_enabled_;
 };
 
-HttpResponse respond_to(const HttpRequest& request, const HostFilter& filter, Board& board) {
-    if (const std::string name = host_name_of(request.host); !filter.allows(name)) {
+http::Response respond_to(const http::Request& request, const HostFilter& filter, Board& board) {
+    if (const std::string name = host_name_of(request.field("host")); !filter.allows(name)) {
         return {403, "The Host header \"" + as_text(name) +
                          "\" is not allowed. If that is your name for this page or its reverse "
                          "proxy, start quorate page with --allow-host " +
@@ -82,7 +82,7 @@ HttpResponse respond_to(const HttpRequest& request, const HostFilter& filter, Bo
     if (request.path == "/data") {
         const auto shown = board.read();
         // A proxy that compresses the response prefixes the tag with W/.
-        const bool is_known = request.if_none_match.find(shown->tag) != std::string::npos;
+        const bool is_known = request.field("if-none-match").find(shown->tag) != std::string::npos;
         return {is_known ? 304U : 200U, shown->text, "application/json",
                 "ETag: " + shown->tag + "\r\n"};
     }
@@ -96,7 +96,7 @@ HttpResponse respond_to(const HttpRequest& request, const HostFilter& filter, Bo
 
 }  // namespace
 
-Server::Server(std::string url, std::unique_ptr<HttpServer> http)
+Server::Server(std::string url, std::unique_ptr<http::Server> http)
     : url_(std::move(url)), http_(std::move(http)) {}
 
 Server::~Server() = default;
@@ -106,12 +106,12 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board&
     auto listeners = listen_on(address);
     if (!listeners) return listeners.error();
     const auto handler = [&board, filter = HostFilter(*listeners, access),
-                          headers = common_headers(access)](const HttpRequest& request) {
-        HttpResponse response = respond_to(request, filter, board);
+                          headers = common_headers(access)](const http::Request& request) {
+        http::Response response = respond_to(request, filter, board);
         response.headers += headers;
         return response;
     };
-    auto http = HttpServer::start(std::move(listeners->sockets), handler);
+    auto http = http::Server::start(std::move(listeners->sockets), handler, {"the web server"});
     if (!http) return http.error();
     std::string url = "http://" + listeners->host + ':' + std::to_string(listeners->port) + '/';
     return std::unique_ptr<Server>(new Server(std::move(url), std::move(*http)));

@@ -3,7 +3,7 @@
 //   auto server = page::Server::start("127.0.0.1:8800", board);
 //   if (server) std::cout << (*server)->url() << '\n';
 //
-// Requests are handled on one thread, which inherits the signal mask of the starting thread.
+// Requests are handled on one thread, which blocks signals.
 #pragma once
 
 #include <memory>
@@ -13,9 +13,11 @@
 #include "apps/page/board.h"
 #include "quorate/result.h"
 
-namespace quorate::apps::page {
+namespace quorate::http {
+class Server;
+}
 
-class HttpServer;
+namespace quorate::apps::page {
 
 inline constexpr const char* default_address = "127.0.0.1:8800";
 
@@ -38,10 +40,10 @@ public:
     const std::string& url() const { return url_; }
 
 private:
-    Server(std::string url, std::unique_ptr<HttpServer> http);
+    Server(std::string url, std::unique_ptr<http::Server> http);
 
     const std::string url_;
-    const std::unique_ptr<HttpServer> http_;
+    const std::unique_ptr<http::Server> http_;
 };
 
 }  // namespace quorate::apps::page

@@ -1,4 +1,4 @@
-// Groups' metrics for Prometheus, through prometheus-cpp. In the library quorate::observe. Nothing
+// Groups' metrics for Prometheus. In the library quorate::observe. Nothing
 // runs until you start it.
 //
 //   auto server = quorate::MetricsServer::start("127.0.0.1:9464", {&feeder});
@@ -23,13 +23,13 @@ namespace [[gnu::visibility("default")]] quorate {
 
 class MetricsServer {
 public:
-    /// Answers HTTP requests for /metrics, on threads of its own. `address` is HOST:PORT; port 0
+    /// Answers HTTP requests for /metrics, on a thread of its own. `address` is HOST:PORT; port 0
     /// picks one. The groups must outlive it. Blocks for milliseconds.
     /// Errors: bad_argument (no address), cannot_bind, not_permitted (no threads or file descriptors
     /// are left).
     static Result<std::unique_ptr<MetricsServer>> start(const std::string& address,
                                                         std::vector<const Group*> groups);
-    /// Waits for requests under way.
+    /// Waits up to a second for requests under way.
     ~MetricsServer();
     MetricsServer(const MetricsServer&) = delete;
     MetricsServer& operator=(const MetricsServer&) = delete;

@@ -1,19 +1,10 @@
 #include "observe/metrics_text.h"
 
-#include <prometheus/text_serializer.h>
-
-#include <limits>
-#include <sstream>
-
 #include "quorate/metrics_server.h"
 
 namespace quorate::observe {
 
 namespace {
-
-using prometheus::ClientMetric;
-using prometheus::MetricFamily;
-using prometheus::MetricType;
 
 double in_seconds(Duration duration) {
     return std::chrono::duration<double>(duration).count();
@@ -27,36 +18,31 @@ public:
         family_.help = std::move(help);
         family_.type = type;
     }
-    using Labels = std::vector<ClientMetric::Label>;
+    using Labels = std::vector<MetricLabel>;
     void add(const NamedMetrics& of, double value, const Labels& labels = {}) {
-        ClientMetric& series = add_series(of, labels);
-        if (family_.type == MetricType::Counter) {
-            series.counter.value = value;
-        } else {
-            series.gauge.value = value;
-        }
+        family_.add(value, with_group(of, labels));
     }
     void add(const NamedMetrics& of, const DurationHistogram& histogram) {
-        ClientMetric& series = add_series(of, {});
+        std::uint64_t count = 0;
+        for (std::size_t i = 0; i < DurationHistogram::ranges; ++i) count += histogram.in_range(i);
+        family_.add(static_cast<double>(count), with_group(of, {}), "_count");
+        family_.add(in_seconds(histogram.sum()), with_group(of, {}), "_sum");
         std::uint64_t below = 0;
         for (std::size_t i = 0; i < DurationHistogram::ranges; ++i) {
             const bool last = i == DurationHistogram::bounds_ns.size();
             below += histogram.in_range(i);
-            series.histogram.bucket.push_back(
-                {below, last ? std::numeric_limits<double>::infinity()
-                             : in_seconds(Duration(DurationHistogram::bounds_ns[i]))});
+            const std::string bound =
+                last ? "+Inf"
+                     : metric_number(in_seconds(Duration(DurationHistogram::bounds_ns[i])));
+            family_.add(static_cast<double>(below), with_group(of, {{"le", bound}}), "_bucket");
         }
-        series.histogram.sample_count = below;
-        series.histogram.sample_sum = in_seconds(histogram.sum());
     }
     MetricFamily finish() && { return std::move(family_); }
 
 private:
-    ClientMetric& add_series(const NamedMetrics& of, const Labels& labels) {
-        ClientMetric& series = family_.metric.emplace_back();
-        series.label.push_back({"group", of.group});
-        series.label.insert(series.label.end(), labels.begin(), labels.end());
-        return series;
+    static Labels with_group(const NamedMetrics& of, Labels labels) {
+        labels.insert(labels.begin(), MetricLabel{"group", of.group});
+        return labels;
     }
     MetricFamily family_;
 };
@@ -222,21 +208,21 @@ MetricFamily describe_metric(const ServerMetric& metric) {
     MetricFamily family;
     family.name = metric.name;
     family.help = metric.meaning;
-    ClientMetric& series = family.metric.emplace_back();
-    for (const Property& label : metric.labels) series.label.push_back({label.name, label.value});
+    std::vector<MetricLabel> labels;
+    for (const Property& label : metric.labels) labels.push_back({label.name, label.value});
     switch (metric.kind) {
         case ServerMetric::Kind::gauge:
             family.type = MetricType::Gauge;
-            series.gauge.value = metric.value;
+            family.add(metric.value, labels);
             break;
         case ServerMetric::Kind::counter:
             family.type = MetricType::Counter;
-            series.counter.value = metric.value;
+            family.add(metric.value, labels);
             break;
         case ServerMetric::Kind::summary:
             family.type = MetricType::Summary;
-            series.summary.sample_sum = metric.value;
-            series.summary.sample_count = metric.count;
+            family.add(static_cast<double>(metric.count), labels, "_count");
+            family.add(metric.value, labels, "_sum");
             break;
     }
     return family;
@@ -247,9 +233,7 @@ MetricFamily describe_metric(const ServerMetric& metric) {
 namespace quorate {
 
 std::string prometheus_text(const std::string& group, const GroupMetrics& metrics) {
-    std::ostringstream text;
-    prometheus::TextSerializer().Serialize(text, observe::describe_metrics({{group, metrics}}));
-    return text.str();
+    return observe::exposition_text(observe::describe_metrics({{group, metrics}}));
 }
 
 }  // namespace quorate

@@ -1,11 +1,10 @@
-// GroupMetrics as prometheus-cpp's families. For src/observe alone.
+// GroupMetrics as Prometheus's families. For src/observe alone.
 #pragma once
-
-#include <prometheus/metric_family.h>
 
 #include <string>
 #include <vector>
 
+#include "observe/metric_family.h"
 #include "quorate/metrics.h"
 #include "quorate/zookeeper.h"
 
@@ -17,8 +16,8 @@ struct NamedMetrics {
 };
 
 /// One family a metric, with one series a group (and a peer, a cause, …) in it.
-std::vector<prometheus::MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all);
+std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all);
 /// Without a prefix and without labels, as Apache's server has them: dashboards ask for these.
-prometheus::MetricFamily describe_metric(const ServerMetric& metric);
+MetricFamily describe_metric(const ServerMetric& metric);
 
 }  // namespace quorate::observe

@@ -19,6 +19,8 @@ ALLOWED = {
     # The log to bytes: whoever sends it, and whoever keeps it.
     "codec": {"base", "raft", "registry", "consensus"},
     "wire": {"base", "raft", "registry", "consensus", "codec"},
+    # The web server of the metrics and the live page. The executable links it too.
+    "http": {"io"},
     "net": {"base", "io", "wire"},
     "storage": {"base", "io", "raft", "consensus", "codec"},
     "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage"},
@@ -32,7 +34,7 @@ ALLOWED = {
     # Stand on the public headers alone, as what users write does.
     "recipes": set(),
     # Stands beside a group: asks members over the network, and shows what Group's own queries tell.
-    "observe": {"base", "registry", "io", "wire", "net"},
+    "observe": {"base", "registry", "io", "wire", "net", "http"},
     # A client of two ensembles, which copies a tree from one to the other.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
@@ -104,7 +106,7 @@ def main(root: pathlib.Path) -> int:
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 include = INCLUDE.match(line)
                 target = module_of(include.group(1)) if include else None
-                if target in ALLOWED and (folder, target) != ("apps", "support"):
+                if target in ALLOWED and (folder, target) not in {("apps", "support"), ("apps", "http")}:
                     problems.append(f"{path.relative_to(root)}:{number}: {folder} include only "
                                     f"include/quorate, not {include.group(1)}")
     if seen < 20:

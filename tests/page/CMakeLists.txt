@@ -4,7 +4,7 @@ find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
 if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()
-set(kinds data server standby terminal)
+set(kinds data metrics server standby terminal)
 if(NOT QUORATE_SANITIZE)
   list(APPEND kinds browser)  # to the server's memory, a browser is no different
 endif()

@@ -137,6 +137,14 @@ def test_a_new_client_displaces_the_idlest_at_the_limit(plant: Plant, ada: Membe
 def test_rejects_invalid_requests_and_closes_the_connection(plant: Plant, ada: Member) -> None:
     page = plant.page()
     for request, status in {b"\x16\x03\x01 TLS\r\n\r\n": b"400",
+                            b"\x16\x03\x01": b"400",
+                            b"\r\n\r\n": b"400",
+                            b"GET /\r\n\r\n": b"400",
+                            b"GET / HTTP/1.1\r\nNoColon\r\n\r\n": b"400",
+                            b"GET / HTTP/1.1\r\nA: b\rC: d\r\n\r\n": b"400",
+                            b"GET / HTTP/1.1\r\nContent-Length : 5\r\n\r\n": b"400",
+                            b"GET / HTTP/1.1\r\nHost: localhost:1\r\nHost: b\r\n\r\n": b"400",
+                            b"POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + GET: b"405",
                             b"GET / HTTP/1.1\r\nCookie: " + b"x" * 40000 + b"\r\n\r\n": b"431",
                             b"POST / HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(GET) + GET: b"405"}.items():
         with connect(page) as client:
@@ -192,13 +200,6 @@ def test_names_a_missing_permission() -> None:
     assert status == 69 and "CAP_NET_BIND_SERVICE" in errors, errors
     status, errors = failure_of(*unprivileged, *MEMBER, "--metrics", "127.0.0.1:80")
     assert status == 69 and "Permission denied" in errors, errors
-
-
-@needs_ipv6
-def test_metrics_serve_ipv6_or_name_the_cause() -> None:
-    status, errors = failure_of(*MEMBER, "--metrics", "[::1]:0")
-    # The outcome depends on how the distribution has built civetweb.
-    assert status == 0 or (status == 69 and "supports only IPv4" in errors and "--metrics" in errors), errors
 
 
 def test_metrics_listen_on_a_localhost_that_resolves_only_to_ipv6(plant: Plant, tmp_path: Path) -> None:

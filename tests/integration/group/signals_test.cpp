@@ -112,7 +112,7 @@ TEST(Signals, are_blocked_in_every_thread_that_the_library_starts) {
     ASSERT_TRUE(metrics);
     const auto inspector = Inspector::open({.endpoint = endpoint, .security = keys.security()});
     ASSERT_TRUE(inspector);
-    EXPECT_GE(threads_of_this_process().size(), hosts_own.size() + 10);
+    EXPECT_GE(threads_of_this_process().size(), hosts_own.size() + 8);
     EXPECT_EQ(takers_of_signals(hosts_own), "");
     ASSERT_TRUE(await([] { return blocked_at_look_up != 0; })) << "or it blocks none at all";
     EXPECT_EQ(blocked_at_look_up & all_signals(), all_signals());
@@ -128,8 +128,7 @@ TEST(Signals, what_the_host_does_with_a_broken_pipe_stays_as_it_is) {
     {
         const auto metrics = MetricsServer::start("127.0.0.1:0", {});
         ASSERT_TRUE(metrics);
-        // Its threads have all come to work by then.
-        ASSERT_TRUE(eventually([] { return threads_named("civetweb-worker") == 2; }));
+        ASSERT_TRUE(eventually([] { return threads_named("q:http") == 1; }));
         struct sigaction now {};
         ASSERT_EQ(sigaction(SIGPIPE, nullptr, &now), 0);
         EXPECT_EQ(now.sa_handler, note_signal);

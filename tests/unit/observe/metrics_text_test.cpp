@@ -74,6 +74,18 @@ TEST(PrometheusText, NamesPeersWhateverTheyAreCalledAndLeavesOutWhatWasNotMeasur
               std::string::npos);
 }
 
+TEST(PrometheusText, KeepsTheSpellingOfBucketBounds) {
+    const std::string text = prometheus_text("feeder.A", sample());
+    for (const char* bound : {"le=\"2.5e-05\"", "le=\"0.0001\"", "le=\"0.1\"", "le=\"1\""}) {
+        EXPECT_NE(text.find(bound), std::string::npos) << bound;
+    }
+}
+
+TEST(PrometheusText, EscapesLabelValues) {
+    EXPECT_TRUE(
+        holds_line(prometheus_text("a\\b\nc", sample()), R"(quorate_term{group="a\\b\nc"} 7)"));
+}
+
 TEST(MetricsServer, RefusesWhatIsNoAddress) {
     for (const char* address : {"", "9464", "localhost", "127.0.0.1:x"}) {
         const auto started = MetricsServer::start(address, {});

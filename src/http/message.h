@@ -1,0 +1,43 @@
+// Parses HTTP/1.x request heads and serializes responses (RFC 9112). Does no I/O.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::http {
+
+struct Request {
+    std::string method;
+    /// Percent-decoded, and without the query, repeated slashes or dot segments
+    std::string path;
+    /// By lower-case name. The values of a repeated field are joined with commas.
+    std::map<std::string, std::string> fields;
+    /// False if the client wants to close the connection, or announces a body. The server reads no
+    /// body, so it cannot find the request that follows one.
+    bool keep_alive = false;
+
+    /// Returns the field with the lower-case `name`, or an empty string if it is absent.
+    std::string field(const std::string& name) const;
+    /// Returns true if the field `name` lists `token`, unless it has a weight of zero ("gzip;q=0").
+    bool lists(const std::string& name, std::string_view token) const;
+};
+
+struct Response {
+    unsigned status = 200;
+    std::string body;  ///< not sent with status 304 or in response to HEAD
+    std::string type = "text/plain; charset=utf-8";
+    std::string headers = {};  ///< further header lines, each ending in CRLF
+};
+
+/// Returns the size of the head at the start of `input`, including its empty line, or npos if it is
+/// incomplete. Lines may end in a bare LF. A byte that no head may contain also ends the head, so
+/// that a client of another protocol, such as TLS, is rejected at once. `searched` is the length of
+/// a prefix for which an earlier call returned npos.
+std::size_t head_size(std::string_view input, std::size_t searched);
+/// Returns the request in a head that head_size() has delimited, or nullopt if it is malformed.
+std::optional<Request> parse_request(std::string_view head);
+std::string serialize(const Response& response, bool keep_alive, bool is_head);
+
+}  // namespace quorate::http

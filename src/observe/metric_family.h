@@ -1,0 +1,34 @@
+// Writes Prometheus's text exposition format, version 0.0.4.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::observe {
+
+enum class MetricType { Counter, Gauge, Summary, Histogram };
+
+struct MetricLabel {
+    std::string name;
+    std::string value;
+};
+
+/// All samples of one metric.
+struct MetricFamily {
+    std::string name;
+    std::string help;
+    MetricType type = MetricType::Gauge;
+    std::string samples = {};  ///< one line each
+
+    /// Appends a sample, whose name is `name` followed by `suffix`.
+    void add(double value, const std::vector<MetricLabel>& labels = {},
+             std::string_view suffix = {});
+};
+
+/// Returns `value` with at most 16 digits, in any locale. The spelling must stay stable, because a
+/// bucket's bound is a label, and thus identifies a stored series.
+std::string metric_number(double value);
+std::string exposition_text(const std::vector<MetricFamily>& families);
+
+}  // namespace quorate::observe
