@@ -4,17 +4,26 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/apps/page/[^/]*$")
 list(APPEND sources page/page_command.cpp)
 
+# This code parses options and formats output; the hot paths are in the library. -O1 shortens a user's first build.
+add_compile_options($<$<CONFIG:Release>:-O1>)
+
 include(reading.cmake)
 list(REMOVE_ITEM sources ${reading})
 
 add_subdirectory(page)
 
 add_library(quorate_apps STATIC ${sources})
-target_link_libraries(quorate_apps PUBLIC quorate_reading quorate_live_page quorate::observe quorate_bench PRIVATE quorate_flags)
+target_link_libraries(quorate_apps PUBLIC quorate_reading quorate_live_page quorate::observe PRIVATE quorate_flags)
 
 add_executable(quorate_cli main.cpp)
 set_target_properties(quorate_cli PROPERTIES OUTPUT_NAME quorate)
 target_link_libraries(quorate_cli PRIVATE quorate_apps quorate_flags)
+
+# The program that `quorate bench` executes. Some benchmarks start quorate.
+add_executable(quorate_bench_cli bench/main.cpp)
+set_target_properties(quorate_bench_cli PROPERTIES OUTPUT_NAME quorate-bench)
+target_link_libraries(quorate_bench_cli PRIVATE quorate_bench quorate_apps quorate_flags)
+add_dependencies(quorate_bench_cli quorate_cli)
 
 # The manual pages and the bash completion script are generated from the subcommand tables by a program that runs during
 # the build. They are skipped in a cross build that has no emulator to run that program.
@@ -30,6 +39,4 @@ add_custom_command(OUTPUT ${pages}/quorate
                    COMMAND quorate_pages ${pages}
                    COMMAND gzip -9nr ${pages}/man1
                    DEPENDS quorate_pages VERBATIM)
-add_custom_target(quorate_manual DEPENDS ${pages}/quorate)
-# Building the executable also builds the pages, because the install step needs both.
-add_dependencies(quorate_cli quorate_manual)
+add_custom_target(quorate_manual ALL DEPENDS ${pages}/quorate)

@@ -1,18 +1,12 @@
-// quorate SUBCOMMAND …: finds the subcommand and turns whatever goes wrong into an exit code.
-#include <fcntl.h>
-#include <unistd.h>
-
+// quorate SUBCOMMAND …: finds the subcommand and runs it.
 #include <algorithm>
-#include <cerrno>
-#include <exception>
 #include <iostream>
 #include <string_view>
-#include <system_error>
 
 #include "apps/common/encoding.h"
 #include "apps/common/nearest.h"
+#include "apps/common/program_main.h"
 #include "apps/subcommands.h"
-#include "quorate/safety.h"
 #include "quorate/version.h"
 
 namespace quorate::apps {
@@ -38,30 +32,6 @@ void print_usage(std::ostream& out) {
     out << "\nRun quorate SUBCOMMAND --help for a subcommand's options and examples.\n"
            "\nExit status:\n"
         << list_exit_statuses({std::begin(exit_statuses), std::end(exit_statuses)});
-}
-
-/// A broken invariant ends the process with its sentence and an exit code, not with an abort.
-void end_on_broken_invariant(std::string_view where, std::string_view what) {
-    const std::string line =
-        "quorate: internal error at " + std::string(where) + ": " + std::string(what) + '\n';
-    (void)!write(STDERR_FILENO, line.data(), line.size());
-    _exit(exit_internal);
-}
-
-/// Who was started with a standard descriptor closed would give its number to something else.
-void open_standard_descriptors() {
-    int fd = STDIN_FILENO;
-    while (fd >= STDIN_FILENO && fd <= STDERR_FILENO) fd = open("/dev/null", O_RDWR);
-    if (fd > STDERR_FILENO) close(fd);
-}
-
-/// Whoever asked something must not take half an answer, or none, for the whole.
-bool all_was_written() {
-    errno = 0;
-    if (std::cout.flush()) return true;
-    const std::string why = errno != 0 ? ": " + std::generic_category().message(errno) : "";
-    complain("", "cannot write to standard output" + why);
-    return false;
 }
 
 int run(const Arguments& arguments) {
@@ -94,14 +64,5 @@ int run(const Arguments& arguments) {
 }  // namespace quorate::apps
 
 int main(int argc, char** argv) {
-    using namespace quorate::apps;
-    open_standard_descriptors();
-    quorate::set_check_handler(end_on_broken_invariant);
-    try {
-        const int code = run(argc > 0 ? Arguments(argv + 1, argv + argc) : Arguments());
-        return code == exit_ok && !all_was_written() ? exit_output : code;
-    } catch (const std::exception& exception) {
-        complain("", std::string("internal error: ") + exception.what());
-        return exit_internal;
-    }
+    return quorate::apps::program_main(argc, argv, quorate::apps::run);
 }

@@ -1,5 +1,5 @@
 # The benchmarks of `quorate bench`, and their baselines: the same message patterns on bare libzmq.
-# Like the rest of the executable, this library uses only the public headers in include/quorate.
+# Like the executable, this library uses only the public headers in include/quorate.
 file(GLOB measurements CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 file(GLOB processes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bare/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/member/*.cpp)
 add_library(quorate_bench STATIC ${measurements} ${processes})
@@ -28,7 +28,7 @@ add_dependencies(quorate_bench quorate_bench_disk)
 
 target_include_directories(quorate_bench PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_bench PUBLIC quorate::quorate quorate_hosts
-                                    PRIVATE PkgConfig::ZMQ Threads::Threads quorate_flags)
+                                    PRIVATE PkgConfig::QUORATE_ZMQ Threads::Threads quorate_flags)
 
 # The ZooKeeper client of the registry-zookeeper and serve benchmarks. Built only if libzookeeper-mt-dev is installed.
 find_library(ZOOKEEPER zookeeper_mt)

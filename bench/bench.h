@@ -5,7 +5,7 @@
 //   echo->run(*bench::find_profile("lan"), [](const bench::Figure& figure) { print(figure); });
 //
 // A measurement blocks for seconds to minutes, starts processes of this very executable (they are
-// `quorate bench --worker …`, see run_worker) and ends them. It throws Failed when one of them does
+// `quorate-bench --worker …`, see run_worker) and ends them. It throws Failed when one of them does
 // not do its part.
 #pragma once
 

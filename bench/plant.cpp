@@ -101,7 +101,7 @@ void Plant::start_quorate(std::size_t host, const std::string& subcommand,
 
 void Plant::start(std::size_t host, const std::string& options) {
     start_quorate(host, "run",
-                  options + " -- '" + executable_ + "' bench --worker controller '" + folder_ +
+                  options + " -- '" + executable_ + "-bench' --worker controller '" + folder_ +
                       "/acts' " + std::to_string(host));
 }
 

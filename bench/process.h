@@ -1,6 +1,6 @@
 // A process of this very executable, or of a program beside it, spoken with by lines.
 //
-//   Process node({"bench", "--worker", "bouncer", "4711"});
+//   Process node({"--worker", "bouncer", "4711"});
 //   node.say("ping 100");
 //   const std::string samples = node.expect("samples", 10s);   // what follows that word
 //

@@ -1,6 +1,7 @@
 // What there is to measure, under which timings, and as which process.
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -13,6 +14,7 @@
 #include "bench/bench.h"
 #include "bench/measurements.h"
 #include "bench/member/member_worker.h"
+#include "bench/names.h"
 #include "bench/plant.h"
 
 namespace quorate::bench {
@@ -26,7 +28,7 @@ const Profile all_profiles[] = {
     {"riaps", Timing::riaps()},
 };
 
-const Measurement all_measurements[] = {
+constexpr Measurement all_measurements[] = {
     {"send-leader-echo", "round-trip time of a 256-byte message to the leader",
      measure_send_leader_echo},
     {"broadcast", "throughput of 256-byte messages to a group of 5", measure_broadcast},
@@ -97,6 +99,8 @@ const Measurement all_measurements[] = {
      measure_wal_append},
     {"recovery", "time to load a log of a million entries from disk", measure_recovery},
 };
+static_assert(std::ranges::equal(all_measurements, names, {}, &Measurement::name),
+              "bench/names.h must list the same benchmarks");
 
 using Worker = void (*)(const std::vector<std::string>&);
 const std::map<std::string, Worker>& workers() {

@@ -107,7 +107,7 @@ public:
     }
 
 private:
-    Plant plant_{std::filesystem::read_symlink("/proc/self/exe")};
+    Plant plant_{program_beside("quorate")};
     Duration heartbeat_;
     std::string options_;
 };

@@ -88,10 +88,10 @@ ZooKeeperServers::~ZooKeeperServers() {
 
 void ZooKeeperServers::start(std::size_t number) {
     const std::string config = (folder_ / std::to_string(number + 1) / "zoo.cfg").string();
-    const std::string run =
-        whose_ == Whose::ours ? std::filesystem::read_symlink("/proc/self/exe").string() + " serve "
-                              : std::string("java -cp ") + jar +
-                                    " org.apache.zookeeper.server.quorum.QuorumPeerMain ";
+    const std::string run = whose_ == Whose::ours
+                                ? program_beside("quorate") + " serve "
+                                : std::string("java -cp ") + jar +
+                                      " org.apache.zookeeper.server.quorum.QuorumPeerMain ";
     servers_[number] = Process({"-c", "exec " + run + config + " > /dev/null 2>&1"}, "/bin/sh");
 }
 

@@ -5,10 +5,21 @@ if(NOT PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
 endif()
 
+# A subproject inherits its parent's directory settings. The parent's headers must not hide ours, such as base/time.h,
+# and its rules for its own code must not break ours.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set_directory_properties(PROPERTIES INCLUDE_DIRECTORIES "")
+  set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
+  add_compile_options(-Wno-error "$<$<COMPILE_LANGUAGE:CXX>:-fexceptions;-frtti>")
+endif()
+
 # The interface target quorate_flags carries the flags for every target of the project.
 add_library(quorate_flags INTERFACE)
-target_compile_options(quorate_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
-                                               -Werror)
+target_compile_options(quorate_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
+target_include_directories(quorate_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
+if(QUORATE_WERROR)
+  target_compile_options(quorate_flags INTERFACE -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   # g++ 12 reports false positives when it optimizes: -Wrestrict on string concatenation (GCC bug 105651), and
   # -Wmaybe-uninitialized on moved std::optional and std::variant under the sanitizers (105562).
@@ -54,9 +65,9 @@ endif()
 set(CMAKE_CXX_VISIBILITY_PRESET hidden)
 set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+find_program(QUORATE_CCACHE ccache)
+if(QUORATE_CCACHE AND NOT DEFINED CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${QUORATE_CCACHE})
   # Relative paths let clones and worktrees share cached objects. g++ does not remap the paths in sanitizer reports, which
   # may therefore name another checkout. Debug builds keep absolute paths, so that a debugger finds the sources.
   if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")

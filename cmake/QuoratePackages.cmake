@@ -1,14 +1,14 @@
 # Defines the Debian packages. `cpack -G DEB` in the build folder packages what is already built. The target `packages`
 # first builds exactly the files that the packages contain.
-#   libquorate0      libquorate.so.0 and libquorate_observe.so.0
+#   libquorateABI    libquorate.so.ABI and libquorate_observe.so.ABI, where ABI is a version such as 0.2
 #   libquorate-dev   the headers, and the package files for CMake and pkg-config
-#   libquorate-testing0  libquorate_testing.so.0; only libquorate-dev depends on it
-#   quorate          the executable with its systemd units, alert rules, tab completion and manual pages
+#   libquorate-testingABI  libquorate_testing.so.ABI; only libquorate-dev depends on it
+#   quorate          the executable with its benchmarks, systemd units, alert rules, tab completion and manual pages
 #   python3-quorate  the Python package, if it is built; it contains its own copy of the library
 #   quorate-doc      the manual and the examples
 # If Apache's ZooKeeper C library is installed, there are two more packages. They are separate so that the other
 # packages do not depend on that library:
-#   libquorate-ensemble0     libquorate_ensemble.so.0
+#   libquorate-ensembleABI   libquorate_ensemble.so.ABI
 #   libquorate-ensemble-dev  its development files
 set(folder ${PROJECT_BINARY_DIR}/packages)
 set(libdir lib/${CMAKE_LIBRARY_ARCHITECTURE})
@@ -73,7 +73,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 # quorate_package(COMPONENT NAME SECTION SUMMARY WHAT) defines the package NAME for an install component. WHAT is the
 # last paragraph of the package's description.
-set(library_package libquorate${PROJECT_VERSION_MAJOR})
+set(library_package libquorate${quorate_abi})
 macro(quorate_package component name section summary what)
   list(APPEND CPACK_COMPONENTS_ALL ${component})
   string(TOUPPER ${component} prefix)
@@ -93,7 +93,7 @@ quorate_package(library ${library_package} libs "Raft-based coordination for rea
                 "This package contains the shared libraries.")
 quorate_package(development libquorate-dev libdevel "Raft-based coordination for real-time components (headers)"
                 "This package contains the development files.")
-set(testing_package libquorate-testing${PROJECT_VERSION_MAJOR})
+set(testing_package libquorate-testing${quorate_abi})
 quorate_package(testing ${testing_package} libs "Raft-based coordination for real-time components (test kit)"
                 "This package contains the simulated cluster for testing components.")
 quorate_package(command quorate net "Raft-based coordination for real-time components (command)"
@@ -109,7 +109,7 @@ set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
     "${library_package} ${same_version}, ${testing_package} ${same_version}, libcapnp-dev")
 set(CPACK_DEBIAN_TESTING_PACKAGE_DEPENDS "${library_package} ${same_version}")
 if(ensemble)
-  set(ensemble_package libquorate-ensemble${PROJECT_VERSION_MAJOR})
+  set(ensemble_package libquorate-ensemble${quorate_abi})
   quorate_package(ensemble ${ensemble_package} libs "Quorate's registry and lock API on a ZooKeeper ensemble"
                   "This package contains the shared library.")
   quorate_package(ensemble_development libquorate-ensemble-dev libdevel
@@ -156,6 +156,6 @@ include(CPack)
 
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
                   COMMENT "Creating the Debian packages" VERBATIM)
-# Building quorate_to_install, as script/demo does, is then enough for cpack. The shared libraries only add a link step.
+# Building quorate_to_install is then enough for cpack. The shared libraries only add a link step.
 add_dependencies(quorate_to_install ${libraries} quorate_testing_shared ${ensemble})
 add_dependencies(packages quorate_to_install)

@@ -1,6 +1,6 @@
 # Small programs for users to copy from. They use only the library's public headers.
 # A copy of this folder is a standalone project that builds the programs against an installed Quorate.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   project(quorate_examples LANGUAGES C CXX)
   find_package(quorate REQUIRED)
@@ -11,7 +11,7 @@ else()
 endif()
 
 file(GLOB examples CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-find_package(Boost 1.74 QUIET)  # for the Boost.Asio headers
+find_package(Boost 1.74 CONFIG QUIET)  # for the Boost.Asio headers
 if(NOT Boost_FOUND)
   message(STATUS "The example coroutines is not built: it needs Boost 1.74 or later (libboost-dev)")
   list(FILTER examples EXCLUDE REGEX "/coroutines\\.cpp$")

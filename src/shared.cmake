@@ -10,9 +10,9 @@ function(quorate_shared_libraries library observe testing)
     target_sources(${library} PRIVATE $<TARGET_OBJECTS:quorate_${module}>)
   endforeach()
   target_link_libraries(${library} PUBLIC CapnProto::capnp
-                                   PRIVATE PkgConfig::ZMQ PkgConfig::SODIUM Threads::Threads)
-  if(OPENSSL_FOUND)
-    target_link_libraries(${library} PRIVATE ${quorate_tls} PkgConfig::CRYPTO)
+                                   PRIVATE PkgConfig::QUORATE_ZMQ PkgConfig::QUORATE_SODIUM Threads::Threads)
+  if(QUORATE_OPENSSL_FOUND)
+    target_link_libraries(${library} PRIVATE ${quorate_tls} PkgConfig::QUORATE_CRYPTO)
   endif()
   quorate_public_headers(${library} PUBLIC)
 
@@ -20,8 +20,8 @@ function(quorate_shared_libraries library observe testing)
   add_library(${observe} SHARED)
   target_sources(${observe} PRIVATE $<TARGET_OBJECTS:quorate_observe>)
   target_link_libraries(${observe} PUBLIC ${library}
-                                   PRIVATE quorate_net quorate_zookeeper PkgConfig::ZMQ PkgConfig::PROMETHEUS
-                                           civetweb-cpp spdlog::spdlog)
+                                   PRIVATE quorate_net quorate_zookeeper quorate_http PkgConfig::QUORATE_ZMQ
+                                           ${QUORATE_ZLIB_LDFLAGS})
   target_link_options(${observe} PRIVATE -Wl,--exclude-libs,ALL)
 
   # The test kit and the ensemble library also link hidden copies of the internal modules.
@@ -42,7 +42,7 @@ function(quorate_shared_libraries library observe testing)
   set_target_properties(${observe} PROPERTIES OUTPUT_NAME quorate_observe EXPORT_NAME observe)
   foreach(each IN ITEMS ${library} ${observe} ${testing} ${ensemble})
     set_target_properties(${each} PROPERTIES LINKER_LANGUAGE CXX LINK_DEPENDS ${exports}
-                          VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}
+                          VERSION ${PROJECT_VERSION} SOVERSION ${quorate_abi}
                           INSTALL_RPATH $ORIGIN)
     target_link_options(${each} PRIVATE -Wl,--version-script=${exports} -Wl,--no-undefined)
   endforeach()

@@ -5,7 +5,7 @@ namespace quorate::bench::bare {
 std::vector<std::string> worker_arguments(const std::string& kind,
                                           const std::vector<std::string>& first,
                                           const std::vector<Port>& ports) {
-    std::vector<std::string> arguments = {"bench", "--worker", kind};
+    std::vector<std::string> arguments = {"--worker", kind};
     arguments.insert(arguments.end(), first.begin(), first.end());
     for (const Port port : ports) arguments.push_back(std::to_string(port));
     return arguments;

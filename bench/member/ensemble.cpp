@@ -79,7 +79,7 @@ Process Ensemble::start(std::size_t index) const {
                                           std::string(to_string(mode_))};
     for (const Port port : ports_) arguments.push_back(std::to_string(port));
     if (mode_ == MemberMode::python) return start_python("-m quorate._bench", arguments);
-    arguments.insert(arguments.begin(), {"bench", "--worker", "member"});
+    arguments.insert(arguments.begin(), {"--worker", "member"});
     return Process(arguments);
 }
 

@@ -1,7 +1,9 @@
 #include "observe/scrape_handler.h"
 
 #include <strings.h>
+#ifdef QUORATE_HAS_ZLIB
 #include <zlib.h>
+#endif
 
 #include <algorithm>
 #include <cmath>
@@ -14,8 +16,9 @@ namespace {
 constexpr std::chrono::seconds quantile_window{60};
 constexpr std::size_t max_recent_scrapes = 256;
 
-/// Compresses the body, or leaves the response unchanged if zlib fails.
-void apply_gzip(http::Response& response) {
+/// Compresses the body, or leaves the response unchanged if zlib fails or was not found.
+void apply_gzip([[maybe_unused]] http::Response& response) {
+#ifdef QUORATE_HAS_ZLIB
     constexpr int gzip_window = MAX_WBITS + 16;
     constexpr int memory_level = 8;
     z_stream stream{};
@@ -33,6 +36,7 @@ void apply_gzip(http::Response& response) {
         response.headers += "Content-Encoding: gzip\r\n";
     }
     deflateEnd(&stream);
+#endif
 }
 
 }  // namespace

@@ -7,11 +7,11 @@ from machines import SOURCES, Machine, output_of
 
 CORE = {"libc6", "libstdc++6", "libzmq5", "libsodium23", "libssl3", "libcapnp-0.9.2"}
 NEEDS = {
-    "libquorate0": CORE,
-    "libquorate-dev": {"libquorate0", "libquorate-testing0", "libcapnp-dev"},
-    "libquorate-testing0": {"libquorate0"},
-    "libquorate-ensemble0": {"libquorate0", "libzookeeper-mt2"},
-    "libquorate-ensemble-dev": {"libquorate-ensemble0", "libquorate-dev"},
+    "libquorate0.2": CORE,
+    "libquorate-dev": {"libquorate0.2", "libquorate-testing0.2", "libcapnp-dev"},
+    "libquorate-testing0.2": {"libquorate0.2"},
+    "libquorate-ensemble0.2": {"libquorate0.2", "libzookeeper-mt2"},
+    "libquorate-ensemble-dev": {"libquorate-ensemble0.2", "libquorate-dev"},
     "quorate": CORE | {"libboost-program-options1.74.0"},
     "python3-quorate": CORE | {"python3"},
     "quorate-doc": set(),

@@ -11,7 +11,7 @@ quorate_test(blackbox SOURCES ${blackbox_tests} LINK test_process own_network LA
                   DataDirectory.that_is_full*)
 target_compile_definitions(blackbox PRIVATE QUORATE_ROLLING_RESTART="${PROJECT_SOURCE_DIR}/examples/rolling_restart.sh"
                                             QUORATE_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate@.service")
-add_dependencies(blackbox quorate_cli)
+add_dependencies(blackbox quorate_cli quorate_bench_cli)
 
 # What docs/reference/command_line.md, manual pages and tab completion say against what the executable does, and what it could say.
 quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
@@ -25,4 +25,4 @@ quorate_test(every_kill SOURCES every_kill.cpp LINK test_process own_network LAB
 add_dependencies(every_kill quorate_cli)
 
 quorate_test(bench_control_loop SOURCES bench_control_loop.cpp LINK test_process own_network LABELS blackbox.slow)
-add_dependencies(bench_control_loop quorate_cli)
+add_dependencies(bench_control_loop quorate_bench_cli)

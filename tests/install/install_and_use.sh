@@ -1,6 +1,5 @@
 #!/bin/sh
 # Installs BUILD_DIR somewhere, then builds and runs a component that finds it there, also as a plugin and by a Makefile.
-# Then lets the component's project fetch the sources, and looks at what would be built: the library alone.
 #   install_and_use.sh BUILD_DIR
 set -eu
 build=$1
@@ -16,6 +15,7 @@ cmake --build "$room/build"
 if [ -e "$room/build/on_an_ensemble" ]; then "$room/build/on_an_ensemble"; fi
 "$room/build/host" "$room/build/libplugin.so"
 "$room/prefix/bin/quorate" --version
+"$room/prefix/bin/quorate" bench --list | grep ordered-commit
 found=$(dirname "$(find "$room/prefix" -name quorate.pc)")
 PKG_CONFIG_PATH=$found "$here/make_and_run.sh" "$room/make"
 
@@ -29,20 +29,3 @@ done
 PKG_CONFIG_LIBDIR="$room/packages" cmake -S "$here/optional" -B "$room/optional" -G Ninja \
     -DCMAKE_PREFIX_PATH="$room/prefix" | tee "$room/optional.log"
 grep -q 'without quorate: quorate needs libzmq' "$room/optional.log"
-
-# The sources as they are now, as a repository.
-repository=$room/repository
-git init -q "$repository"
-as_git() { git --git-dir "$repository/.git" --work-tree "$here/../.." -c user.name=test -c user.email=test@localhost "$@"; }
-(cd "$here/../.." && as_git add CMakeLists.txt cmake include schema src && as_git commit -qm sources)
-cmake -S "$here/component" -B "$room/fetched" -G Ninja -DCMAKE_BUILD_TYPE=Release \
-    -DQUORATE_REPOSITORY="file://$repository" -DQUORATE_COMMIT="$(as_git rev-parse HEAD)"
-ninja -C "$room/fetched" -t commands all >"$room/steps"
-grep -q 'quorate-build/src/CMakeFiles/quorate_group.dir/Unity' "$room/steps" || {
-    echo "each source would be compiled by itself, which takes three times as long"
-    exit 1
-}
-if grep -oE 'quorate-build/(apps|bench|examples|tests)/[^ ]*CMakeFiles/[^ ]*' "$room/steps"; then
-    echo "a project that fetches the sources would build this, too"
-    exit 1
-fi

@@ -7,7 +7,7 @@ folder=$1
 shift
 mkdir "$folder"
 cp "$here/makefile/Makefile" "$here/component/observed.cpp" "$here/component/simulated.cpp" "$folder"
-awk '/^```cpp$/ { inside = 1; next } /^```$/ && inside { exit } inside' "$here/../../README.md" >"$folder/relay.cpp"
+"$here/readme_program.sh" >"$folder/relay.cpp"
 make -C "$folder" "$@"
 "$folder/observed"
 "$folder/simulated"

@@ -20,10 +20,10 @@ files() { (cd "$root" && find . -path ./var/lib/dpkg -prune -o ! -type d -print 
 before=$(files)
 in_root --install "$room"/packed/*.deb
 
-libdir=$(dirname "$(find "$root/usr" -name 'libquorate.so.0')")
+libdir=$(dirname "$(find "$root/usr" -name 'libquorate.so.0.2')")
 export LD_LIBRARY_PATH="$libdir" PKG_CONFIG_PATH="$libdir/pkgconfig"
 "$here/make_and_run.sh" "$room/make" PKG_CONFIG="pkg-config --define-variable=prefix=$root/usr"
-readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate.so.0'
+readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate.so.0.2'
 if readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate_testing'; then exit 1; fi
 cmake -S "$here/component" -B "$room/component" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
 cmake --build "$room/component" --target component
@@ -41,7 +41,7 @@ for folder in docs examples; do diff -r -x __pycache__ "$here/../../$folder" "$m
 cmake -S "$manual/examples" -B "$room/examples" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
 cmake --build "$room/examples" --target example_lock example_tests
 "$room/examples/example_tests"
-readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0'
+readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.2'
 
 "$here/shown_symbols.sh" "$root/usr"
 
@@ -50,6 +50,7 @@ if ls "$room"/packed/python3-quorate_*.deb >/dev/null 2>&1; then
 fi
 
 "$root/usr/bin/quorate" --version
+"$root/usr/bin/quorate" bench --list | grep ordered-commit
 gzip -dc "$root/usr/share/man/man1/quorate-member.1.gz" | grep -q 'data\\-dir'
 bash -n "$root/usr/share/bash-completion/completions/quorate"
 # What systemd says of the unit, with the command where it is here.

@@ -7,7 +7,7 @@ foreach(module base raft registry consensus codec wire storage net group zookeep
 endforeach()
 # It has Cap'n Proto's types in its header.
 target_link_libraries(unit_codec PRIVATE quorate_schemas)
-if(OPENSSL_FOUND)
+if(QUORATE_OPENSSL_FOUND)
   target_compile_definitions(unit_net PRIVATE QUORATE_HAS_OPENSSL=1)
 endif()
 # A plain list of nodes, to compare with.

@@ -1,5 +1,5 @@
 # A project that can do without quorate.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(optional LANGUAGES CXX)
 find_package(quorate QUIET)
 if(quorate_FOUND)

@@ -1,0 +1,55 @@
+#include "apps/common/program_main.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <exception>
+#include <iostream>
+#include <system_error>
+
+#include "quorate/safety.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// Exits with a message and exit_internal, instead of aborting.
+void end_on_broken_invariant(std::string_view where, std::string_view what) {
+    const std::string line =
+        "quorate: internal error at " + std::string(where) + ": " + std::string(what) + '\n';
+    (void)!write(STDERR_FILENO, line.data(), line.size());
+    _exit(exit_internal);
+}
+
+/// Opens /dev/null on each closed standard descriptor, so that no other file gets its number.
+void open_standard_descriptors() {
+    int fd = STDIN_FILENO;
+    while (fd >= STDIN_FILENO && fd <= STDERR_FILENO) fd = open("/dev/null", O_RDWR);
+    if (fd > STDERR_FILENO) close(fd);
+}
+
+/// Flushes standard output. Prints an error and returns false if any output was lost.
+bool all_was_written() {
+    errno = 0;
+    if (std::cout.flush()) return true;
+    const std::string why = errno != 0 ? ": " + std::generic_category().message(errno) : "";
+    complain("", "cannot write to standard output" + why);
+    return false;
+}
+
+}  // namespace
+
+int program_main(int argc, char** argv, int (*run)(const Arguments&)) {
+    open_standard_descriptors();
+    set_check_handler(end_on_broken_invariant);
+    try {
+        const int code = run(argc > 0 ? Arguments(argv + 1, argv + argc) : Arguments());
+        return code == exit_ok && !all_was_written() ? exit_output : code;
+    } catch (const std::exception& exception) {
+        complain("", std::string("internal error: ") + exception.what());
+        return exit_internal;
+    }
+}
+
+}  // namespace quorate::apps
