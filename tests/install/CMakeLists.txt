@@ -5,6 +5,10 @@ if(NOT QUORATE_SANITIZE)
   add_test(NAME install.shared_library
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shared_library.sh ${PROJECT_SOURCE_DIR})
   set_tests_properties(install.find_package PROPERTIES LABELS install.slow TIMEOUT 900)
+  add_test(NAME install.subproject COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/subproject.sh plan ${CMAKE_CURRENT_BINARY_DIR}/subproject)
+  add_test(NAME install.requirements COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/requirements.sh $<TARGET_FILE:quorate_cli>)
+  set_tests_properties(install.subproject install.requirements PROPERTIES LABELS install TIMEOUT 300 PROCESSORS 3
+                       ENVIRONMENT CXX=${CMAKE_CXX_COMPILER} SKIP_RETURN_CODE 77)
   add_test(NAME install.permitted_calls
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/permitted_calls.sh $<TARGET_FILE:quorate_cli>
                    ${PROJECT_SOURCE_DIR}/packaging/quorate@.service)

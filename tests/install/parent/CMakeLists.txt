@@ -1,0 +1,20 @@
+# A project that fetches Quorate's sources, and whose own settings would break them. subproject.sh adds the sources.
+cmake_minimum_required(VERSION 3.22)
+project(parent LANGUAGES CXX)
+set(CMAKE_CXX_STANDARD 17)
+include_directories(include)
+add_compile_options(-Werror -fno-exceptions -fno-rtti)
+
+include(FetchContent)
+FetchContent_Declare(quorate GIT_REPOSITORY ${REPOSITORY} GIT_TAG main)
+FetchContent_MakeAvailable(quorate)
+foreach(name IN ITEMS ZMQ_FOUND SODIUM_FOUND OPENSSL_LIBRARIES CMAKE_INSTALL_LIBDIR)
+  if(DEFINED ${name})
+    message(FATAL_ERROR "Quorate has set ${name} in the parent project")
+  endif()
+endforeach()
+
+add_executable(relay relay.cpp)
+target_link_libraries(relay PRIVATE quorate::quorate)
+add_executable(optional EXCLUDE_FROM_ALL relay.cpp)
+target_link_libraries(optional PRIVATE quorate::observe quorate::testing)
