@@ -1,4 +1,7 @@
 cmake_minimum_required(VERSION 3.22...3.25)
+if(POLICY CMP0177)
+  cmake_policy(SET CMP0177 NEW)  # normalizes install destinations
+endif()
 # C is enabled because the libatomic check in Cap'n Proto's package file compiles only as C.
 project(quorate VERSION 0.2.0 LANGUAGES C CXX)
 # The C++ ABI may change with each minor version. The sonames and the library packages' names carry this version.

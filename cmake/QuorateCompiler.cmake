@@ -10,7 +10,10 @@ endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
   set_directory_properties(PROPERTIES INCLUDE_DIRECTORIES "")
   set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
-  add_compile_options(-Wno-error "$<$<COMPILE_LANGUAGE:CXX>:-fexceptions;-frtti>")
+  add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:-fexceptions;-frtti>")
+  if(NOT QUORATE_WERROR)
+    add_compile_options(-Wno-error)
+  endif()
 endif()
 
 # The interface target quorate_flags carries the flags for every target of the project.

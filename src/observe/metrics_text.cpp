@@ -40,9 +40,10 @@ public:
     MetricFamily finish() && { return std::move(family_); }
 
 private:
-    static Labels with_group(const NamedMetrics& of, Labels labels) {
-        labels.insert(labels.begin(), MetricLabel{"group", of.group});
-        return labels;
+    static Labels with_group(const NamedMetrics& of, const Labels& labels) {
+        Labels all{MetricLabel{"group", of.group}};
+        all.insert(all.end(), labels.begin(), labels.end());
+        return all;
     }
     MetricFamily family_;
 };

@@ -62,7 +62,7 @@ void BeaconLine::collect(std::size_t max, std::vector<io::TransportEvent>& out) 
         } else if (packet[0] == heard_at_kind) {
             heard_at_ = rest;
         } else {
-            out.push_back(io::BeaconHeard{Payload(std::string(rest))});
+            out.emplace_back(io::BeaconHeard{Payload(std::string(rest))});
         }
     }
 }

@@ -185,7 +185,7 @@ bool IncomingStream::end_frame(ReadBudget& budget, std::vector<io::TransportEven
     const auto bytes = handshake_.mechanism().unseal({frame.bytes.get(), frame.size});
     if (!bytes) return false;
     const std::string_view view(bytes->data(), bytes->size());
-    out.push_back(io::FrameArrived{Payload(view, std::move(frame.bytes)), id_});
+    out.emplace_back(io::FrameArrived{Payload(view, std::move(frame.bytes)), id_});
     return true;
 }
 

@@ -124,7 +124,7 @@ void Prober::collect(base::Nanos now, std::vector<io::TransportEvent>& out) {
         answered_.push_back({probe.endpoint, probe.answer.value_or(Answer::unknown)});
         return true;
     });
-    for (io::ProbeAnswered& answered : answered_) out.push_back(std::move(answered));
+    for (io::ProbeAnswered& answered : answered_) out.emplace_back(std::move(answered));
     answered_.clear();
 }
 

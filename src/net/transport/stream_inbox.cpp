@@ -184,7 +184,7 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
 void StreamInbox::close(const std::vector<io::ConnectionId>& over,
                         std::vector<io::TransportEvent>& out) {
     if (over.empty()) return;
-    for (const io::ConnectionId id : over) out.push_back(io::ConnectionClosed{id});
+    for (const io::ConnectionId id : over) out.emplace_back(io::ConnectionClosed{id});
     std::erase_if(connections_, [&](const Connection& each) {
         return std::find(over.begin(), over.end(), each.stream.id()) != over.end();
     });
@@ -251,7 +251,7 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
             Connection{.stream = std::move(passed.stream), .proof = passed.proof, .own = true});
         const std::size_t first = out.size();
         for (Payload& frame : passed.frames) {
-            out.push_back(io::FrameArrived{std::move(frame), last_id_});
+            out.emplace_back(io::FrameArrived{std::move(frame), last_id_});
         }
         if (!authorize(connection, first, out) || !passed.goes_on) over.push_back(last_id_);
         held_ += connection.stream.held();
@@ -348,7 +348,7 @@ void StreamInbox::report_handshake_failure(const Connection& connection,
     }
     if (connection.stream.state() == State::refused) {
         const auto from = remote_address(connection.stream.socket());
-        out.push_back(io::SecurityNotice{
+        out.emplace_back(io::SecurityNotice{
             "refused a connection from " + (from ? from->host() : "an unknown host") +
             ": its key " + to_text(connection.proof->sender()) + " is not in " +
             curve_->ring().directory() +

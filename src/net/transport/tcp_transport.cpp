@@ -130,7 +130,7 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
         links_.take_way_back(std::move(offered));
     if (watched_keys_) {
         for (std::string& problem : watched_keys_->take_problems()) {
-            out.push_back(io::SecurityNotice{std::move(problem)});
+            out.emplace_back(io::SecurityNotice{std::move(problem)});
         }
     }
     fds_.clear();
