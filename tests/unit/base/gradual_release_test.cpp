@@ -36,7 +36,7 @@ TEST(GradualRelease, UnmapsALongBlockInSteps) {
     EXPECT_FALSE(is_mapped(block, 0));
 }
 
-TEST(GradualRelease, ReleasesAsMuchAsIsTakenAndTheRestAtItsEnd) {
+TEST(GradualRelease, ReleasesAsMuchAsIsAllocatedAndTheRestOnDestruction) {
     void* const first = take_large_block(4 * release_step);
     {
         GradualRelease freed;

@@ -1,4 +1,4 @@
-// Long blocks go from thread to thread, and back to the system when nobody needs them.
+// Large blocks are reused across threads, and are returned to the system when idle.
 #include "base/large_blocks.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Others in this program may have left some.
+/// Empties the shared store first, because earlier tests may have left blocks in it.
 class LargeBlocks : public ::testing::Test {
 protected:
     void SetUp() override {
@@ -24,7 +24,7 @@ protected:
     static inline Nanos now_ = 1h;
 };
 
-TEST_F(LargeBlocks, GoOutAgainToAnotherThread) {
+TEST_F(LargeBlocks, AreReusedAcrossThreads) {
     void* block = take_large_block(100'000);
     std::memset(block, 1, 100'000);
     std::thread([&] { give_large_block_back(block, 100'000); }).join();
@@ -34,20 +34,20 @@ TEST_F(LargeBlocks, GoOutAgainToAnotherThread) {
     give_large_block_back(block, 70'000);
 }
 
-TEST_F(LargeBlocks, GoBackToTheSystemOnceNobodyNeedsThem) {
+TEST_F(LargeBlocks, AreReturnedToTheSystemWhenIdle) {
     std::vector<void*> blocks;
     for (int i = 0; i < 4; ++i) blocks.push_back(take_large_block(4096));
     for (void* block : blocks) give_large_block_back(block, 4096);
-    rest();  // all of them were needed a moment ago
+    rest();  // all four were in use during this interval
     EXPECT_EQ(large_bytes_kept(), 4 * 4096u);
     give_large_block_back(take_large_block(4096), 4096);
     rest();
     EXPECT_EQ(large_bytes_kept(), 4096u);
-    let_go_of_idle_blocks(now_ + 1ms);  // too early to tell
+    let_go_of_idle_blocks(now_ + 1ms);  // the idle interval has not elapsed
     EXPECT_EQ(large_bytes_kept(), 4096u);
 }
 
-TEST_F(LargeBlocks, AreBoundedTogether) {
+TEST_F(LargeBlocks, AreCachedUpToATotalByteLimit) {
     constexpr std::size_t each = 1 << 20;
     std::vector<void*> blocks;
     for (std::size_t i = 0; i < 2 * most_large_bytes / each; ++i) {
@@ -57,7 +57,7 @@ TEST_F(LargeBlocks, AreBoundedTogether) {
     EXPECT_EQ(large_bytes_kept(), most_large_bytes);
 }
 
-TEST_F(LargeBlocks, LeaveWhatIsLongerToTheSystem) {
+TEST_F(LargeBlocks, AreNotCachedIfOversized) {
     constexpr std::size_t long_one = 5 << 20;
     void* block = take_large_block(long_one);
     std::memset(block, 1, long_one);

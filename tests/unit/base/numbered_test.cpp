@@ -1,4 +1,5 @@
-// Values by number are there until they are taken, whatever the order, and gaps cost little.
+// Numbered holds each value until it is taken, in any order. Gaps in the numbers cost little
+// memory.
 #include "base/numbered.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +13,7 @@
 namespace quorate::base {
 namespace {
 
-TEST(Numbered, EachIsTakenOnce) {
+TEST(Numbered, ReturnsEachValueOnce) {
     Numbered<std::string> requests;
     requests.add(1, "vote");
     requests.add(2, "message");
@@ -29,7 +30,7 @@ TEST(Numbered, EachIsTakenOnce) {
     EXPECT_TRUE(requests.empty());
 }
 
-TEST(Numbered, OneThatStaysForLongKeepsNoRoomForThoseBehindIt) {
+TEST(Numbered, LongLivedValueDoesNotRetainSlotsOfLaterValues) {
     Numbered<std::string> requests;
     requests.add(1, "a vote of an hour");
     for (std::uint64_t number = 2; number < 100'000; ++number) {
@@ -40,8 +41,8 @@ TEST(Numbered, OneThatStaysForLongKeepsNoRoomForThoseBehindIt) {
     EXPECT_EQ(requests.take(1), "a vote of an hour");
 }
 
-/// The same as a map, by random steps: also numbers out of order, as of those asked for again.
-TEST(Numbered, IsLikeAMap) {
+/// Some numbers are added out of order, as happens with retried requests.
+TEST(Numbered, MatchesStdMapUnderRandomOperations) {
     Random random(20261221);
     Numbered<std::uint64_t> numbered;
     std::map<std::uint64_t, std::uint64_t> model;

@@ -1,4 +1,5 @@
-// Parts of a log are handed to the network and to the disk while it grows, and is cut at both ends.
+// Slices of a log are shared with the network and the disk while the log grows and is truncated at
+// both ends.
 #include "base/shared_sequence.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +27,7 @@ Numbers numbers(int from, int count) {
     return made;
 }
 
-TEST(SharedSequence, APartStaysAsItIsWhateverBecomesOfTheWhole) {
+TEST(SharedSequence, SlicesAndCopiesAreUnaffectedByChangesToTheOriginal) {
     Numbers log = numbers(0, 100);
     const Numbers part = log.part(40, 3);
     Numbers copy = log;
@@ -40,7 +41,7 @@ TEST(SharedSequence, APartStaysAsItIsWhateverBecomesOfTheWhole) {
     EXPECT_EQ(*copy.back(), -2);
 }
 
-TEST(SharedSequence, ElementsGoWithTheLastThatHasThem) {
+TEST(SharedSequence, DestroysElementsWithTheirLastOwner) {
     Numbers log = numbers(0, 1000);
     std::vector<std::weak_ptr<int>> all(log.begin(), log.end());
     Numbers part = log.part(5, 10);
@@ -52,7 +53,7 @@ TEST(SharedSequence, ElementsGoWithTheLastThatHasThem) {
     EXPECT_EQ(gone, 900) << "none stays for its neighbour";
 }
 
-TEST(SharedSequence, AThreadReadsAPartWhileAnotherAddsToTheWhole) {
+TEST(SharedSequence, SliceIsReadableWhileAnotherThreadAppends) {
     Numbers log = numbers(0, 10);
     std::thread reader([part = log.part(0, 10)] { EXPECT_EQ(values(part).back(), 9); });
     for (int i = 10; i < 1000; ++i) log.push_back(std::make_shared<int>(i));
@@ -60,8 +61,8 @@ TEST(SharedSequence, AThreadReadsAPartWhileAnotherAddsToTheWhole) {
     EXPECT_EQ(values(log).back(), 999);
 }
 
-/// The same is done to a deque.
-TEST(SharedSequence, IsWhatAnyOtherWouldBe) {
+/// Applies each operation to a std::deque too, and compares the two.
+TEST(SharedSequence, MatchesStdDequeUnderRandomOperations) {
     Random random(1);
     Numbers log;
     std::deque<int> plain;

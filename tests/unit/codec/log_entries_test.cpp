@@ -1,4 +1,4 @@
-// What the log holds comes back from bytes as it was, and nothing that is too large does.
+// Log entries survive encoding and decoding, and oversized entries are rejected.
 #include "codec/log_entries.h"
 
 #include <gtest/gtest.h>
@@ -21,7 +21,7 @@ std::shared_ptr<const raft::Configuration> five_voters() {
     return std::make_shared<const raft::Configuration>(five);
 }
 
-/// Through its bytes; nothing where it is refused.
+/// Encodes and decodes `entry`. Returns nullopt if the decoder rejects it.
 std::optional<raft::Entry> again(const raft::Entry& entry, std::size_t members = 100) {
     consensus::FlatBuilder builder(words_of(entry));
     write_entry(builder.initRoot<capn::Entry>(), entry);
@@ -33,12 +33,12 @@ std::optional<raft::Entry> again(const raft::Entry& entry, std::size_t members =
     return read;
 }
 
-TEST(LogEntries, ComeBackAsTheyWere) {
+TEST(LogEntries, SurviveARoundTrip) {
     const std::vector<raft::Entry> entries{
         {7, 1, raft::EntryKind::noop, {}, {}},
         {7, 2, raft::EntryKind::command, Payload(std::string("open breaker 7")), {}},
         {8, 3, raft::EntryKind::application, Payload(std::string(100000, 'x')), {}},
-        {8, 4, raft::EntryKind::application, {}, {}},  // as a witness has it
+        {8, 4, raft::EntryKind::application, {}, {}},  // a witness's copy has no payload
         {9, 5, raft::EntryKind::configuration, {}, five_voters()}};
     for (const raft::Entry& entry : entries) {
         const auto read = again(entry);
@@ -54,7 +54,7 @@ TEST(LogEntries, ComeBackAsTheyWere) {
     }
 }
 
-TEST(LogEntries, OfTooManyMembersAreRefused) {
+TEST(LogEntries, AreRejectedIfTheConfigurationHasTooManyMembers) {
     const raft::Entry entry{9, 5, raft::EntryKind::configuration, {}, five_voters()};
     EXPECT_TRUE(again(entry, 5));
     EXPECT_FALSE(again(entry, 4));

@@ -1,4 +1,4 @@
-// A frozen state reads the same in pieces of any length as in one, and stays as it was.
+// A snapshot image is immutable, and yields the same bytes for any chunk size.
 #include "codec/snapshot_image.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,8 @@ namespace {
 
 using consensus::member;
 
-/// With votes on short and long topics, one without any, a client, and a registry.
+/// Returns a group with polls on short, long and empty topics, a client session and a registry
+/// node.
 consensus::GroupStory busy_group() {
     consensus::GroupStory group(3);
     for (const std::size_t bytes : {10u, 0u, 3000u, 1u}) {
@@ -30,11 +31,11 @@ consensus::GroupStory busy_group() {
     return group;
 }
 
-TEST(SnapshotImage, ReadsTheSameInPiecesOfAnyLength) {
+TEST(SnapshotImage, YieldsTheSameBytesForAnyChunkSize) {
     consensus::GroupStory group = busy_group();
     const std::string whole = group.machine.serialize().str();
     const raft::State state(std::make_shared<const SnapshotImage>(group.machine));
-    group.leave(3);  // it stays as it was
+    group.leave(3);  // must not affect the image
     ASSERT_EQ(state.size(), whole.size());
     for (const std::size_t bytes : {1u, 7u, 64u, 1000u, 100'000u}) {
         std::string read;
@@ -44,8 +45,8 @@ TEST(SnapshotImage, ReadsTheSameInPiecesOfAnyLength) {
     EXPECT_EQ(state.read(whole.size(), 10).size(), 0u);
 }
 
-/// It is given neither clients nor the registry, and knows what is voted on.
-TEST(SnapshotImage, OfAWitnessHoldsItsVotes) {
+/// A witness receives the open polls, but neither the client sessions nor the registry.
+TEST(SnapshotImage, WitnessPrefixContainsPollsButNoRegistry) {
     const consensus::GroupStory group = busy_group();
     const SnapshotImage state(group.machine);
     ASSERT_LT(state.size_for_witnesses(), state.size());

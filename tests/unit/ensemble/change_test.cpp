@@ -1,4 +1,5 @@
-// Changes with the parents that they need, on an ensemble where others are at work.
+// Registry changes that create missing parents on an ensemble that other clients modify
+// concurrently.
 #include "zookeeper/ensemble/change.h"
 
 #include <gtest/gtest.h>
@@ -32,7 +33,7 @@ std::vector<std::string> paths(const std::vector<Operation>& operations) {
     return all;
 }
 
-/// That operation was refused, and the others with it.
+/// Returns a response in which operation `which` failed with `code` and the rest were rolled back.
 Answer failed(std::size_t count, std::size_t which, ErrorCode code) {
     Answer answer{.error = code, .operations = std::vector<DoneOperation>(count)};
     for (std::size_t i = which; i < count; ++i) answer.operations[i].error = ErrorCode::rolled_back;
@@ -42,13 +43,13 @@ Answer failed(std::size_t count, std::size_t which, ErrorCode code) {
 
 using Paths = std::vector<std::string>;
 
-TEST(ChangeOnAnEnsemble, makes_the_parents_that_are_missing) {
+TEST(ChangeOnAnEnsemble, creates_missing_parents) {
     Change change(1, {Create{.path = "/a/b/c", .make_parents = true},
                       Create{.path = "/a/b/d", .make_parents = true}});
     EXPECT_EQ(paths(change.operations(tree_with({"a"}))), (Paths{"/a/b", "/a/b/c", "/a/b/d"}));
 }
 
-TEST(ChangeOnAnEnsemble, is_sent_again_where_others_made_or_removed_a_parent) {
+TEST(ChangeOnAnEnsemble, retries_if_another_client_created_or_removed_a_parent) {
     Change change(1, {Create{.path = "/a/b", .make_parents = true}});
     const registry::Tree empty;
     auto operations = change.operations(empty);
@@ -68,7 +69,7 @@ TEST(ChangeOnAnEnsemble, is_sent_again_where_others_made_or_removed_a_parent) {
     EXPECT_EQ(outcome.parts[0].created_at, 12u);
 }
 
-TEST(ChangeOnAnEnsemble, ends_where_parents_come_and_go_for_ever) {
+TEST(ChangeOnAnEnsemble, stops_retrying_if_parents_keep_changing) {
     Change change(1, {Create{.path = "/a/b", .make_parents = true}});
     int tries = 0;
     bool missing = false;
@@ -81,7 +82,7 @@ TEST(ChangeOnAnEnsemble, ends_where_parents_come_and_go_for_ever) {
     }
 }
 
-TEST(ChangeOnAnEnsemble, says_which_part_failed) {
+TEST(ChangeOnAnEnsemble, reports_which_part_failed) {
     Change change(3, {Create{.path = "/a"}, Create{.path = "/b"}, registry::Remove{"/c"}});
     const auto operations = change.operations(registry::Tree());
     const Answer answer = failed(3, 2, ErrorCode::no_node);
@@ -94,7 +95,7 @@ TEST(ChangeOnAnEnsemble, says_which_part_failed) {
     EXPECT_EQ(done.parts[2].error->code, ErrorCode::no_node);
 }
 
-TEST(ChangeOnAnEnsemble, makes_parents_first_for_what_stands_alone) {
+TEST(ChangeOnAnEnsemble, creates_the_parents_of_a_container_in_a_separate_request) {
     Change change(
         1,
         {Create{.path = "/a/b", .lifetime = registry::Lifetime::container, .make_parents = true}});
@@ -105,7 +106,7 @@ TEST(ChangeOnAnEnsemble, makes_parents_first_for_what_stands_alone) {
     EXPECT_EQ(paths(operations), Paths{"/a/b"});
 }
 
-TEST(ChangeOnAnEnsemble, is_refused_where_no_ensemble_could_do_it) {
+TEST(ChangeOnAnEnsemble, rejects_invalid_changes_before_sending) {
     const auto refusal = [](std::vector<registry::Part> parts) {
         const auto refused = Change(1, std::move(parts)).find_refusal();
         return refused ? refused->error->code : ErrorCode::internal;
@@ -115,7 +116,7 @@ TEST(ChangeOnAnEnsemble, is_refused_where_no_ensemble_could_do_it) {
     EXPECT_EQ(refusal({registry::Remove{"/"}}), ErrorCode::bad_argument);
     EXPECT_EQ(refusal({registry::Set{"/a", Payload(std::string(1'000'001, 'x'))}}),
               ErrorCode::too_large);
-    // As 32 bits this would be any version.
+    // Truncated to 32 bits, this is -1, which matches any version.
     EXPECT_EQ(refusal({registry::Remove{"/a", 0xffffffff}}), ErrorCode::bad_version);
     const Create container{.path = "/a", .lifetime = registry::Lifetime::container};
     EXPECT_EQ(refusal({container, Create{.path = "/b"}}), ErrorCode::bad_argument);

@@ -1,4 +1,4 @@
-// The copy of an ensemble's tree, beside an ensemble that is a registry in memory.
+// Tests TreeCopy against a fake ensemble backed by an in-memory registry.
 #include "zookeeper/ensemble/tree_copy.h"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ using registry::Create;
 using registry::Remove;
 using What = Read::What;
 
-/// Answers in order, and tells of each change once to a watch that was set before.
+/// Responds to reads in order. Each watch fires once, on the next change.
 class FakeEnsemble {
 public:
     explicit FakeEnsemble(TreeCopy& copy) : copy_(copy) {}
@@ -29,7 +29,7 @@ public:
         ASSERT_FALSE(tree_.apply({.session = 7, .at = ++at_, .now_ms = 1}, parts).error);
         for (const registry::Recorded& change : changes) tell(change);
     }
-    /// One answer, or event.
+    /// Delivers one event or response. Returns false if none is pending.
     bool deliver() {
         for (Read& read : copy_.take_reads()) asked_.push_back(std::move(read));
         if (!events_.empty()) {
@@ -107,7 +107,7 @@ void expect_same(const registry::Node& here, const registry::Node& there) {
     }
 }
 
-TEST(TreeCopy, is_the_tree_once_all_is_read) {
+TEST(TreeCopy, matches_the_ensemble_once_all_reads_complete) {
     TreeCopy copy("");
     FakeEnsemble ensemble(copy);
     ensemble.change({Create{.path = "/a", .data = Payload("1")}, Create{.path = "/a/b"},
@@ -123,7 +123,7 @@ TEST(TreeCopy, is_the_tree_once_all_is_read) {
     expect_same(copy.tree().root(), ensemble.tree().root());
 }
 
-TEST(TreeCopy, follows_changes_that_come_while_it_is_read) {
+TEST(TreeCopy, converges_if_the_tree_changes_during_reads) {
     for (unsigned seed = 0; seed < 300; ++seed) {
         std::mt19937 random(seed);
         TreeCopy copy("");
@@ -150,7 +150,7 @@ TEST(TreeCopy, follows_changes_that_come_while_it_is_read) {
     }
 }
 
-TEST(TreeCopy, reads_again_what_a_broken_connection_left_open) {
+TEST(TreeCopy, repeats_reads_interrupted_by_connection_loss) {
     TreeCopy copy("");
     copy.begin();
     for (const Read& read : copy.take_reads()) {
@@ -161,7 +161,7 @@ TEST(TreeCopy, reads_again_what_a_broken_connection_left_open) {
     EXPECT_EQ(copy.take_reads().size(), 3u);
 }
 
-TEST(TreeCopy, shows_a_node_whose_data_may_not_be_read) {
+TEST(TreeCopy, includes_a_node_without_read_permission) {
     TreeCopy copy("");
     copy.begin();
     copy.take({What::children, "/"}, {.names = {"secret"}});
@@ -176,7 +176,7 @@ TEST(TreeCopy, shows_a_node_whose_data_may_not_be_read) {
     EXPECT_FALSE(copy.is_settled()) << "this component has said who it is";
 }
 
-TEST(TreeCopy, hides_what_is_the_servers_own) {
+TEST(TreeCopy, hides_the_servers_reserved_subtree) {
     TreeCopy copy("zookeeper");
     copy.begin();
     copy.take({What::children, "/"}, {.names = {"zookeeper", "app"}});
@@ -184,7 +184,7 @@ TEST(TreeCopy, hides_what_is_the_servers_own) {
     EXPECT_NE(copy.tree().find("/app"), nullptr);
 }
 
-TEST(TreeCopy, knows_whose_a_node_is_by_its_owner) {
+TEST(TreeCopy, derives_a_nodes_lifetime_from_its_ephemeral_owner) {
     TreeCopy copy("");
     copy.begin();
     copy.take({What::data, "/"}, {.stat = {.created_at = 1, .session = std::uint64_t{1} << 63}});

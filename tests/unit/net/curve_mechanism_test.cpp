@@ -1,4 +1,5 @@
-// Both sides of a connection with keys, and whoever is between them.
+// The CURVE handshake and frame encryption on both ends of a connection, including tampering in
+// transit.
 #include "net/security/curve_mechanism.h"
 
 #include <gtest/gtest.h>
@@ -19,8 +20,8 @@ protected:
     std::unique_ptr<Curve> open(const KeyPair& keys) const {
         return std::move(*Curve::open(box_.options(keys).security));
     }
-    /// Anna dials Bert. `between` may change each command on its way, by its place from 0 on.
-    /// Returns what both came to: Anna, then Bert.
+    /// A hook that may alter each handshake command, given its index from 0. In connect(), Anna
+    /// dials Bert, and the result is Anna's final step followed by Bert's.
     using Between = std::function<void(int, std::string&)>;
     std::pair<Step, Step> connect(const Between& between = {}) {
         anna_ = std::make_unique<CurveDialler>(*annas_side_, *parse_key(berts_.public_key),
@@ -42,7 +43,7 @@ protected:
         }
         return {anna, bert};
     }
-    /// As it comes, without the length before it.
+    /// Returns the encrypted frame without its length header.
     std::string sealed(std::string_view frame) const {
         std::string bytes;
         anna_->seal(frame, bytes);
@@ -67,7 +68,7 @@ protected:
     std::size_t longest_ = 0;
 };
 
-TEST_F(Connected, KnowEachOtherAndSealFrames) {
+TEST_F(Connected, AuthenticateAndEncryptFrames) {
     EXPECT_EQ(connect(), std::pair(Step::whole, Step::whole));
     EXPECT_EQ(to_text(bert_->sender()), annas_.public_key);
     for (const std::string& frame : {std::string(), std::string("open"), std::string(9000, 'x')}) {
@@ -77,9 +78,8 @@ TEST_F(Connected, KnowEachOtherAndSealFrames) {
     }
 }
 
-/// Whoever has no cipher of the other's is still spoken to: by CURVE's own boxes, whose frames
-/// begin with their name.
-TEST_F(Connected, FramesAreSealedByACipherThatBothHave) {
+/// Without a common cipher, the peers fall back to CURVE boxes, whose frames begin with "MESSAGE".
+TEST_F(Connected, UseACommonCipherOrFallBackToCurveBoxes) {
     const std::string box = "\7MESSAGE";
     connect();
     EXPECT_EQ(sealed("open").starts_with(box), FrameCipher::names().empty());
@@ -96,19 +96,19 @@ TEST_F(Connected, FramesAreSealedByACipherThatBothHave) {
     }
 }
 
-TEST_F(Connected, WhoIsNotLetInIsToldSo) {
+TEST_F(Connected, UnauthorizedDiallerReceivesARefusal) {
     let_in_ = berts_.public_key;
     EXPECT_EQ(connect(), std::pair(Step::refused, Step::refused));
 }
 
-/// Nor do both ever come to terms where one bit of what they say is other.
-TEST_F(Connected, EachChangedBitIsNoticed) {
+/// A flipped bit fails the handshake on at least one side, and makes a frame undecryptable.
+TEST_F(Connected, DetectAFlippedBitInHandshakeOrFrame) {
     constexpr std::size_t enough = 350;
     for (int place = 0; place < 4; ++place) {
         for (std::size_t at = 0; at < enough; ++at) {
             bool changed = false;
             const auto [anna, bert] = connect([&](int now, std::string& word) {
-                // Behind the version of a HELLO is room that nobody reads.
+                // The padding after the version in HELLO is ignored.
                 const bool unread = now == 0 && at >= 8 && at < 80;
                 if (now != place || at >= word.size() || unread) return;
                 word[at] = static_cast<char>(word[at] ^ 1 << at % 8);
@@ -128,7 +128,7 @@ TEST_F(Connected, EachChangedBitIsNoticed) {
     EXPECT_EQ(unsealed(frame), "open breaker 7");
 }
 
-TEST_F(Connected, AFrameThatIsRepeatedLeftOutOrOfAnotherConnectionIsNoticed) {
+TEST_F(Connected, RejectReplayedSkippedAndForeignFrames) {
     connect();
     const std::string former = sealed("of another connection");
     connect();
@@ -143,7 +143,7 @@ TEST_F(Connected, AFrameThatIsRepeatedLeftOutOrOfAnotherConnectionIsNoticed) {
     EXPECT_EQ(unsealed(second), "second");
 }
 
-TEST_F(Connected, AnotherThanTheOneThatWasDialledLearnsNothing) {
+TEST_F(Connected, HandshakeFailsIfTheListenerHasAnotherKey) {
     const KeyPair eves = box_.make();
     berts_side_ = open(eves);
     EXPECT_EQ(connect(), std::pair(Step::incomplete, Step::broken));

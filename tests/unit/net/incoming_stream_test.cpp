@@ -1,5 +1,4 @@
-// One incoming connection: frames come out whole, however the bytes came, and nothing that is too
-// long or none.
+// IncomingStream reassembles frames from arbitrary chunks, and rejects oversized or invalid frames.
 #include "net/transport/incoming_stream.h"
 
 #include <gtest/gtest.h>
@@ -56,7 +55,7 @@ protected:
     io::UnseenDrops dropped_;
 };
 
-TEST_F(Stream, BringsFramesWholeHoweverTheirBytesCame) {
+TEST_F(Stream, ReassemblesFramesFromArbitraryChunks) {
     base::Random random(1);
     std::string bytes = opening();
     std::vector<std::string> sent;
@@ -77,7 +76,7 @@ TEST_F(Stream, BringsFramesWholeHoweverTheirBytesCame) {
     EXPECT_EQ(frames(), sent);
 }
 
-TEST_F(Stream, TakesNoMoreFramesAtOnceThanItMay) {
+TEST_F(Stream, StopsReadingAtTheFrameBudget) {
     say(opening() + frame_of("one") + frame_of("two") + frame_of("three"));
     ASSERT_TRUE(read(2));
     EXPECT_EQ(frames(), (std::vector<std::string>{"one", "two"}));
@@ -87,7 +86,7 @@ TEST_F(Stream, TakesNoMoreFramesAtOnceThanItMay) {
     EXPECT_FALSE(stream_->has_more());
 }
 
-TEST_F(Stream, DropsFramesOfSeveralPartsAndCommands) {
+TEST_F(Stream, DropsMultipartFramesAndCommands) {
     constexpr char more = 1;
     constexpr char command = 4;
     say(opening() + frame_of("a part", more) + frame_of("the last") + frame_of("\4PING", command) +
@@ -97,13 +96,13 @@ TEST_F(Stream, DropsFramesOfSeveralPartsAndCommands) {
     EXPECT_EQ(dropped_, io::UnseenDrops{.several_parts = 1});
 }
 
-TEST_F(Stream, EndsWhereAFrameIsTooLongOrTheOtherSideGoes) {
+TEST_F(Stream, ClosesOnAnOversizedFrame) {
     say(opening() + frame_of("whole") + frame_of(std::string(5001, 'x')));
     EXPECT_FALSE(read());
     EXPECT_EQ(frames(), std::vector<std::string>{"whole"});
 }
 
-TEST_F(Stream, TakesMemoryOnlyForWhatHasCome) {
+TEST_F(Stream, AllocatesOnlyForReceivedBytes) {
     const std::string frame = frame_of(std::string(5000, 'x'));
     say(opening() + frame.substr(0, zmtp::longest_header));
     ASSERT_TRUE(read());
@@ -143,7 +142,7 @@ TEST_F(Stream, WaitsForAFrameThatComesOverASlowLink) {
     EXPECT_EQ(frames(), std::vector<std::string>{text});
 }
 
-TEST_F(Stream, IsNotSlowWhereItIsNotRead) {
+TEST_F(Stream, DoesNotBlameTheSenderWhileBytesAreUnread) {
     say(opening() + frame_of(std::string(5000, 'x')).substr(0, 100));
     ASSERT_TRUE(read());
     say(std::string(20'000, 'x'));
@@ -153,7 +152,7 @@ TEST_F(Stream, IsNotSlowWhereItIsNotRead) {
     }
 }
 
-TEST_F(Stream, CountsTheMemoryThatAFrameTakes) {
+TEST_F(Stream, ReportsTheBufferSizeOfAPartialFrame) {
     constexpr std::size_t mib = 1 << 20;
     const std::string begun = frame_of(std::string(3 * mib, 'x')).substr(0, mib);
     say(opening());
@@ -179,7 +178,7 @@ TEST_F(Stream, CopiesAtMostAQuarterOfAFrameWhenItsBufferGrows) {
     }
 }
 
-TEST_F(Stream, EndsWithItsOtherSide) {
+TEST_F(Stream, DeliversTheLastFrameBeforeEndOfStream) {
     say(opening() + frame_of("last words"));
     sender_ = Fd();
     while (read()) continue;

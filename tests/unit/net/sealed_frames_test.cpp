@@ -1,5 +1,5 @@
-// Frames that members seal: by a cipher that both sides have, or else by CURVE's boxes. All of them
-// keep the same promises.
+// Frames are encrypted with a negotiated cipher, or else with CURVE boxes. Every method gives the
+// same guarantees.
 #include <gtest/gtest.h>
 #include <sodium.h>
 
@@ -45,7 +45,7 @@ protected:
     void SetUp() override {
         if (!Way::is_there) GTEST_SKIP() << "this build has no OpenSSL";
     }
-    /// As it comes, without the length before it.
+    /// Returns the encrypted frame without its length header.
     static std::string sealed(Way& way, std::string_view frame) {
         std::string bytes = "what waited before";
         const std::size_t before = bytes.size();
@@ -83,18 +83,18 @@ protected:
 using Ways = testing::Types<ByCipher<aes>, ByCipher<chacha>, ByBoxes>;
 TYPED_TEST_SUITE(SealedFrames, Ways);
 
-TYPED_TEST(SealedFrames, ComeAsTheyWereAndShowNothingOnTheirWay) {
+TYPED_TEST(SealedFrames, SurviveARoundTripAndHideThePlaintext) {
     TypeParam way;
     for (const std::size_t size : {0, 1, 15, 16, 63, 64, 300, 9000, 1 << 20}) {
         const std::string frame(size, 'x');
         const std::string bytes = this->sealed(way, frame);
-        // Sixteen, since a few may come by chance.
+        // A run shorter than 16 bytes could occur in the ciphertext by chance.
         EXPECT_EQ(bytes.find("xxxxxxxxxxxxxxxx"), std::string::npos);
         EXPECT_EQ(this->unsealed(way, bytes), frame + "proof");
     }
 }
 
-TYPED_TEST(SealedFrames, EachChangedBitIsNoticed) {
+TYPED_TEST(SealedFrames, RejectAnyFlippedBitOrTruncation) {
     TypeParam way;
     const std::string bytes = this->sealed(way, "open breaker 7");
     for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
@@ -108,7 +108,7 @@ TYPED_TEST(SealedFrames, EachChangedBitIsNoticed) {
     EXPECT_EQ(this->unsealed(way, bytes), "open breaker 7proof");
 }
 
-TYPED_TEST(SealedFrames, NoneIsRepeatedLeftOutOrOfAnotherConnection) {
+TYPED_TEST(SealedFrames, RejectReplayedSkippedAndForeignFrames) {
     TypeParam way;
     TypeParam another;
     EXPECT_FALSE(this->unsealed(way, this->sealed(another, "first")));
@@ -148,7 +148,7 @@ TYPED_TEST(SealedFrames, RejectTamperingAndReplayWhenDecryptedInPieces) {
     EXPECT_FALSE(this->unsealed_in_pieces(way, bytes, 40));
 }
 
-TEST(FrameCipher, TheFastestThatBothHaveIsChosen) {
+TEST(FrameCipher, ChoosesTheFastestCommonCipher) {
     const std::vector<std::string_view> both = {aes, chacha};
     const std::vector<std::string_view> one = {chacha};
     EXPECT_EQ(FrameCipher::choose("AES-256-GCM ChaCha20-Poly1305 ", both), aes);
@@ -160,7 +160,7 @@ TEST(FrameCipher, TheFastestThatBothHaveIsChosen) {
     EXPECT_EQ(FrameCipher::choose("AES-256-GCM ", {}), "");
 }
 
-TEST(FrameCipher, IsThereWhereOpenSslIs) {
+TEST(FrameCipher, IsAvailableOnlyWithOpenSsl) {
     ASSERT_GE(sodium_init(), 0);
     EXPECT_EQ(FrameCipher::names().empty(), !has_openssl);
     for (const std::string_view name : FrameCipher::names()) {

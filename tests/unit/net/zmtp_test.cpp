@@ -13,7 +13,7 @@ Handshake in_clear(Part part) {
     return {std::make_unique<NullMechanism>(part == Part::dials), part};
 }
 
-/// What whoever dials says to a member, all in one.
+/// Returns all bytes that a dialler sends during the handshake.
 std::string all_words() {
     Handshake dialler = in_clear(Part::dials);
     std::string words = dialler.initial_bytes();
@@ -28,7 +28,7 @@ State hear(std::string_view bytes) {
     return in_clear(Part::listens).take(bytes, answer);
 }
 
-TEST(Handshake, IsReadInWhateverPiecesItComes) {
+TEST(Handshake, ParsesInputOfAnyChunkSize) {
     const std::string whole = all_words() + "and a frame";
     for (std::size_t piece = 1; piece <= whole.size(); ++piece) {
         Handshake opening = in_clear(Part::listens);
@@ -46,7 +46,7 @@ TEST(Handshake, IsReadInWhateverPiecesItComes) {
     }
 }
 
-TEST(Handshake, OfSomebodyElseIsToldAsSoonAsItCanBe) {
+TEST(Handshake, RejectsAnIncompatiblePeerEarly) {
     EXPECT_EQ(hear("G"), State::broken) << "ET / HTTP/1.1";
     std::string old = all_words().substr(0, 11);
     EXPECT_EQ(hear(old), State::incomplete);
@@ -66,7 +66,7 @@ TEST(Handshake, OfSomebodyElseIsToldAsSoonAsItCanBe) {
     EXPECT_EQ(hear(greeting + ready), State::broken) << "both would wait";
 }
 
-TEST(Header, OfEachSizeIsReadAsItWasWritten) {
+TEST(Header, SurvivesARoundTripForEachSize) {
     constexpr std::size_t huge = std::size_t{1} << (sizeof(std::size_t) < 8 ? 31 : 40);
     for (const std::size_t size : std::vector<std::size_t>{0, 1, 255, 256, 65'536, huge}) {
         char bytes[longest_header] = {};

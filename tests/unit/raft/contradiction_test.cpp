@@ -1,5 +1,5 @@
-// Where disks were set back, two histories of one group meet: a leader's log is not what this
-// member knows to be committed. Terms tell.
+// After disks are restored from older copies, a leader's log can conflict with entries that this
+// member knows to be committed. The member detects this from the terms.
 #include <gtest/gtest.h>
 
 #include "tests/unit/raft/solo.h"
@@ -24,7 +24,8 @@ struct Contradicted : testing::Test {
         solo.hear(2, append_of(3, 0, 0, {command(1, 3), command(2, 3), command(3, 3)}, 3));
         solo.forget();
     }
-    /// Of a leader that it has not heard before.
+    /// Delivers `message` from a new leader, member 3. Returns true if the member detects a
+    /// conflict.
     bool is_by(const Message& message) {
         solo.hear(3, message);
         return solo.raft.contradicted_since() == solo.now.monotonic;
@@ -33,7 +34,7 @@ struct Contradicted : testing::Test {
     Solo solo{as_in_a_group()};
 };
 
-TEST_F(Contradicted, ByAnEntryOfAnotherTermWhereOneIsCommitted) {
+TEST_F(Contradicted, ByAnAppendThatConflictsWithCommittedTerms) {
     EXPECT_TRUE(is_by(append_of(5, 0, 0, {command(1, 5)})));
     EXPECT_TRUE(is_by(append_of(6, 2, 2)));
     EXPECT_TRUE(is_by(append_of(7, 9, 2))) << "terms never fall along a log";
@@ -42,13 +43,13 @@ TEST_F(Contradicted, ByAnEntryOfAnotherTermWhereOneIsCommitted) {
     EXPECT_EQ(solo.raft.log().term_at(3), 3u);
 }
 
-TEST_F(Contradicted, ByALaterTermBeforeWhatItStillHolds) {
+TEST_F(Contradicted, ByAHigherTermInTheCompactedPrefix) {
     solo.raft.compact(3, Payload("all"), 0);
     EXPECT_FALSE(is_by(append_of(5, 1, 3)));
     EXPECT_TRUE(is_by(append_of(6, 1, 4)));
 }
 
-TEST_F(Contradicted, ByAState) {
+TEST_F(Contradicted, ByASnapshotThatConflictsWithCommittedTerms) {
     EXPECT_TRUE(is_by(state_at(5, 2, 4)));
     EXPECT_EQ(solo.count<AppendReply>(3), 0u) << "nothing of it is acknowledged";
     EXPECT_TRUE(is_by(state_at(6, 9, 2)));

@@ -1,5 +1,5 @@
-// A leader that was replaced because its host refused connections may live, and hold its lease: the
-// next one has none before that must have ended (design rule 5).
+// A leader that was replaced because its host refused connections may be alive and still hold its
+// lease. Leases must not overlap, so the next leader waits until the old one has expired.
 #include <gtest/gtest.h>
 
 #include "tests/unit/raft/cluster.h"
@@ -17,20 +17,20 @@ struct Refused : Solo {
     bool has_lease() const { return raft.lease_until() > now.elapsed; }
 };
 
-/// So much of this member's time, and `time` has passed for whoever said it: its clock may run
-/// slower by the stated drift.
+/// Returns the local duration after which `time` has passed on any peer's clock, which may be
+/// slower by the configured drift.
 Nanos by_any_clock(Nanos time) {
     return Nanos(static_cast<Nanos::rep>(static_cast<double>(time.count()) / 0.99) + 1);
 }
 
-TEST(FormerLease, ARefusalLetsVoteAndTellsHowLongTheLeaseMayRun) {
+TEST(FormerLease, VoteAfterARefusedConnectionReportsTheRemainingLease) {
     Refused solo;
     solo.hear(3, vote_for(2));
     ASSERT_TRUE(solo.last<ElectionReply>(3)->granted);
     EXPECT_EQ(solo.last<ElectionReply>(3)->owed, 100ms);
 }
 
-TEST(FormerLease, IsOverWhenItsLeaderSaysFarewell) {
+TEST(FormerLease, EndsWhenItsLeaderAnnouncesLeaving) {
     Refused solo;
     solo.raft.declare_dead(solo.now, member(2), Proof::farewell);
     solo.hear(3, vote_for(2));
@@ -38,7 +38,7 @@ TEST(FormerLease, IsOverWhenItsLeaderSaysFarewell) {
     EXPECT_EQ(solo.last<ElectionReply>(3)->owed, 0ms);
 }
 
-TEST(FormerLease, IsOverWhenItsLeaderHandsOn) {
+TEST(FormerLease, EndsWhenItsLeaderTransfersLeadership) {
     Solo solo;
     solo.hear(2, append_of(1, 0, 0));
     ElectionRequest chosen = vote_for(2);
@@ -48,7 +48,7 @@ TEST(FormerLease, IsOverWhenItsLeaderHandsOn) {
     EXPECT_EQ(solo.last<ElectionReply>(3)->owed, 0ms);
 }
 
-TEST(FormerLease, OfAnEarlierTermIsNotOverWhenALaterLeaderHandsOn) {
+TEST(FormerLease, SurvivesALeadershipTransferInALaterTerm) {
     Refused solo;
     solo.hear(3, append_of(2, 0, 0));
     ElectionRequest chosen = vote_for(3);
@@ -59,7 +59,7 @@ TEST(FormerLease, OfAnEarlierTermIsNotOverWhenALaterLeaderHandsOn) {
     EXPECT_EQ(solo.last<ElectionReply>(4)->owed, 100ms) << "2 led term 1, and handed nothing on";
 }
 
-TEST(FormerLease, IsAwaitedByANewLeaderThatCommitsMeanwhile) {
+TEST(FormerLease, DelaysTheNewLeadersLeaseButNotItsCommits) {
     Refused solo;
     solo.wait_for_timer();
     solo.grant(3);
@@ -78,7 +78,7 @@ TEST(FormerLease, IsAwaitedByANewLeaderThatCommitsMeanwhile) {
     EXPECT_GE(solo.now.elapsed, Solo::start().elapsed + 150ms) << "what 1 had promised 2";
 }
 
-TEST(FormerLease, IsAwaitedByWhoWasToldOfItAlone) {
+TEST(FormerLease, DelaysALeaderThatLearnedOfItOnlyFromAVote) {
     Solo solo;
     while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
     solo.grant(3);
@@ -110,7 +110,7 @@ TEST(FormerLease, IsPassedOnByALeaderToItsFollowers) {
     EXPECT_EQ(solo.last<ElectionReply>(3)->owed, by_any_clock(60ms) - 20ms);
 }
 
-TEST(FormerLease, IsNeverLongerThanAPromiseWhateverIsSaid) {
+TEST(FormerLease, IsCappedAtTheLengthOfOneLeaseGrant) {
     Solo solo;
     Append append = append_of(1, 0, 0);
     append.owed = 1h;
@@ -120,7 +120,7 @@ TEST(FormerLease, IsNeverLongerThanAPromiseWhateverIsSaid) {
     EXPECT_EQ(solo.last<ElectionReply>(3)->owed, by_any_clock(150ms));
 }
 
-TEST(FormerLease, OfALeaderBehindAFirewallNeverMeetsTheNextOne) {
+TEST(FormerLease, NeverOverlapsTheNextLeaseIfItsLeaderIsFirewalled) {
     // The cluster checks at every step that no two leases overlap.
     Cluster cluster(3);
     const std::uint64_t walled = cluster.await_leader();

@@ -1,4 +1,4 @@
-// A node whose timing changes, beside others that still go by the former one.
+// A node changes its timing while its peers still use the previous one.
 #include <gtest/gtest.h>
 
 #include "tests/unit/raft/solo.h"
@@ -17,7 +17,7 @@ void acknowledge_for(Solo& solo, std::uint64_t from, Nanos promised_for) {
     solo.hear(from, reply);
 }
 
-TEST(Retime, ALeaseCountsByTheShorterOfTwoTimings) {
+TEST(Retime, LeaseUsesTheShorterOfTwoTimings) {
     Solo solo;
     solo.establish();
     slow_down(solo);
@@ -28,7 +28,7 @@ TEST(Retime, ALeaseCountsByTheShorterOfTwoTimings) {
     EXPECT_EQ(solo.raft.lease_until(), solo.now.elapsed + 990ms);
 }
 
-TEST(Retime, AnAnswerCommitsNothingBeyondItsPromise) {
+TEST(Retime, AcknowledgementWithAnExpiredLeaseGrantDoesNotCommit) {
     Solo solo;
     solo.establish();
     slow_down(solo);
@@ -40,7 +40,7 @@ TEST(Retime, AnAnswerCommitsNothingBeyondItsPromise) {
     EXPECT_EQ(solo.raft.commit_index(), index);
 }
 
-TEST(Retime, AVoteElectsNobodyBeyondItsPromise) {
+TEST(Retime, VoteWithAnExpiredLeaseGrantDoesNotElect) {
     Solo solo;
     slow_down(solo);
     solo.raft.campaign(solo.now, Trigger::founding);
@@ -54,7 +54,7 @@ TEST(Retime, AVoteElectsNobodyBeyondItsPromise) {
     EXPECT_EQ(solo.raft.role(), Role::leader);
 }
 
-TEST(Retime, APromiseOfASlowerTimingIsKept) {
+TEST(Retime, FasterTimingDoesNotShortenAnExistingLeaseGrant) {
     Solo solo;
     solo.hear(2, append_of(1, 0, 0));
     const Nanos promised = solo.raft.promised_until();
@@ -64,7 +64,7 @@ TEST(Retime, APromiseOfASlowerTimingIsKept) {
     EXPECT_EQ(solo.raft.promised_until(), promised);
 }
 
-TEST(Retime, ALongerPromiseIsToldOnceALaterStartWouldKnowOfIt) {
+TEST(Retime, GrantsALongerLeaseOnlyOnceTheNewTimingIsStored) {
     Solo solo;
     slow_down(solo, 1);
     solo.hear(2, append_of(1, 0, 0));
@@ -74,7 +74,7 @@ TEST(Retime, ALongerPromiseIsToldOnceALaterStartWouldKnowOfIt) {
     EXPECT_EQ(solo.last<AppendReply>(2)->promised_for, 1s);
 }
 
-TEST(Retime, ALeaderKeepsUpWithTheFastestOfItsFollowers) {
+TEST(Retime, LeaderSendsHeartbeatsAtItsFastestFollowersRate) {
     Solo solo;
     solo.establish();
     slow_down(solo);
@@ -85,7 +85,7 @@ TEST(Retime, ALeaderKeepsUpWithTheFastestOfItsFollowers) {
     EXPECT_EQ(solo.raft.next_deadline(), solo.now.monotonic + 300ms);
 }
 
-TEST(Retime, ANewLeaderWaitsForALeaseOfATimingThatItLearnsOfLate) {
+TEST(Retime, NewLeaderAwaitsALongerLeaseThatItLearnsOfAfterElection) {
     Solo solo;
     solo.raft.campaign(solo.now, Trigger::founding);
     solo.turn();

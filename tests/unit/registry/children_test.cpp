@@ -1,4 +1,4 @@
-// The tree of siblings: it stays even, and whatever is asked of many is asked of few of them.
+// The search tree that holds a node's children stays balanced, so operations take logarithmic time.
 #include <gtest/gtest.h>
 
 #include "base/random.h"
@@ -16,12 +16,12 @@ Shared<Text> name(std::uint64_t number) {
     return make_text(std::string(8 - digits.size(), '0') + digits);
 }
 
-TEST(Children, StayEvenHoweverTheyComeAndGo) {
+TEST(Children, StayBalancedUnderSortedInsertionAndRemoval) {
     const Shared<Node> node = Shared<Node>::make();
     Children children;
     constexpr std::uint64_t count = 20000;
     for (std::uint64_t i = 0; i < count; ++i)
-        children = children.with(name(i), node);  // the worst order
+        children = children.with(name(i), node);  // sorted order is the worst case
     EXPECT_EQ(children.size(), count);
     EXPECT_EQ(children.totals().nodes, count);
     EXPECT_LE(levels(children.first()), 24u);
@@ -33,7 +33,7 @@ TEST(Children, StayEvenHoweverTheyComeAndGo) {
     EXPECT_EQ(next, count);
 }
 
-TEST(Children, StayEvenWhereManyComeAtOnce) {
+TEST(Children, StayBalancedUnderBulkAppends) {
     const Shared<Node> node = Shared<Node>::make();
     Children children;
     std::uint64_t count = 0;
@@ -46,7 +46,7 @@ TEST(Children, StayEvenWhereManyComeAtOnce) {
     EXPECT_LE(levels(children.first()), 20u);
     std::uint64_t next = 0;
     for (const ChildEntry& child : children) EXPECT_EQ(view(child.name), view(name(next++)));
-    // And what is taken out later finds it as even as it must be.
+    // The tree also stays balanced under later removals.
     for (std::uint64_t i = 0; i < count; i += 2) children = children.without(view(name(i)));
     EXPECT_LE(levels(children.first()), 18u);
 }

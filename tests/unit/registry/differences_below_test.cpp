@@ -11,7 +11,7 @@
 namespace quorate::registry {
 namespace {
 
-/// Every node by its path below the root: when it was made, and when its data was changed.
+/// Maps each node's relative path to its created_at and changed_at.
 using Listing = std::map<std::string, std::pair<std::uint64_t, std::uint64_t>>;
 
 void list_below(const std::string& above, const Node& node, Listing& listing) {
@@ -47,7 +47,7 @@ Shared<Node> changed(const Node& node, std::uint64_t round, base::Random& random
     return Shared<Node>::make(copy);
 }
 
-TEST(DifferencesBelow, AreThoseOfTwoWholeTrees) {
+TEST(DifferencesBelow, MatchAFullComparisonOfBothTrees) {
     base::Random random(11);
     Shared<Node> root = Shared<Node>::make(Node());
     std::size_t told = 0;

@@ -9,10 +9,10 @@
 namespace quorate::registry {
 namespace {
 
-TEST(Differences, AreWhatCameAndWent) {
+TEST(Differences, ListAddedAndRemovedChildren) {
     base::Random random(7);
     Children children;
-    std::map<std::string, std::uint64_t> list;  // names, and when they were made
+    std::map<std::string, std::uint64_t> list;  // name -> created_at
     for (std::uint64_t round = 1; round <= 500; ++round) {
         const Children before = children;
         const auto listed = list;
@@ -46,7 +46,7 @@ TEST(Differences, AreWhatCameAndWent) {
     }
 }
 
-TEST(Differences, TellWhatHasOtherData) {
+TEST(Differences, ListChildrenWithChangedData) {
     Node node;
     node.created_at = node.changed_at = 1;
     Children before;

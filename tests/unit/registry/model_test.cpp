@@ -1,6 +1,6 @@
-// A registry beside a plain list of nodes (tests/sim/world/plain_registry.h): every outcome, every
-// field and every byte must agree. Also: what is written can be read again, in pieces of any
-// length, and garbage is refused.
+// Compares the registry with a reference model (tests/sim/world/plain_registry.h): all outcomes,
+// fields and bytes must match. Also checks that an image loads in chunks of any size, and that an
+// invalid image is rejected.
 #include <gtest/gtest.h>
 
 #include "base/random.h"
@@ -55,7 +55,7 @@ std::string image_of(const Tree& tree) {
 
 class OfSeed : public testing::TestWithParam<std::uint64_t> {};
 
-TEST_P(OfSeed, ARegistryDoesAsAListWould) {
+TEST_P(OfSeed, RegistryMatchesTheReferenceModel) {
     Asking asking{base::Random(GetParam())};
     base::Random& random = asking.random;
     Registry registry;
@@ -86,7 +86,7 @@ TEST_P(OfSeed, ARegistryDoesAsAListWould) {
     }
     EXPECT_GT(done, 500u);
 
-    // Another member is given it in pieces, and goes on from there.
+    // Transfer the image in chunks and build a second registry from it.
     const std::string image = image_of(registry.tree());
     ImageReader reader;
     for (std::size_t offset = 0; offset < image.size();) {
@@ -106,7 +106,7 @@ TEST_P(OfSeed, ARegistryDoesAsAListWould) {
     EXPECT_EQ(other.locks(), registry.locks());
 }
 
-TEST_P(OfSeed, ADamagedImageIsRefusedOrIsAnotherTree) {
+TEST_P(OfSeed, DamagedImageIsRejectedOrReencodesIdentically) {
     Asking asking{base::Random(GetParam())};
     Registry registry;
     for (std::uint64_t at = 1; at <= 100; ++at) {

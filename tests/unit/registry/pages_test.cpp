@@ -1,4 +1,4 @@
-// A tree read in pieces.
+// Paginated reads of a tree.
 #include "registry/pages.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ std::vector<std::string> read(const Tree& tree, std::string_view path, std::uint
     return all;
 }
 
-TEST(Pages, GoAsManyLevelsDownAsIsAsked) {
+TEST(Pages, DescendToTheRequestedDepth) {
     const Tree tree = tree_of({"/a/b/c", "/a/d", "/a-b", "/e"});
     using Paths = std::vector<std::string>;
     EXPECT_EQ(read(tree, "/", 0), Paths{"/"});
@@ -43,7 +43,7 @@ TEST(Pages, GoAsManyLevelsDownAsIsAsked) {
     EXPECT_EQ(read(tree, "/none", 9), Paths{});
 }
 
-TEST(Pages, TogetherAreTheWholeHoweverSmallTheyAre) {
+TEST(Pages, CoverTheWholeTreeForAnyPageSize) {
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
         base::Random random(seed);
         std::vector<std::string> paths;
@@ -64,7 +64,7 @@ TEST(Pages, TogetherAreTheWholeHoweverSmallTheyAre) {
     }
 }
 
-TEST(Pages, GoOnBehindOneThatIsGone) {
+TEST(Pages, ResumeAfterARemovedNode) {
     const Tree tree = tree_of({"/a", "/c"});
     std::vector<std::string> found;
     const PageRequest wanted{"/", 2, "/b/x", 10, 10};

@@ -5,7 +5,7 @@
 namespace quorate::registry {
 namespace {
 
-TEST(Path, IsWhatZooKeeperTakesForOne) {
+TEST(Path, FollowsZooKeepersValidationRules) {
     const std::string_view good[] = {"/",   "/a", "/a/b.c/..d", "/zu/Türen", "/10.0.0.7:8080",
                                      "/a b"};
     for (const std::string_view path : good) EXPECT_FALSE(find_problem_in_path(path)) << path;
@@ -17,7 +17,7 @@ TEST(Path, IsWhatZooKeeperTakesForOne) {
     EXPECT_TRUE(find_problem_in_path(std::string_view("/a\0b", 4)));
 }
 
-TEST(Path, HasBounds) {
+TEST(Path, IsLimitedInDepthAndLength) {
     std::string deep;
     for (std::size_t i = 0; i < max_depth; ++i) deep += "/a";
     EXPECT_FALSE(find_problem_in_path(deep));
@@ -26,7 +26,7 @@ TEST(Path, HasBounds) {
     EXPECT_TRUE(find_problem_in_path("/" + std::string(max_path_bytes, 'a')));
 }
 
-TEST(Path, FallsIntoParts) {
+TEST(Path, SplitsIntoComponents) {
     EXPECT_EQ(parent_of("/a"), "/");
     EXPECT_EQ(parent_of("/a/b"), "/a");
     EXPECT_EQ(name_in("/a/b"), "b");

@@ -1,5 +1,4 @@
-// What a registry does with what is asked of it: ZooKeeper's rules, told as a plant's components
-// meet them.
+// Registry operations, which follow ZooKeeper's semantics.
 #include "registry/registry.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +6,7 @@
 namespace quorate::registry {
 namespace {
 
-/// A registry, and who asks.
+/// A registry and the context of the client that sends requests to it.
 struct Plant {
     Outcome ask(std::vector<Part> parts) {
         asker.at = ++at;
@@ -37,7 +36,7 @@ struct Plant {
     std::uint64_t at = 0;
 };
 
-TEST(Registry, HoldsWhatWasPutThere) {
+TEST(Registry, CreatesSetsAndRemovesANode) {
     Plant plant;
     EXPECT_FALSE(plant.ask({Create{.path = "/config", .data = Payload("threads=2")}}).error);
     EXPECT_EQ(plant.data("/config"), "threads=2");
@@ -47,7 +46,7 @@ TEST(Registry, HoldsWhatWasPutThere) {
     EXPECT_EQ(plant.registry.tree().find("/config"), nullptr);
 }
 
-TEST(Registry, TellsOfEachNodeWhenAndHowOftenItChanged) {
+TEST(Registry, TracksEachNodesVersionsAndTimestamps) {
     Plant plant;
     plant.ask({Create{.path = "/a"}});
     plant.ask({Set{"/a", Payload("x")}});
@@ -64,7 +63,7 @@ TEST(Registry, TellsOfEachNodeWhenAndHowOftenItChanged) {
     EXPECT_EQ(a.children.size(), 0u);
 }
 
-TEST(Registry, GivesANodeTheCountersAndTimesOfAnother) {
+TEST(Registry, SetStatOverridesCountersAndTimestamps) {
     Plant plant;
     plant.ask({Create{.path = "/queue"}});
     std::vector<Recorded> records;
@@ -89,7 +88,7 @@ TEST(Registry, GivesANodeTheCountersAndTimesOfAnother) {
     EXPECT_EQ(plant.refused(SetStat{"/queue"}), ErrorCode::no_access);
 }
 
-TEST(Registry, RefusesWithTheReason) {
+TEST(Registry, RejectsInvalidOperationsWithSpecificErrors) {
     Plant plant;
     plant.ask({Create{.path = "/a"}, Create{.path = "/a/b"},
                Create{.path = "/mine", .lifetime = Lifetime::ephemeral}});
@@ -112,7 +111,7 @@ TEST(Registry, RefusesWithTheReason) {
               ErrorCode::session_lost);
 }
 
-TEST(Registry, DoesAllPartsOfATransactionOrNone) {
+TEST(Registry, AppliesATransactionAtomically) {
     Plant plant;
     plant.ask({Create{.path = "/a", .data = Payload("1")}, Create{.path = "/c"}});
     const Outcome done =
@@ -131,7 +130,7 @@ TEST(Registry, DoesAllPartsOfATransactionOrNone) {
     EXPECT_FALSE(plant.registry.ephemerals().contains(7));
 }
 
-TEST(Registry, NumbersNodesInTheOrderOfTheirMaking) {
+TEST(Registry, NumbersNodesInCreationOrder) {
     Plant plant;
     plant.ask({Create{.path = "/queue"}});
     const Create next{.path = "/queue/n-", .numbered = true};
@@ -143,7 +142,7 @@ TEST(Registry, NumbersNodesInTheOrderOfTheirMaking) {
               "/queue/0000000003");
 }
 
-TEST(Registry, CountsForANumberWhatWasMadeAndNotWhatItIsCalled) {
+TEST(Registry, SequenceNumberCountsCreationsAndIgnoresSiblingNames) {
     Plant plant;
     plant.ask({Create{.path = "/jobs"}, Create{.path = "/jobs/x-9999999998"}});
     const Create next{.path = "/jobs/n-", .numbered = true};
@@ -152,7 +151,7 @@ TEST(Registry, CountsForANumberWhatWasMadeAndNotWhatItIsCalled) {
     EXPECT_EQ(plant.node("/jobs").children_ever, 3u);
 }
 
-TEST(Registry, StepsOverNumbersThatAreTaken) {
+TEST(Registry, SkipsSequenceNumbersInUse) {
     Plant plant;
     plant.ask({Create{.path = "/jobs"}});
     for (const char* name : {"n-0000000004", "n-0000000005", "n-0000000005x", "n-0000000006",
@@ -165,10 +164,10 @@ TEST(Registry, StepsOverNumbersThatAreTaken) {
     EXPECT_EQ(plant.node("/jobs").children_ever, 8u);
 }
 
-TEST(Registry, StepsOverAsManyAsThereAre) {
+TEST(Registry, SkipsALongRunOfSequenceNumbersInUse) {
     Plant plant;
     plant.ask({Create{.path = "/jobs"}});
-    // As they come from elsewhere, where others were made and removed before.
+    // Imported nodes can have numbers above the parent's counter.
     constexpr int first = 20'000;
     for (int i = 0; i < first; ++i) {
         plant.ask({Create{.path = "/jobs/n-00000" + std::to_string(first + i)}});
@@ -181,7 +180,7 @@ TEST(Registry, StepsOverAsManyAsThereAre) {
     }
 }
 
-TEST(Registry, HoldsNoMoreThanItsBoundByWhateverPart) {
+TEST(Registry, EnforcesItsSizeLimitOnCreateSetAndSetAccess) {
     Plant plant;
     plant.registry = Registry(1000);
     plant.ask({Create{.path = "/a", .data = Payload(std::string(400, 'x'))}, Create{.path = "/b"}});
@@ -195,7 +194,7 @@ TEST(Registry, HoldsNoMoreThanItsBoundByWhateverPart) {
     EXPECT_LE(image_bytes(plant.registry.tree().root()), 1000u);
 }
 
-TEST(Registry, HasBoundsForAccessLists) {
+TEST(Registry, LimitsTheSizeOfAccessLists) {
     Plant plant;
     plant.ask({Create{.path = "/a"}, Create{.path = "/open"}});
     const std::string longest = "name:" + std::string(max_identity_bytes - 5, 'x');
@@ -209,7 +208,7 @@ TEST(Registry, HasBoundsForAccessLists) {
               ErrorCode::bad_argument);
 }
 
-TEST(Registry, MakesTheParentsThatAreMissing) {
+TEST(Registry, CreatesMissingParents) {
     Plant plant;
     EXPECT_FALSE(
         plant.ask({Create{.path = "/a/b/c", .data = Payload("x"), .make_parents = true}}).error);
@@ -219,7 +218,7 @@ TEST(Registry, MakesTheParentsThatAreMissing) {
     EXPECT_EQ(plant.children("/a/b"), (std::vector<std::string>{"c", "d"}));
 }
 
-TEST(Registry, LosesWithASessionWhatGoesWithIt) {
+TEST(Registry, EndingASessionRemovesEphemeralsBeforeLocks) {
     Plant plant;
     plant.ask({Create{.path = "/web"}, Create{.path = "/disk"}});
     plant.ask({Create{.path = "/web/mine", .lifetime = Lifetime::ephemeral},
@@ -236,10 +235,10 @@ TEST(Registry, LosesWithASessionWhatGoesWithIt) {
     EXPECT_TRUE(plant.children("/disk").empty());
     EXPECT_FALSE(plant.registry.locks().contains(7));
     EXPECT_EQ(plant.registry.ephemerals().at(8).size(), 1u);
-    plant.registry.end_session(7, 70);  // nothing is left of it
+    plant.registry.end_session(7, 70);  // ending it again is harmless
 }
 
-TEST(Registry, LetsGoByTimeWhatIsStillTheSame) {
+TEST(Registry, ExpiresOnlyUnchangedChildlessNodes) {
     Plant plant;
     plant.ask({Create{.path = "/jobs", .lifetime = Lifetime::container},
                Create{.path = "/note", .lifetime = Lifetime::expiring, .expires_after_ms = 5},
@@ -262,7 +261,7 @@ TEST(Registry, LetsGoByTimeWhatIsStillTheSame) {
     EXPECT_TRUE(plant.registry.expirable().empty());
 }
 
-TEST(Registry, LetsDoWhatAnAccessListPermits) {
+TEST(Registry, EnforcesAccessLists) {
     Plant plant;
     const std::string_view ann[] = {"digest:ann"};
     const std::string_view bob[] = {"digest:bob", "ip:10.0.0.7"};
@@ -283,7 +282,7 @@ TEST(Registry, LetsDoWhatAnAccessListPermits) {
     EXPECT_EQ(plant.node("/a").access_version, 1u);
 }
 
-TEST(Registry, LetsWhoeverHasItsSessionChangeWhatOthersMayRead) {
+TEST(Registry, SessionOwnEntryGrantsAccessOnlyToTheOwningSession) {
     Plant plant;
     const std::vector<Access> list{{"world:anyone", may_read}, {"session:own", may_write}};
     plant.ask({Create{.path = "/mine", .lifetime = Lifetime::ephemeral, .access = list},
@@ -297,7 +296,7 @@ TEST(Registry, LetsWhoeverHasItsSessionChangeWhatOthersMayRead) {
     EXPECT_EQ(plant.refused(Set{"/stays", Payload("1")}), ErrorCode::no_access);
 }
 
-TEST(Registry, ATreeStaysAsItWasTaken) {
+TEST(Registry, TreeCopyIsUnaffectedByLaterChanges) {
     Plant plant;
     plant.ask({Create{.path = "/a", .data = Payload("1")}, Create{.path = "/b"}});
     const Tree before = plant.registry.tree();

@@ -17,7 +17,7 @@ protected:
             change(Create{.path = path, .make_parents = true});
         }
     }
-    /// The paths at which that makes a difference.
+    /// Applies `part`, and returns the paths at which the new tree differs from the old one.
     std::vector<std::string> change(Part part) {
         const Tree before = registry_.tree();
         const Outcome done = registry_.apply({.at = ++at_}, std::span(&part, 1));
@@ -37,14 +37,14 @@ protected:
 
 using Paths = std::vector<std::string>;
 
-TEST_F(TreeDiffers, WhereSomethingCameChangedOrWentAndAboveIt) {
+TEST_F(TreeDiffers, AtAChangedNodeAndItsAncestors) {
     EXPECT_EQ(change(Set{"/a/b/c", Payload("new")}), (Paths{"/", "/a", "/a/b", "/a/b/c"}));
     EXPECT_EQ(change(Create{.path = "/f/g", .make_parents = true}), (Paths{"/", "/f", "/f/g"}));
     EXPECT_EQ(change(Remove{"/e"}), (Paths{"/", "/e"}));
     EXPECT_EQ(change(SetAccess{"/a/d", {}}), (Paths{"/", "/a", "/a/d"}));
 }
 
-TEST_F(TreeDiffers, NowhereWhereThereCanBeNoNode) {
+TEST_F(TreeDiffers, NeverAtAnInvalidPathOrFromItself) {
     const Tree empty;
     for (const char* path : {"", "a", "a/b", "//", "/a/", "/a//b"}) {
         EXPECT_FALSE(registry_.tree().differs_at(path, empty)) << path;

@@ -1,5 +1,5 @@
-// Clients from outside of the group: who serves them, who keeps their sessions, and what passes
-// between the two and the component.
+// External clients: ClientProxy proposes their requests, ClientSessionManager expires their
+// sessions, and ClientStore is the interface on the component's thread.
 #include <gtest/gtest.h>
 
 #include "group/log/appender.h"
@@ -44,7 +44,7 @@ struct Serving : AmongOthers {
         known.raft->tick(context.time);
         pump();
     }
-    /// That one leads from now on.
+    /// Makes this member follow `leader` in a new term.
     void follow(std::uint64_t leader) {
         meet(leader);
         raft::Append append;
@@ -52,7 +52,7 @@ struct Serving : AmongOthers {
         known.raft->receive(context.time, member(leader), append);
         pump();
     }
-    /// Everything that was proposed is decided.
+    /// Applies all proposed commands, as if they had been committed.
     void decide() {
         for (const consensus::Command& command : std::exchange(proposed, {})) apply(command);
     }
@@ -84,7 +84,7 @@ struct Serving : AmongOthers {
         forwarder.add(number, consensus::encode(command));
         return forwarder.send_if_long();
     }
-    /// A session of a client of this member.
+    /// Opens a client session on this member.
     consensus::ClientOpened open() {
         ask(consensus::OpenClient{{}, ++request, 0, {'p'}, 10'000});
         decide();
@@ -118,7 +118,7 @@ struct Serving : AmongOthers {
     Forwarder forwarder{known, post, [this](std::uint64_t number) { desk.refused(number); }};
 };
 
-TEST(ClientProxy, TellsOfAChangeWithTheTreeThatHasIt) {
+TEST(ClientProxy, PublishesAChangeWithTheTreeThatContainsIt) {
     Serving here;
     const auto client = here.open();
     here.ask(Serving::create(client, 1, "/a"));
@@ -136,7 +136,7 @@ TEST(ClientProxy, TellsOfAChangeWithTheTreeThatHasIt) {
     EXPECT_NE(here.told.trees.back().find("/a"), nullptr);
 }
 
-TEST(ClientProxy, ProposesAgainWhatWasRefusedAndAllBehindIt) {
+TEST(ClientProxy, RetriesARefusedProposalAndAllLaterOnes) {
     Serving here;
     const auto client = here.open();
     here.refuses = true;
@@ -151,7 +151,7 @@ TEST(ClientProxy, ProposesAgainWhatWasRefusedAndAllBehindIt) {
     EXPECT_NE(here.known.machine->registry().tree().find("/b"), nullptr);
 }
 
-TEST(ClientProxy, HandsInAgainWhatTheLeaderHasRefusedOrNeverHad) {
+TEST(ClientProxy, ResendsProposalsThatWereRefusedOrLost) {
     Serving here;
     const auto client = here.open();
     here.follow(2);
@@ -164,7 +164,7 @@ TEST(ClientProxy, HandsInAgainWhatTheLeaderHasRefusedOrNeverHad) {
     here.pass(here.context.timing().heartbeat);
     here.on_turn();
     EXPECT_EQ(here.sent<wire::Proposals>().size(), 1u);
-    std::size_t again = 0;  // it was lost
+    std::size_t again = 0;  // counts resends after the proposal is lost
     for (Nanos passed{}; passed < 3s && again == 0; passed += 100ms) {
         here.pass(100ms);
         here.on_turn();
@@ -174,7 +174,7 @@ TEST(ClientProxy, HandsInAgainWhatTheLeaderHasRefusedOrNeverHad) {
     EXPECT_FALSE(here.desk.refused(1)) << "the component's";
 }
 
-TEST(ClientProxy, GoesOnOnceThereIsRoomOnTheWayToTheLeader) {
+TEST(ClientProxy, ResumesWhenTheSendQueueToTheLeaderDrains) {
     Serving here;
     const auto client = here.open();
     here.follow(2);
@@ -189,7 +189,7 @@ TEST(ClientProxy, GoesOnOnceThereIsRoomOnTheWayToTheLeader) {
     EXPECT_EQ(frames[0].body.each.size(), 2u);
 }
 
-TEST(ClientProxy, HandsInAgainWhatWasLostThoughItsClientAsksForMore) {
+TEST(ClientProxy, ResendsLostProposalsWhileNewOnesKeepArriving) {
     Serving here;
     const auto client = here.open();
     here.follow(2);
@@ -204,7 +204,7 @@ TEST(ClientProxy, HandsInAgainWhatWasLostThoughItsClientAsksForMore) {
     EXPECT_GT(most_at_once, 1u);
 }
 
-/// What the client is told of that change. One that it asks for behind it is done.
+/// Returns the outcome of `change`, and checks that the client's next request succeeds.
 registry::Outcome outcome_in_its_turn(Serving& here, consensus::ChangeRegistry change) {
     const auto client = here.open();
     change.client = Turn{client.session, client.link, 1};
@@ -219,7 +219,7 @@ registry::Outcome outcome_in_its_turn(Serving& here, consensus::ChangeRegistry c
     return changed[0].outcome;
 }
 
-TEST(ClientProxy, RefusesInItsTurnWhatTheLogCanNotTake) {
+TEST(ClientProxy, RejectsEmptyAndOversizedChangesInRequestOrder) {
     using registry::Create;
     Serving here;
     const auto is_refused = [&](std::vector<registry::Part> parts,
@@ -239,12 +239,12 @@ TEST(ClientProxy, RefusesInItsTurnWhatTheLogCanNotTake) {
     EXPECT_TRUE(is_refused({Create{.path = "/a", .access = {{too_long}}}}));
     EXPECT_TRUE(is_refused({harmless}, {too_long}));
     EXPECT_TRUE(is_refused({harmless}, {17, "x:y"}));
-    // Each part may be, but all together fit into no frame.
+    // Each part is within the limit, but together they exceed the frame size.
     const registry::Set longest{"/", Payload(std::string(registry::max_data_bytes, 'x'))};
     EXPECT_TRUE(is_refused(std::vector<registry::Part>(4, longest)));
 }
 
-TEST(ClientProxy, ProposesNothingThatAnOlderMemberCanNotRead) {
+TEST(ClientProxy, RejectsAChangeThatAnOlderMemberCannotDecode) {
     Serving here;
     const consensus::ChangeRegistry change{
         .from = {}, .parts = {registry::Check{"/"}, registry::SetStat{"/", 50}}};
@@ -259,7 +259,7 @@ TEST(ClientProxy, ProposesNothingThatAnOlderMemberCanNotRead) {
     EXPECT_EQ(outcome.failed, 1u);
 }
 
-TEST(ClientProxy, TellsWhoseLinkALateCopyOfARequestHasEnded) {
+TEST(ClientProxy, ReportsALinkSupersededByADuplicateOpenRequest) {
     Serving here;
     const auto client = here.open();
     const consensus::OpenClient first{{}, ++here.request, client.session, {'p'}, 10'000};
@@ -272,13 +272,13 @@ TEST(ClientProxy, TellsWhoseLinkALateCopyOfARequestHasEnded) {
     const std::uint64_t link = here.told.news.back().opened.back().link;
     here.apply(copy);
     here.desk.publish();
-    // Nothing that the client asks for by that link would ever be answered.
+    // Requests on that link would never get a response, so it must be reported as closed.
     ASSERT_EQ(here.told.news.back().gone.size(), 1u);
     EXPECT_GE(here.told.news.back().gone[0].link, link);
     EXPECT_FALSE(here.told.news.back().gone[0].is_over);
 }
 
-TEST(ClientProxy, TellsWhoHasGoneOnElsewhere) {
+TEST(ClientProxy, ReportsASessionThatMovedToAnotherMember) {
     Serving here;
     const auto client = here.open();
     here.apply(consensus::OpenClient{member(2), 1, client.session, {'p'}, 10'000});
@@ -288,7 +288,7 @@ TEST(ClientProxy, TellsWhoHasGoneOnElsewhere) {
     EXPECT_FALSE(here.told.news.back().gone[0].is_over);
 }
 
-TEST(ClientProxy, ShowsChangesThatAreNotListed) {
+TEST(ClientProxy, PublishesTheTreeAfterAnAccessListChange) {
     Serving here;
     const auto client = here.open();
     here.ask(Serving::create(client, 1, "/a"));
@@ -304,7 +304,7 @@ TEST(ClientProxy, ShowsChangesThatAreNotListed) {
     EXPECT_TRUE(here.told.trees.back().find("/a")->access);
 }
 
-TEST(ClientSessionManager, EndsASessionOfWhichNobodyHears) {
+TEST(ClientSessionManager, ExpiresASessionWithoutKeepalives) {
     Serving here;
     const auto client = here.open();
     const auto other = here.open();
@@ -328,12 +328,12 @@ TEST(ClientSessionManager, EndsASessionOfWhichNobodyHears) {
     EXPECT_TRUE(here.told.news.back().gone[0].is_over);
 }
 
-TEST(ClientSessionManager, EndsNoneEarlyByAClockThatIsAsFastAsItMayBe) {
+TEST(ClientSessionManager, DoesNotExpireEarlyAtMaximumClockDrift) {
     Serving here;
     here.context.options.member.clock_drift = 0.2;
     here.open();
     here.keeper.on_turn();
-    // Its server may leave the last tenth of the timeout untold.
+    // A server may leave client activity unreported for a tenth of the timeout.
     here.pass(base::longer_than(timeout + timeout / 10, 0.2) - 1ms);
     here.lead_on();
     here.keeper.on_turn();
@@ -344,7 +344,7 @@ TEST(ClientSessionManager, EndsNoneEarlyByAClockThatIsAsFastAsItMayBe) {
     EXPECT_EQ(here.proposed.size(), 1u);
 }
 
-TEST(ClientSessionManager, CountsAnewWhereItWasStoppedItself) {
+TEST(ClientSessionManager, RestartsTimeoutsAfterItsOwnStall) {
     Serving here;
     here.open();
     here.keeper.on_turn();
@@ -357,7 +357,7 @@ TEST(ClientSessionManager, CountsAnewWhereItWasStoppedItself) {
     EXPECT_EQ(here.proposed.size(), 1u);
 }
 
-TEST(ClientSessionManager, ConfirmsUnderItsLeaseAlone) {
+TEST(ClientSessionManager, ConfirmsOnlyKnownSessionsInItsCurrentTerm) {
     Serving here;
     const auto client = here.open();
     const wire::KeepClients ask{here.context.time.elapsed, {client.session, 7}};
@@ -369,7 +369,7 @@ TEST(ClientSessionManager, ConfirmsUnderItsLeaseAlone) {
     EXPECT_FALSE(here.keeper.asked(ask, here.known.term() - 1));
 }
 
-/// The component's side, and a worker that the test plays.
+/// A ClientStore for which the test acts as the worker.
 struct Store {
     ClientsFeed feed;
     std::vector<io::ClientRequests> sent;
@@ -396,7 +396,7 @@ struct Store {
         changes.clear();
         lists_all = store.follow(changes);
     }
-    /// Its id.
+    /// Opens a session and returns its id.
     std::uint64_t open() {
         std::uint64_t session = 0;
         store.open({0, {}, timeout}, [&](const auto& opened) { session = opened->id; });
@@ -420,7 +420,7 @@ struct Store {
     bool lists_all = true;
 };
 
-TEST(ClientStore, GivesEachChangeItsTurn) {
+TEST(ClientStore, NumbersChangesAndCompletesThemInOrder) {
     Store here;
     const std::uint64_t session = here.open();
     EXPECT_EQ(session, 7u);
@@ -445,7 +445,7 @@ TEST(ClientStore, GivesEachChangeItsTurn) {
     EXPECT_EQ(answered, (std::vector<int>{1, 2}));
 }
 
-TEST(ClientStore, NamesEachIdentityOnce) {
+TEST(ClientStore, DeduplicatesIdentities) {
     Store here;
     const std::uint64_t session = here.open();
     std::vector<std::string> identities(20, "ip:10.0.0.0/8");
@@ -456,7 +456,7 @@ TEST(ClientStore, NamesEachIdentityOnce) {
               (std::vector<std::string>{"ip:10.0.0.0/8", "ip:10.0.0.0/16"}));
 }
 
-TEST(ClientStore, TellsTheGroupOfAClientNowAndThen) {
+TEST(ClientStore, SendsOneKeepalivePerInterval) {
     Store here;
     const std::uint64_t session = here.open();
     const std::uint64_t sessions[] = {session};
@@ -474,7 +474,7 @@ TEST(ClientStore, TellsTheGroupOfAClientNowAndThen) {
     EXPECT_EQ(here.store.confirmed_at(session), here.now);
 }
 
-TEST(ClientStore, EndsAllWhereNobodyKnowsWhatWas) {
+TEST(ClientStore, ResetDropsClientsAndReportsUnknownOutcomes) {
     Store here;
     const std::uint64_t session = here.open();
     std::optional<zookeeper::Changed::Status> status;
@@ -488,7 +488,7 @@ TEST(ClientStore, EndsAllWhereNobodyKnowsWhatWas) {
     EXPECT_EQ(here.store.gone(), std::vector<std::uint64_t>{session});
 }
 
-TEST(ClientStore, SyncsForAllThatWaitAtOnce) {
+TEST(ClientStore, BatchesPendingSyncs) {
     Store here;
     int known = 0;
     for (int i = 0; i < 3; ++i) here.store.sync([&](bool told) { known += told ? 1 : 0; });

@@ -1,4 +1,4 @@
-// What a server's metrics make of those of its group.
+// A server derives its ZooKeeper metrics from the group's metrics.
 #include "zookeeper/serving/member_metrics.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ TEST(MemberMetrics, CountSyncsOfMoreThanASecondAsTooLong) {
     EXPECT_EQ(values.at("fsynctime"), 62'002);
 }
 
-TEST(MemberMetrics, CountAsSyncedOnlyThoseWhoKeepUp) {
+TEST(MemberMetrics, CountOnlyCaughtUpPeersAsSynced) {
     GroupStatus status;
     GroupMetrics group;
     const auto add = [&](Role role, bool voter, bool alive, bool keeps_up) {

@@ -1,4 +1,4 @@
-// When a member serves ZooKeeper's clients.
+// ServingMode decides whether a member may serve ZooKeeper clients.
 #include "zookeeper/serving/serving_mode.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 
 using Mode = ServingMode::Mode;
 
-/// A follower of three, which is in and has a leader.
+/// A joined follower in a group of three with a leader.
 struct FollowerWithClients {
     FollowerWithClients() {
         status.id = {0, 1};
@@ -30,7 +30,7 @@ struct FollowerWithClients {
     }};
 };
 
-TEST(ServingMode, BeginsWhenAllIsThereThatHadBeenDecided) {
+TEST(ServingMode, StartsServingAfterASuccessfulSync) {
     FollowerWithClients member;
     EXPECT_EQ(member.mode.of(member.status), std::nullopt);
     EXPECT_EQ(member.mode.of(member.status), std::nullopt);
@@ -40,7 +40,7 @@ TEST(ServingMode, BeginsWhenAllIsThereThatHadBeenDecided) {
     EXPECT_EQ(member.mode.of(member.status), Mode::follower);
 }
 
-TEST(ServingMode, DoesNotBeginWithAnEvictionThatIsStillToBeRead) {
+TEST(ServingMode, DoesNotServeIfEvictedDuringTheSync) {
     FollowerWithClients member;
     EXPECT_EQ(member.mode.of(member.status), std::nullopt);
     const auto roster = std::exchange(member.status.members, {});
@@ -52,7 +52,7 @@ TEST(ServingMode, DoesNotBeginWithAnEvictionThatIsStillToBeRead) {
     EXPECT_EQ(member.mode.of(member.status), Mode::follower);
 }
 
-TEST(ServingMode, LastsBetweenTwoLeadersAndEndsWithTheQuorum) {
+TEST(ServingMode, KeepsServingDuringAnElectionButNotWithoutAQuorum) {
     FollowerWithClients member;
     member.mode.of(member.status);
     member.answer(true);
@@ -64,7 +64,7 @@ TEST(ServingMode, LastsBetweenTwoLeadersAndEndsWithTheQuorum) {
     EXPECT_EQ(member.mode.of(member.status), std::nullopt) << "others may have decided meanwhile";
 }
 
-TEST(ServingMode, TrustsNoAnswerToWhatWasAskedBeforeTheQuorumWasLost) {
+TEST(ServingMode, IgnoresASyncStartedBeforeQuorumLoss) {
     FollowerWithClients member;
     member.mode.of(member.status);
     member.status.quorum = false;
@@ -76,14 +76,14 @@ TEST(ServingMode, TrustsNoAnswerToWhatWasAskedBeforeTheQuorumWasLost) {
     EXPECT_EQ(member.mode.of(member.status), Mode::follower);
 }
 
-TEST(ServingMode, AsksNobodyWithoutALeader) {
+TEST(ServingMode, DoesNotSyncWithoutALeader) {
     FollowerWithClients member;
     member.status.leader = {};
     EXPECT_EQ(member.mode.of(member.status), std::nullopt);
     EXPECT_FALSE(member.asked) << "it would be refused at once, and asked again at once";
 }
 
-TEST(ServingMode, AsksAgainWhereItIsRefusedAtOnce) {
+TEST(ServingMode, RetriesASyncThatFailsImmediately) {
     FollowerWithClients member;
     int asked = 0;
     ServingMode mode([&](const std::function<void(bool)>& done) { done(++asked > 1); });

@@ -72,7 +72,7 @@ TEST(CloseOnFork, ChildInheritsNoSocketThatAnotherThreadOpensOrCloses) {
     }
 }
 
-// As with a file system that hangs.
+// An open() can block like this on a hung file system.
 TEST(CloseOnFork, BlockedOpenStopsNeitherForkNorOtherThreads) {
     std::promise<void> entered;
     std::promise<void> forked;

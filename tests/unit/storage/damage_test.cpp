@@ -1,5 +1,4 @@
-// What was on disk once and can't be read any more is told, with file and place, and never passed
-// over.
+// Corruption of synced data is always reported, with the file and the offset.
 #include <utility>
 
 #include "tests/unit/storage/kept_log.h"
@@ -45,7 +44,8 @@ struct Kept : testing::Test {
     static bool is_about(const std::string& message, const std::string& file) {
         return message.starts_with(file) || message.starts_with("cannot read " + file + ": ");
     }
-    /// Of all bytes of the log but for its last block, if nothing says of that that it was there.
+    /// Flips a bit in each byte of the log, and expects an error that names the file. The last
+    /// block is exempt unless `last_block` is set, because damage there looks like a torn write.
     void expect_each_bit_told(bool last_block) {
         std::string& bytes = folder.bytes_of(log);
         const std::size_t end = (bytes.find_last_not_of('\0') + word) / word * word;
@@ -65,7 +65,7 @@ struct Kept : testing::Test {
     std::string state;
 };
 
-TEST_F(Kept, IsReadWholeAndIsAnotherMembersToAnother) {
+TEST_F(Kept, RecoversCompletelyAndOnlyForItsOwner) {
     const auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found && found->stored.base);
     EXPECT_EQ(found->stored.entries.size(), 20u);
@@ -75,8 +75,8 @@ TEST_F(Kept, IsReadWholeAndIsAnotherMembersToAnother) {
               std::string::npos);
 }
 
-TEST_F(Kept, TellsEachBitThatIsOther) {
-    // The last block says that all before it was on disk. Nothing says so of itself.
+TEST_F(Kept, ReportsAFlippedBitInLogOrSnapshot) {
+    // The last block proves that all earlier blocks were synced, but has no such proof itself.
     expect_each_bit_told(false);
     std::string& held = folder.bytes_of(state);
     for (char& byte : held) {
@@ -86,16 +86,16 @@ TEST_F(Kept, TellsEachBitThatIsOther) {
     }
 }
 
-/// Of a member that was killed after its last sync.
+/// The files of a member that was killed after its last sync.
 struct Killed : Kept {
     Killed() : Kept(false) {}
 };
 
-TEST_F(Killed, TellsEachBitThatIsOther) {
+TEST_F(Killed, ReportsAFlippedBitInTheLog) {
     expect_each_bit_told(false);
 }
 
-TEST_F(Killed, TellsEachBitThatIsOtherAlsoRightBehindTheNextStart) {
+TEST_F(Killed, ReportsAFlippedBitRightAfterARestart) {
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found);
     LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
@@ -106,7 +106,7 @@ TEST_F(Killed, TellsEachBitThatIsOtherAlsoRightBehindTheNextStart) {
     expect_each_bit_told(true);
 }
 
-TEST_F(Killed, IsNotCopiedWhereItReadsOtherwiseThanBefore) {
+TEST_F(Killed, FailsToStartIfTheLogIsCorruptedAfterRecovery) {
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found);
     std::string& bytes = folder.bytes_of(log);
@@ -117,7 +117,7 @@ TEST_F(Killed, IsNotCopiedWhereItReadsOtherwiseThanBefore) {
     EXPECT_TRUE(begun.error().message.starts_with(log)) << begun.error().message;
 }
 
-TEST_F(Kept, TellsANewerFormat) {
+TEST_F(Kept, ReportsANewerFormat) {
     for (const std::string& name : {log, state}) {
         ++folder.bytes_of(name)[word];
         const std::string told = problem();
@@ -127,7 +127,7 @@ TEST_F(Kept, TellsANewerFormat) {
     }
 }
 
-TEST_F(Kept, TellsThePlaceOfAHeaderThatIsDamaged) {
+TEST_F(Kept, ReportsTheOffsetOfADamagedHeader) {
     for (const std::string& name : {log, state}) {
         for (const std::size_t byte : {std::size_t{0}, FileHeader::bytes - 1}) {
             folder.bytes_of(name)[byte] ^= 1;
@@ -139,7 +139,7 @@ TEST_F(Kept, TellsThePlaceOfAHeaderThatIsDamaged) {
     }
 }
 
-TEST_F(Kept, TellsThatItsLogIsMissingWhateverElseIsLeft) {
+TEST_F(Kept, ReportsAMissingLogIfOtherFilesRemain) {
     ASSERT_TRUE(folder.remove(log));
     EXPECT_NE(problem().find("all log segments (log-*) are missing"), std::string::npos)
         << "its state is left";
@@ -148,7 +148,7 @@ TEST_F(Kept, TellsThatItsLogIsMissingWhateverElseIsLeft) {
         << "a spare file is left";
 }
 
-TEST_F(Kept, StandsBesideFilesOfOthersAndLeavesThemAlone) {
+TEST_F(Kept, LeavesUnrelatedFilesUntouched) {
     const auto others = {"new-plan", "new-log.txt", "spare-key", "log-2026", "state-of-affairs"};
     for (const char* name : others) {
         ASSERT_TRUE((*folder.create(name))->write(0, "of the user"));
@@ -163,7 +163,7 @@ TEST_F(Kept, StandsBesideFilesOfOthersAndLeavesThemAlone) {
     }
 }
 
-TEST_F(Kept, LeavesNothingOfAStateThatAReceivedOneHasOvertaken) {
+TEST_F(Kept, RemovesAPartialSnapshotSupersededByAReceivedOne) {
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found);
     LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
@@ -177,7 +177,7 @@ TEST_F(Kept, LeavesNothingOfAStateThatAReceivedOneHasOvertaken) {
     EXPECT_EQ(count(folder, "new-"), 0u);
 }
 
-TEST_F(Kept, TellsAFileThatIsMissingOrCutShort) {
+TEST_F(Kept, ReportsATruncatedLogButAcceptsAnEmptyFolder) {
     for (const std::size_t length : {folder.bytes_of(log).size() - 1, FileHeader::bytes - 1}) {
         folder.bytes_of(log).resize(length);
         const std::string told = problem();

@@ -1,6 +1,6 @@
-// A data directory of each format version opens in every later version: tests/formats has one of
-// each, and says how it is written. One of a newer version is refused, and one that has lost its
-// label can still be looked at and recovered.
+// Every format version stays readable: tests/formats holds a sample directory of each, and explains
+// how to write one. A newer format is rejected. A directory with a damaged metadata file can still
+// be inspected and recovered.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -59,7 +59,7 @@ const raft::Configuration without_third{.voters = {member(1), member(2)},
                                         .seats = 3,
                                         .outgoing_seats = 3};
 
-/// One of everything that a member writes.
+/// Writes a directory that contains every kind of record.
 void write_directory(const std::string& path) {
     const MemberId owner{9, 9};
     auto folder = RealFolder::lock(path);
@@ -101,7 +101,7 @@ void write_directory(const std::string& path) {
     say(creation("/limit/hard", "50", 40), raft::EntryKind::application);
     say(consensus::Leave{member(3), Departure::lost}, raft::EntryKind::command);
 
-    // It is forgotten: the next leader hasn't got it.
+    // The next leader lacks this entry, so it is truncated below.
     io::LogStore::Write undecided;
     undecided.entries = {noop(1, group.index + 1)};
     ASSERT_TRUE(log_writer.add(undecided));
@@ -121,7 +121,7 @@ void write_directory(const std::string& path) {
     ASSERT_TRUE(log_writer.stop());
 }
 
-/// As opening one changes it.
+/// A temporary copy of a directory, because opening a directory modifies it.
 struct Copy {
     explicit Copy(const fs::path& original) { fs::copy(original, path); }
     ~Copy() { fs::remove_all(path); }
@@ -145,7 +145,7 @@ void expect_whole(const std::string& path) {
     EXPECT_EQ(kept->last_index, 43u);
     EXPECT_EQ(kept->told_index, 41u);
     EXPECT_TRUE(kept->stopped);
-    std::map<std::string, KeptFile> newest;  // of each kind
+    std::map<std::string, KeptFile> newest;  // by kind of file
     for (const KeptFile& file : kept->files) {
         EXPECT_FALSE(file.damage) << file.damage->message;
         newest[file.name.substr(0, file.name.find('-'))] = file;
@@ -181,10 +181,10 @@ void expect_whole(const std::string& path) {
     EXPECT_EQ(registry::view(limit->children.find("hard")->data), "50");
 }
 
-TEST(DataFormat, OfEachVersionIsOpenedWhole) {
+TEST(DataFormat, OpensTheSampleOfEveryVersionCompletely) {
     const fs::path formats(QUORATE_FORMATS);
     const fs::path present = formats / std::to_string(format_version);
-    // One that is there stays as it is: such directories are in use.
+    // Never overwrite a sample: it represents directories that are already deployed.
     if (std::getenv("QUORATE_WRITE_FORMAT") != nullptr && !fs::exists(present)) {
         write_directory(present);
     }
@@ -197,7 +197,7 @@ TEST(DataFormat, OfEachVersionIsOpenedWhole) {
     }
 }
 
-/// Of the present format, with another file `member`.
+/// A copy of the current format's sample, with `change` applied to its metadata file.
 struct Relabelled : Copy {
     explicit Relabelled(const std::function<void(std::string&)>& change)
         : Copy(fs::path(QUORATE_FORMATS) / std::to_string(format_version)) {
@@ -215,7 +215,7 @@ struct Relabelled : Copy {
     }
 };
 
-TEST(DataFormat, OfANewerVersionIsRefused) {
+TEST(DataFormat, RejectsANewerVersion) {
     const Relabelled newer([](std::string& label) { ++label[label.find('\n') - 1]; });
     const auto opened = newer.open("plant.A");
     ASSERT_FALSE(opened);
@@ -224,7 +224,7 @@ TEST(DataFormat, OfANewerVersionIsRefused) {
     EXPECT_FALSE(recover_data(newer.path));
 }
 
-TEST(DataFormat, WithoutALabelIsLookedAtAndRecoveredButNotUsed) {
+TEST(DataFormat, DamagedMetadataAllowsOnlyInspectionAndRecovery) {
     const Relabelled damaged([](std::string& label) { label[label.size() / 2] ^= 1; });
     EXPECT_FALSE(damaged.open("plant.A"));
     const auto kept = inspect_data(damaged.path);

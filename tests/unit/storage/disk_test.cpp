@@ -1,4 +1,4 @@
-// A member's disk, with its thread, on a folder that fails or is full where the test wants it.
+// Tests Disk and its thread on a folder with injected I/O errors and lack of space.
 #include "storage/disk.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ protected:
         await(1);
         started_ = true;
     }
-    /// The write of that number has the entry of the number before.
+    /// Submits write `number`, which contains the entry at index `number - 1`.
     void write(std::uint64_t number, std::size_t bytes = 100) {
         io::LogStore::Write write;
         write.entries.push_back({.term = 1,
@@ -57,7 +57,7 @@ protected:
     io::Written await(std::uint64_t number) {
         return await([number](const io::Written& told) { return told.number == number; });
     }
-    /// Asked anew each time it is rung.
+    /// Checks `condition` after each wake-up. Returns false on timeout.
     bool await_bell(const std::function<bool()>& condition) {
         const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
         while (!condition()) {
@@ -83,9 +83,9 @@ protected:
     sim::CutFolder kept_;
     Watch watch_;
     std::unique_ptr<Disk> disk_;
-    std::atomic<bool> started_ = false;  ///< from then on the tests watch
-    std::mutex asking_;  ///< where a sync asks for more: a disk is asked by one thread at a time
-    std::atomic<Disk*> asked_ = nullptr;  ///< whether there is something to take, by whom it wakes
+    std::atomic<bool> started_ = false;  ///< enables the tests' hooks
+    std::mutex asking_;  ///< serializes calls to the disk, which sync hooks also make
+    std::atomic<Disk*> asked_ = nullptr;  ///< if set, the wake-up callback calls its has_news()
     std::atomic<bool> answered_ = false;
 
 private:
@@ -94,7 +94,7 @@ private:
     bool rung_ = false;
 };
 
-TEST_F(DiskOnFolder, OneSyncIsForAllThatWaits) {
+TEST_F(DiskOnFolder, BatchesQueuedWritesIntoOneSync) {
     int syncs = 0;
     watch_.before_sync = [&] {
         if (started_ && ++syncs == 1) {
@@ -111,7 +111,7 @@ TEST_F(DiskOnFolder, OneSyncIsForAllThatWaits) {
     EXPECT_EQ(last_kept(), 11u);
 }
 
-TEST_F(DiskOnFolder, ASyncThatFailedIsNeverTriedAgain) {
+TEST_F(DiskOnFolder, NeverRetriesAFailedSync) {
     int syncs = 0;
     watch_.before_sync = [&] {
         if (!started_) return Result<>(Done{});
@@ -129,11 +129,11 @@ TEST_F(DiskOnFolder, ASyncThatFailedIsNeverTriedAgain) {
     EXPECT_EQ(syncs, 1);
 }
 
-TEST_F(DiskOnFolder, LetsOldFilesGoWhileWritesNeverCease) {
+TEST_F(DiskOnFolder, RemovesOldSegmentsUnderContinuousWrites) {
     constexpr std::uint64_t last = 3000;
     std::uint64_t next = 2;
     std::size_t most_files = 0;
-    // At the end of each sync more is waiting.
+    // Queue another write during each sync, so that the disk is never idle.
     watch_.before_sync = [&] {
         most_files = std::max(most_files, count(kept_, "log-"));
         const std::scoped_lock lock(asking_);
@@ -171,7 +171,7 @@ TEST_F(DiskOnFolder, WritesASnapshotOnlyAfterTheEntriesThatItCovers) {
     EXPECT_EQ(last_kept(), last - 1);
 }
 
-TEST_F(DiskOnFolder, WithoutRoomForAStateTheLogGoesOn) {
+TEST_F(DiskOnFolder, KeepsLoggingWithoutSpaceForASnapshot) {
     std::atomic<bool> room = true;
     std::atomic<int> refused = 0;
     std::atomic<int> states = 0;
@@ -204,7 +204,7 @@ TEST_F(DiskOnFolder, WithoutRoomForAStateTheLogGoesOn) {
     EXPECT_EQ(last_kept(), 2u);
 }
 
-TEST_F(DiskOnFolder, WithoutRoomForTheNextFileTheLogGoesOnToTheEndOfThisOne) {
+TEST_F(DiskOnFolder, FillsTheCurrentSegmentWithoutSpaceForTheNext) {
     std::atomic<bool> room = true;
     std::atomic<int> refused = 0;
     watch_.has_room = [&](const std::string& name) {
@@ -228,7 +228,7 @@ TEST_F(DiskOnFolder, WithoutRoomForTheNextFileTheLogGoesOnToTheEndOfThisOne) {
     EXPECT_EQ(last_kept(), 11u);
 }
 
-TEST_F(DiskOnFolder, WithoutRoomForTheLogItTellsSoAndWaits) {
+TEST_F(DiskOnFolder, ReportsAFullDiskAndWaitsForSpace) {
     std::atomic<bool> room = true;
     watch_.has_room = [&](const std::string& name) { return room || !name.starts_with("new-log"); };
     start({.file_bytes = 4096});
@@ -241,7 +241,7 @@ TEST_F(DiskOnFolder, WithoutRoomForTheLogItTellsSoAndWaits) {
     EXPECT_EQ(last_kept(), 1u);
 }
 
-/// A state's content that notes whether another thread than the test's let go of it last.
+/// Snapshot content that counts destructions on threads other than the test's.
 class Owned final : public raft::State::Frozen {
 public:
     explicit Owned(std::atomic<int>& elsewhere) : elsewhere_(elsewhere) {}
@@ -259,7 +259,7 @@ private:
     const std::thread::id thread_ = std::this_thread::get_id();
 };
 
-TEST_F(DiskOnFolder, LeavesTheLastReferenceToAStateToItsCaller) {
+TEST_F(DiskOnFolder, DestroysSnapshotsOnTheCallersThread) {
     std::atomic<int> elsewhere = 0;
     start({.file_bytes = 64 * 1024, .state_piece_bytes = 100});
     const auto state_of = [&](raft::Index index) {
@@ -280,7 +280,7 @@ TEST_F(DiskOnFolder, LeavesTheLastReferenceToAStateToItsCaller) {
     EXPECT_EQ(elsewhere, 0);
 }
 
-TEST_F(DiskOnFolder, WritesNoMarkWhileMoreMayCome) {
+TEST_F(DiskOnFolder, WritesNoSyncMarkBeforeTheIdleDelay) {
     std::atomic<int> writes = 0;
     watch_.written = [&](std::size_t) { ++writes; };
     start({.file_bytes = 64 * 1024, .mark_after = std::chrono::hours(1)});
@@ -293,7 +293,7 @@ TEST_F(DiskOnFolder, WritesNoMarkWhileMoreMayCome) {
     disk_.reset();
 }
 
-TEST_F(DiskOnFolder, CanBeAskedByWhomItWakesAtOnce) {
+TEST_F(DiskOnFolder, HasNewsIsCallableFromTheWakeUpCallback) {
     start();
     asked_ = disk_.get();
     write(2);
@@ -301,7 +301,7 @@ TEST_F(DiskOnFolder, CanBeAskedByWhomItWakesAtOnce) {
     disk_.reset();
 }
 
-TEST_F(DiskOnFolder, WhenNothingFollowsDamageIsToldOfAllThatWasSynced) {
+TEST_F(DiskOnFolder, MakesDamageToTheLastWriteDetectableWhenIdle) {
     std::atomic<bool> noticed = false;
     watch_.written = [&](std::size_t) {
         if (noticed || count(kept_, "log-") == 0) return;

@@ -1,5 +1,4 @@
-// A member that writes to a disk by a seed, and what it has written, to compare with what comes
-// back.
+// Writes a seeded random log, and compares each recovery with a model of what was written.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -25,10 +24,10 @@ inline std::shared_ptr<const raft::Snapshot> snapshot_at(raft::Index index, raft
                        .state = Payload(state_at(index))});
 }
 
-/// What a log comes to, without its states.
+/// A model of the log that results from a sequence of records, ignoring local compaction.
 struct Log {
     raft::HardState hard_state;
-    raft::Index before = 0;  ///< what a received state stands for
+    raft::Index before = 0;  ///< the last index that a received snapshot covers
     raft::Index applied = 0;
     std::vector<raft::Entry> entries;
 
@@ -46,7 +45,8 @@ struct Log {
             entries.clear();
         }
     }
-    /// Nothing: it is the same, as far as its state doesn't stand for it.
+    /// Describes the first difference from `stored`, or returns "" if there is none. Entries that
+    /// the snapshot covers are not compared.
     std::string difference_from(const io::LogStore::Stored& stored) const {
         const raft::Index covered = stored.base->index;
         if (stored.hard_state != hard_state) return "another term or vote";
@@ -62,13 +62,13 @@ struct Log {
     }
 };
 
-/// Goes on with one log over many starts.
+/// Extends one log across many restarts.
 class Writer {
 public:
     explicit Writer(std::uint64_t seed) : random_(seed) {}
 
-    /// Reads what is there, and compares it: nothing that was confirmed may be missing. Then goes
-    /// on until `writes` are confirmed, or something fails.
+    /// Recovers the log and checks that no synced record is missing. Then writes until `writes`
+    /// more are synced or an operation fails.
     void live(sim::CutFolder& folder, int writes) {
         const raft::Index wanted = random_.below(log_.last() + 2);
         auto found = recover(folder, owner, nullptr, wanted);
@@ -92,14 +92,14 @@ public:
         if (!log_writer.begin()) return;
         EXPECT_GT(log_writer.run(), run_) << "each start has its number";
         run_ = log_writer.run();
-        // What was read is relied on from now on: nothing of it may be lost any more.
+        // The member now relies on the recovered records, so they must survive too.
         confirmed_ = records_.size();
         for (int i = 0; i < writes; ++i) {
             if (!write(log_writer)) return;
         }
     }
     std::size_t confirmed() const { return confirmed_; }
-    /// Starts at which what the last state stands for was there, too.
+    /// Returns the number of restarts that also recovered entries from before the last snapshot.
     int replays() const { return replays_; }
 
     static constexpr std::size_t file_bytes = 4096;
@@ -107,7 +107,7 @@ public:
         .file_bytes = file_bytes, .state_piece_bytes = 300, .entries_for_replays = 40};
 
 private:
-    /// What came back is what some of the records come to: all that were confirmed, at least.
+    /// Returns true if `stored` matches a prefix of the records that includes all synced ones.
     bool matches(const io::LogStore::Stored& stored) {
         std::string difference = "nothing is there";
         Log log;
@@ -125,7 +125,8 @@ private:
         return false;
     }
 
-    /// From an earlier state to the last one no entry is missing, and none is another.
+    /// Checks that the entries between the earlier and the last snapshot are complete and
+    /// unchanged.
     void expect_lead_on(const io::LogStore::Earlier& earlier, const raft::Snapshot& last) const {
         raft::Index index = earlier.base->index;
         EXPECT_EQ(earlier.base->state.read_all().view(), state_at(index));
@@ -146,7 +147,7 @@ private:
         }
         if (!log_writer.add(write) || !log_writer.sync()) return false;
         confirmed_ = records_.size();
-        // What is committed is never cut off.
+        // Committed entries are never truncated.
         if (random_.one_in(2)) committed_ = std::max(committed_, log_.last());
         if (random_.one_in(4) && committed_ > log_.before) {
             log_writer.compact(

@@ -1,5 +1,4 @@
-// What a long log takes of the disk, and of memory while it is written and read; and what damage in
-// a part of it leaves.
+// The disk and memory usage of a long log, and what remains readable when part of it is damaged.
 #include <gtest/gtest.h>
 
 #include "storage/log_writer.h"
@@ -13,7 +12,8 @@ namespace {
 constexpr std::size_t file_bytes = 4096;
 
 struct LongLog : testing::Test {
-    /// 2000 entries of 200 bytes, and a state each 50. Before each of those, `meanwhile` is called.
+    /// Writes 2000 entries of 200 bytes, with a snapshot after every 50. Calls `meanwhile` before
+    /// each snapshot.
     void write(
         const JournalLimits& limits,
         const std::function<void(raft::Index)>& meanwhile = [](raft::Index) {}) {
@@ -44,7 +44,7 @@ struct LongLog : testing::Test {
         ASSERT_TRUE(log_writer.add(vote));
         ASSERT_TRUE(log_writer.stop());
     }
-    /// Those whose names begin like that, the oldest first.
+    /// Returns the file names that start with `beginning`, oldest first.
     std::vector<std::string> files(std::string_view beginning) const {
         std::vector<std::string> names = *kept.names();
         std::erase_if(names, [&](const std::string& name) { return !name.starts_with(beginning); });
@@ -69,7 +69,7 @@ struct LongLog : testing::Test {
     Watch watch;
 };
 
-TEST_F(LongLog, ForReplaysTakesNoMoreRoomThanItMay) {
+TEST_F(LongLog, LimitsTheBytesRetainedForReplay) {
     write({.file_bytes = file_bytes,
            .entries_for_replays = 1'000'000,
            .log_bytes_for_replays = 10 * file_bytes});
@@ -81,7 +81,7 @@ TEST_F(LongLog, ForReplaysTakesNoMoreRoomThanItMay) {
     EXPECT_LT(found->stored.earlier->entries.size(), 10 * file_bytes / 200);
 }
 
-TEST_F(LongLog, IsInMemoryPieceByPieceWhileItIsWrittenAndFromItsLastStateOnWhenItIsRead) {
+TEST_F(LongLog, WritesInChunksAndRecoversFromTheLastSnapshot) {
     std::size_t longest = 0;
     watch.written = [&](std::size_t bytes) { longest = std::max(longest, bytes); };
     write({.file_bytes = file_bytes, .entries_for_replays = 1'000'000});
@@ -95,7 +95,7 @@ TEST_F(LongLog, IsInMemoryPieceByPieceWhileItIsWrittenAndFromItsLastStateOnWhenI
     EXPECT_LT(read, log_bytes() / 5) << "of all other files the beginning";
 }
 
-TEST_F(LongLog, WithDamageInWhatOnlyAReplayNeedsHasLostNothing) {
+TEST_F(LongLog, RecoversDespiteDamageBeforeTheLastSnapshot) {
     write({.file_bytes = file_bytes, .entries_for_replays = 1'000'000});
     const std::string first = files("log-").front();
     damage(first, file_bytes / 2);
@@ -113,7 +113,7 @@ TEST_F(LongLog, WithDamageInWhatOnlyAReplayNeedsHasLostNothing) {
     EXPECT_FALSE(seen.files[1].damage);
 }
 
-TEST_F(LongLog, BeginsItsReplaysBehindAFileWhoseBeginningIsDamaged) {
+TEST_F(LongLog, StartsReplayAfterASegmentWithADamagedStart) {
     write({.file_bytes = file_bytes, .entries_for_replays = 1'000'000});
     const std::vector<std::string> logs = files("log-");
     damage(logs[logs.size() / 2], FileHeader::bytes + 1);
@@ -127,7 +127,7 @@ TEST_F(LongLog, BeginsItsReplaysBehindAFileWhoseBeginningIsDamaged) {
     EXPECT_FALSE(survey(kept, owner, nullptr).damage) << "the damaged one has gone";
 }
 
-TEST_F(LongLog, GoesOnWhereSomebodyHasRemovedOldFiles) {
+TEST_F(LongLog, ToleratesExternalRemovalOfOldFiles) {
     write({.file_bytes = file_bytes, .entries_for_replays = 500}, [&](raft::Index last) {
         if (last % 500 != 0) return;
         const std::vector<std::string> logs = files("log-");
@@ -142,7 +142,7 @@ TEST_F(LongLog, GoesOnWhereSomebodyHasRemovedOldFiles) {
     EXPECT_EQ(problem(), "none");
 }
 
-TEST_F(LongLog, IsKeptWholeBehindAnEarlierStateWhereTheLastIsDamaged) {
+TEST_F(LongLog, SurveyFallsBackToAnEarlierSnapshotIfTheLastIsDamaged) {
     write({.file_bytes = file_bytes, .entries_for_replays = 1'000'000});
     const std::string last = files("state-").back();
     damage(last, kept.bytes_of(last).size() - 1);
@@ -156,7 +156,7 @@ TEST_F(LongLog, IsKeptWholeBehindAnEarlierStateWhereTheLastIsDamaged) {
     EXPECT_TRUE(seen.damage->message.starts_with(last)) << seen.damage->message;
 }
 
-TEST_F(LongLog, IsKeptUpToDamageInWhatIsNeededWithTheLastTermOfAll) {
+TEST_F(LongLog, SurveyKeepsEntriesBeforeTheDamageAndTheLatestTerm) {
     has_states = false;
     write({.file_bytes = file_bytes});
     const std::vector<std::string> logs = files("log-");

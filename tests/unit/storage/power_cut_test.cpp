@@ -1,12 +1,12 @@
-// The power goes off at every change that a member makes to its files, and at any moment of what it
-// does when it starts again: all that was confirmed is there.
+// Simulates power loss at every file operation, and again during recovery. All synced records must
+// survive.
 #include "tests/runs.h"
 #include "tests/unit/storage/kept_log.h"
 
 namespace quorate::storage {
 namespace {
 
-TEST(PowerCut, LosesNothingThatWasConfirmedAtWhateverChangeItComes) {
+TEST(PowerCut, LosesNoSyncedRecordAtAnyFileOperation) {
     int replays = 0;
     for (std::uint64_t seed = 1; seed <= tests::runs(24); ++seed) {
         sim::CutFolder whole;
@@ -19,8 +19,8 @@ TEST(PowerCut, LosesNothingThatWasConfirmedAtWhateverChangeItComes) {
             Writer member(seed);
             folder.cut_at(change);
             member.live(folder, 40);
-            // Again while it starts, and once more soon after; or the member alone is killed: then
-            // it reads what may be in memory only.
+            // Fail again during startup and soon afterwards. Half of the failures kill only the
+            // process, which then reads data that may exist only in the page cache.
             for (const std::uint64_t next :
                  {random.below(12), random.below(60), random.below(12)}) {
                 random.one_in(2) ? folder.restart(random) : folder.turn_on();
@@ -37,7 +37,7 @@ TEST(PowerCut, LosesNothingThatWasConfirmedAtWhateverChangeItComes) {
     EXPECT_GT(replays, 100);
 }
 
-TEST(PowerCut, OfAMemberThatLivesOnFilesAreUsedAgain) {
+TEST(PowerCut, FileCountStaysBoundedWithoutPowerLoss) {
     sim::CutFolder folder;
     Writer member(1);
     member.live(folder, 2000);

@@ -1,4 +1,4 @@
-// What the file system and the process refuse to a folder of files.
+// Tests RealFolder on a real file system, including errors and process limits.
 #include "storage/real_folder.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ protected:
         std::filesystem::temp_directory_path() / ("quorate-folder-" + std::to_string(getpid()));
 };
 
-/// While it lives, the process can open nothing more.
+/// Prevents the process from opening descriptors while this object exists.
 class NoDescriptors {
 public:
     NoDescriptors() {
@@ -39,7 +39,7 @@ private:
     rlimit before_{};
 };
 
-TEST_F(InATemporaryFolder, IsMadeWithAllThatItStandsIn) {
+TEST_F(InATemporaryFolder, CreatesMissingParentDirectories) {
     EXPECT_TRUE(RealFolder::lock(path_ + "/plant/relay/"));
     EXPECT_TRUE(std::filesystem::is_directory(path_ + "/plant/relay"));
     const auto in_a_file = RealFolder::lock(path_ + "/plant/relay/lock/deeper");
@@ -61,7 +61,7 @@ TEST_F(InATemporaryFolder, AForkedChildNeitherKeepsNorReleasesTheLock) {
     waitpid(child, nullptr, 0);
 }
 
-TEST_F(InATemporaryFolder, RemovesWhatSomebodyElseHasRemoved) {
+TEST_F(InATemporaryFolder, RemovingAMissingFileSucceeds) {
     auto folder = RealFolder::lock(path_);
     ASSERT_TRUE(folder) << folder.error().message;
     ASSERT_TRUE((*folder)->create("log"));
@@ -71,7 +71,7 @@ TEST_F(InATemporaryFolder, RemovesWhatSomebodyElseHasRemoved) {
     EXPECT_TRUE((*folder)->remove("log"));
 }
 
-/// All before it is a hole, which takes no room.
+/// The file is sparse, so it uses almost no disk space.
 TEST_F(InATemporaryFolder, WritesAndReadsBeyondFourGibibytes) {
     constexpr std::uint64_t far = std::uint64_t{5} << 30;
     auto folder = RealFolder::lock(path_);
@@ -85,8 +85,8 @@ TEST_F(InATemporaryFolder, WritesAndReadsBeyondFourGibibytes) {
     EXPECT_EQ(text, "end");
 }
 
-/// As daemons do, which go to the root.
-TEST_F(InATemporaryFolder, IsTheSameWhereverTheProgramGoes) {
+/// Daemons commonly change their working directory to /.
+TEST_F(InATemporaryFolder, RelativePathSurvivesAChangeOfWorkingDirectory) {
     const auto before = std::filesystem::current_path();
     std::filesystem::create_directory(path_);
     std::filesystem::current_path(path_);
@@ -99,7 +99,7 @@ TEST_F(InATemporaryFolder, IsTheSameWhereverTheProgramGoes) {
     EXPECT_EQ(*names, std::vector<std::string>{"log"});
 }
 
-TEST_F(InATemporaryFolder, WaitsForADescriptorWhereTheProcessHasNoneFree) {
+TEST_F(InATemporaryFolder, WaitsWhenTheProcessRunsOutOfDescriptors) {
     auto folder = RealFolder::lock(path_);
     ASSERT_TRUE(folder) << folder.error().message;
     NoDescriptors short_of;

@@ -1,5 +1,5 @@
-// Whether the machine was started anew since a member ran: what it noted of a clock that begins
-// with the machine is of no use then.
+// Detection of a reboot between two runs, which invalidates stored timestamps of a clock that
+// starts at boot.
 #include <gtest/gtest.h>
 
 #include "storage/log_writer.h"
@@ -12,8 +12,8 @@ namespace quorate::storage {
 namespace {
 
 struct Reboot : testing::Test {
-    /// Of one more run, during that start of the machine. An action is done in it, if it has a
-    /// moment.
+    /// Runs the member once under boot id `boot`, and records an action at `acted` if that is
+    /// nonzero. Returns true if a reboot was detected.
     bool told_in(std::uint64_t boot, base::Nanos acted = {}) {
         Watch watch;
         watch.boot = boot;
@@ -38,20 +38,20 @@ struct Reboot : testing::Test {
     base::Nanos acted_before{};
 };
 
-TEST_F(Reboot, IsToldAtTheFirstRunBehindIt) {
+TEST_F(Reboot, IsReportedOnTheFirstRunAfterIt) {
     EXPECT_FALSE(told_in(7)) << "there was no run before";
     EXPECT_FALSE(told_in(7));
     EXPECT_TRUE(told_in(8));
     EXPECT_FALSE(told_in(8));
 }
 
-TEST_F(Reboot, IsNotToldWhereEitherStartIsUnknown) {
+TEST_F(Reboot, IsNotReportedIfEitherBootIdIsUnknown) {
     EXPECT_FALSE(told_in(0));
     EXPECT_FALSE(told_in(7));
     EXPECT_FALSE(told_in(0));
 }
 
-TEST_F(Reboot, IsToldUntilAnActionIsDoneBehindIt) {
+TEST_F(Reboot, IsReportedUntilANewActionIsRecorded) {
     told_in(7, base::Nanos(1000));
     EXPECT_FALSE(told_in(7, base::Nanos(900)));
     EXPECT_TRUE(told_in(8));
@@ -61,7 +61,7 @@ TEST_F(Reboot, IsToldUntilAnActionIsDoneBehindIt) {
     EXPECT_EQ(acted_before, base::Nanos(5)) << "another clock's moment has gone";
 }
 
-TEST_F(Reboot, OfADirectoryThatSaysNothingOfItIsNotKnown) {
+TEST_F(Reboot, IsNotReportedForALogWithoutABootId) {
     LogEnd end;
     end.run = 3;
     end.boot = 7;
@@ -72,7 +72,7 @@ TEST_F(Reboot, OfADirectoryThatSaysNothingOfItIsNotKnown) {
     EXPECT_FALSE(read->is_before(8));
 }
 
-TEST_F(Reboot, ARealFolderKnowsItsMachinesStart) {
+TEST_F(Reboot, RealFolderReturnsAStableBootId) {
     const auto folder = RealFolder::open_read_only("/");
     ASSERT_TRUE(folder);
     EXPECT_NE((*folder)->boot(), 0u);

@@ -1,5 +1,5 @@
-// A data directory whose files are set aside or replaced, when any of the steps fails, and when any
-// is the last that the process does.
+// Setting aside or replacing a data directory's files is safe against an error or a crash at any
+// step.
 #include "storage/replaced_files.h"
 
 #include <glob.h>
@@ -21,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 using Listing = std::map<std::string, std::string>;
 
-/// One of whose changes goes otherwise.
+/// A folder whose modification number `change` calls `then` and fails.
 class Interrupted final : public Folder {
 public:
     Interrupted(Folder& folder, int change, std::function<void()> then)
@@ -70,7 +70,7 @@ protected:
     ReplacedData() { begin(); }
     ~ReplacedData() override { fs::remove_all(path_); }
 
-    /// A member's files, and those of others.
+    /// Recreates the directory with a member's files and some unrelated files.
     void begin() {
         folder_.reset();
         fs::remove_all(path_);
@@ -89,7 +89,7 @@ protected:
         return storage::replace(folder, path_,
                                 [&](const std::string& at) { return write_new(at); });
     }
-    /// Below `place`; an empty folder, too.
+    /// Returns the files below `place` with their contents. Directories are listed too.
     Listing listing(const std::string& place = "") const {
         Listing all;
         for (const auto& file : fs::recursive_directory_iterator(path_ + place)) {
@@ -103,12 +103,13 @@ protected:
         const auto label = read_metadata(*folder_, path_);
         return label && *label && (*label)->owner == owner;
     }
-    /// What every step leaves alone.
+    /// Checks that the unrelated files are untouched.
     void expect_others_files() const {
         for (const auto& [name, text] : others_files_) EXPECT_EQ(listing()[name], text) << name;
         EXPECT_TRUE(fs::exists(path_ + "/lost+found"));
     }
-    /// Where the user was told: in one folder or, after an interruption, in several.
+    /// Checks that the old files are at the reported path, which after an interruption may be a
+    /// glob that matches several directories.
     void expect_old_files_in(const Result<std::string>& told) const {
         ASSERT_TRUE(told) << told.error().message;
         Listing aside;
@@ -122,14 +123,14 @@ protected:
         for (const auto& [name, text] : old_files_) EXPECT_EQ(aside[name], text) << name;
         EXPECT_EQ(aside.size(), old_files_.size() + 1);
     }
-    /// Does it as often as it has steps, and ends the process at another one each time.
-    /// `after_crash` is called after each.
+    /// Runs `act` once for each of its steps, in a child process that exits at that step. Calls
+    /// `after_crash` after each exit.
     void crash_at_each_step(const std::function<Result<std::string>(Folder&)>& act,
                             const std::function<void()>& after_crash) {
         for (int step = 0;; ++step) {
             SCOPED_TRACE("step " + std::to_string(step));
             begin();
-            folder_.reset();  // a child does not inherit it
+            folder_.reset();  // a child does not inherit the lock
             const pid_t child = fork();
             if (child == 0) {
                 folder_ = std::move(*RealFolder::lock(path_));
@@ -149,7 +150,8 @@ protected:
             if (HasFailure()) return;
         }
     }
-    /// Returns what it says once no step fails.
+    /// Fails each step of `act` in turn, and checks that nothing changed. Returns the result of the
+    /// first successful run.
     Result<std::string> fail_at_each_step(const std::function<Result<std::string>(Folder&)>& act) {
         const Listing before = listing();
         for (int step = 0;; ++step) {
@@ -178,13 +180,13 @@ protected:
     std::unique_ptr<RealFolder> folder_;
 };
 
-TEST_F(ReplacedData, IsSetAsideWholeOrNotAtAll) {
+TEST_F(ReplacedData, IsSetAsideAtomically) {
     expect_old_files_in(
         fail_at_each_step([&](Folder& folder) { return set_aside(folder, path_); }));
     expect_others_files();
 }
 
-TEST_F(ReplacedData, IsReplacedWholeOrNotAtAll) {
+TEST_F(ReplacedData, IsReplacedAtomically) {
     const auto aside = fail_at_each_step([&](Folder& folder) { return replace(folder); });
     EXPECT_TRUE(has_label_of(new_owner_));
     EXPECT_EQ(listing()["log-00000000000000000001"], "new log");
@@ -230,14 +232,14 @@ TEST_F(ReplacedData, IsReplacedAfterACrashInTheMiddle) {
                        });
 }
 
-TEST_F(ReplacedData, IsRefusedIfItCanNotBeLookedAt) {
-    fs::create_symlink(placing_name, path_ + '/' + placing_name);  // leads to itself
+TEST_F(ReplacedData, ReportsAnUnreadablePendingReplacement) {
+    fs::create_symlink(placing_name, path_ + '/' + placing_name);  // a symlink loop
     const auto finished = finish_replacement(*folder_, path_);
     ASSERT_FALSE(finished);
     EXPECT_EQ(finished.error().code, ErrorCode::unusable_data);
 }
 
-TEST_F(ReplacedData, IsSetAsideOnce) {
+TEST_F(ReplacedData, SettingAsideIsIdempotent) {
     const auto aside = set_aside(*folder_, path_);
     expect_old_files_in(aside);
     const Listing before = listing();
@@ -247,7 +249,7 @@ TEST_F(ReplacedData, IsSetAsideOnce) {
     EXPECT_EQ(listing(), before) << "there was nothing to move";
 }
 
-TEST_F(ReplacedData, IsNowhereIfThereWasNone) {
+TEST_F(ReplacedData, SettingAsideNoFilesReturnsAnEmptyPath) {
     fs::remove_all(path_ + '/' + metadata_name);
     for (const auto& [name, text] : old_files_) fs::remove(path_ + '/' + name);
     const auto aside = set_aside(*folder_, path_);

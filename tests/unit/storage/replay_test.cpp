@@ -1,4 +1,5 @@
-// What a disk's records come to; what no member would have written is refused.
+// Replay rebuilds a log from stored records, and rejects sequences that no member could have
+// written.
 #include <gtest/gtest.h>
 
 #include "storage/replay.h"
@@ -22,7 +23,7 @@ struct FiveEntries : Replay {
     }
 };
 
-TEST(Replay, GoesOnBehindWhatWasCutOff) {
+TEST(Replay, AppendsAfterATruncation) {
     FiveEntries disk;
     EXPECT_TRUE(disk.take(raft::HardState{2, MemberId{1, 1}}));
     EXPECT_TRUE(disk.take(Truncation{4}));
@@ -32,7 +33,7 @@ TEST(Replay, GoesOnBehindWhatWasCutOff) {
     EXPECT_EQ(disk.hard_state().term, 2u);
 }
 
-TEST(Replay, AStateOfItsOwnLogTakesThePlaceOfWhatItCovers) {
+TEST(Replay, LocalSnapshotReplacesOnlyTheEntriesThatItCovers) {
     FiveEntries disk;
     EXPECT_TRUE(disk.take(Base{state_at(3, 1), false}));
     EXPECT_EQ(disk.entries().size(), 2u);
@@ -41,7 +42,7 @@ TEST(Replay, AStateOfItsOwnLogTakesThePlaceOfWhatItCovers) {
     EXPECT_EQ(disk.last_index(), 5u);
 }
 
-TEST(Replay, AReceivedStateReplacesEverything) {
+TEST(Replay, ReceivedSnapshotReplacesTheWholeLog) {
     FiveEntries disk;
     EXPECT_TRUE(disk.take(Base{state_at(9, 4), true}));
     EXPECT_EQ(disk.last_index(), 9u);
@@ -49,7 +50,7 @@ TEST(Replay, AReceivedStateReplacesEverything) {
     EXPECT_TRUE(disk.entries().empty());
 }
 
-TEST(Replay, RefusesWhatCannotFollow) {
+TEST(Replay, RejectsInconsistentRecords) {
     FiveEntries disk;
     ASSERT_TRUE(disk.take(Base{state_at(3, 1), false}));
     ASSERT_TRUE(disk.take(raft::HardState{3, {}}));

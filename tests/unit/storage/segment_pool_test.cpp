@@ -1,4 +1,4 @@
-// Files for the log to go on in: made ahead where none is left, and nobody's where they are gone.
+// The pool of spare log segments preallocates files, and tolerates their removal.
 #include "storage/segment_pool.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ struct SpareFiles : testing::Test {
     WatchedFolder folder{kept, watch};
 };
 
-TEST_F(SpareFiles, AreMadeAheadPieceByPiece) {
+TEST_F(SpareFiles, ArePreallocatedInChunks) {
     SegmentPool spares(folder, spare_bytes, {});
     int pieces = 0;
     for (; spares.needs_preallocation(spare_bytes); ++pieces) ASSERT_TRUE(spares.preallocate(1));
@@ -39,7 +39,7 @@ TEST_F(SpareFiles, AreMadeAheadPieceByPiece) {
     EXPECT_EQ(written, 0u) << "nothing was left to be made";
 }
 
-TEST_F(SpareFiles, AreMadeAtOnceWhereTheyAreTakenBefore) {
+TEST_F(SpareFiles, AreAllocatedOnDemandIfPreallocationWasSkipped) {
     SegmentPool spares(folder, spare_bytes, {});
     ASSERT_TRUE(spares.preallocate(1));
     spares.skip_preallocation();
@@ -50,13 +50,13 @@ TEST_F(SpareFiles, AreMadeAtOnceWhereTheyAreTakenBefore) {
     EXPECT_EQ(spares.take(2 * spare_bytes)->file->size(), 2 * spare_bytes);
 }
 
-TEST_F(SpareFiles, ThatSomebodyHasRemovedAreNone) {
+TEST_F(SpareFiles, AreIgnoredIfRemovedExternally) {
     SegmentPool spares(folder, spare_bytes, {"spare-1"});
     EXPECT_TRUE(*spares.keep(2)) << "nor is there a file of that number";
     EXPECT_TRUE(spares.take(1000));
 }
 
-TEST_F(SpareFiles, AreWrittenByWholePagesSoThatTheirFormerContentNeedNotBeRead) {
+TEST_F(SpareFiles, AreWrittenInWholePagesToAvoidReadingOldContent) {
     const std::string former(4 * 4096, 'x');
     ASSERT_TRUE((*kept.create("spare-1"))->write(0, former));
     LogState log_state;

@@ -1,4 +1,5 @@
-// A program that has closed its standard output goes on to print: that lands in nobody's file.
+// If a program closes its standard descriptors and keeps printing, the output must not reach a file
+// that reuses their numbers.
 #include "io/standard_descriptors.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +15,7 @@
 namespace quorate::io {
 namespace {
 
-/// Whether `holds` does in a process without standard descriptors.
+/// Evaluates `holds` in a child process whose standard descriptors are closed.
 bool without_standard_descriptors(const std::function<bool()>& holds) {
     const pid_t child = fork();
     if (child == 0) {
@@ -30,7 +31,7 @@ bool is_closed_to_users(int fd) {
     return write(fd, &byte, 1) < 0 && errno == EBADF && read(fd, &byte, 1) < 0 && errno == EBADF;
 }
 
-TEST(StandardDescriptors, AreHeldAndStayClosedForTheirUsers) {
+TEST(StandardDescriptors, AreReservedButStillBehaveAsClosed) {
     EXPECT_TRUE(without_standard_descriptors([] {
         hold_standard_descriptors();
         return open("/dev/null", O_RDWR) > STDERR_FILENO && is_closed_to_users(STDIN_FILENO) &&
@@ -38,7 +39,7 @@ TEST(StandardDescriptors, AreHeldAndStayClosedForTheirUsers) {
     }));
 }
 
-TEST(StandardDescriptors, AreLeftAsTheyAreWhereTheyAreOpen) {
+TEST(StandardDescriptors, AreLeftUnchangedIfOpen) {
     const int next = dup(STDERR_FILENO);
     close(next);
     hold_standard_descriptors();
@@ -47,9 +48,9 @@ TEST(StandardDescriptors, AreLeftAsTheyAreWhereTheyAreOpen) {
     EXPECT_EQ(still_next, next);
 }
 
-TEST(StandardDescriptors, AreNeverFreeWhileAnOwnerMovesAway) {
+TEST(StandardDescriptors, StayReservedWhileADescriptorMovesToAHigherNumber) {
     EXPECT_TRUE(without_standard_descriptors([] {
-        std::atomic<int> round = 0;  // 0: between two, where the number may be free
+        std::atomic<int> round = 0;  // 0 between rounds, when the number may be free
         std::atomic<int> seen_free = 0;
         std::atomic<bool> over = false;
         std::thread another([&] {

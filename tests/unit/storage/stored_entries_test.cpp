@@ -7,7 +7,7 @@
 namespace quorate::storage {
 namespace {
 
-TEST(StoredEntry, IsNoLongerThanWhatHoldsIt) {
+TEST(StoredEntry, RejectsALengthBeyondItsBuffer) {
     const auto is_read = [](std::uint64_t says_bytes) {
         std::string content;
         put_word(content, 1);

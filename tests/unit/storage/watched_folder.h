@@ -1,7 +1,6 @@
-// A folder that a test watches while a member's disk uses it: it is told of each step, on the
-// disk's thread, and may let it fail.
+// A folder that calls test hooks on the disk's thread, to observe operations or make them fail.
 //
-//   sim::CutFolder kept;                     // stays when the disk is gone
+//   sim::CutFolder kept;                     // outlives the disk
 //   Watch watch;
 //   watch.before_sync = [&] { return ++syncs < 3 ? Result<>(Done{}) : failure; };
 //   auto disk = Disk::open(std::make_unique<WatchedFolder>(kept, watch), …);
@@ -21,12 +20,12 @@
 namespace quorate::storage {
 
 struct Watch {
-    /// Of a file. An error is what becomes of it.
+    /// Called before each file sync. Returning an error fails the sync.
     std::function<Result<>()> before_sync = [] { return Result<>(Done{}); };
     std::function<void(std::size_t bytes)> read = [](std::size_t) {};
     std::function<void(std::size_t bytes)> written = [](std::size_t) {};
     std::function<void(const std::string& name)> named = [](const std::string&) {};
-    /// For what is written to the file that has that name.
+    /// Returns false to simulate a full disk for writes to file `name`.
     std::function<bool(const std::string& name)> has_room = [](const std::string&) { return true; };
     std::uint64_t boot = 0;
 };
@@ -100,10 +99,11 @@ private:
     sim::CutFolder& kept_;
     const Watch& watch_;
     std::function<bool(Shortage)> when_short_;
-    std::map<std::string, std::shared_ptr<std::string>> names_;  ///< of those opened last
+    /// The current name of each file, shared with its most recently opened handle.
+    std::map<std::string, std::shared_ptr<std::string>> names_;
 };
 
-/// How many there are whose names begin like that.
+/// Returns the number of files whose names start with `beginning`.
 inline std::size_t count(const Folder& folder, std::string_view beginning) {
     const auto names = *folder.names();
     return static_cast<std::size_t>(

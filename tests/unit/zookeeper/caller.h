@@ -1,4 +1,4 @@
-// A client for tests, which writes requests and takes answers apart by hand.
+// A test client that encodes requests and decodes responses field by field.
 //
 //   Plant plant;
 //   Caller caller(plant);
@@ -17,10 +17,10 @@
 
 namespace quorate::zookeeper {
 
-/// A store and a server, in one time.
+/// A store and a server that share a simulated clock.
 struct Plant {
     explicit Plant(Settings settings = {}) : server(store, std::move(settings)) {}
-    /// As often as it takes.
+    /// Runs the server until the store has no more work.
     void turn() {
         do server.turn(now);
         while (store.has_work());
@@ -36,7 +36,7 @@ struct Plant {
     base::Nanos now{};
 };
 
-/// What came for a client.
+/// A response or watch event that a client received.
 struct Heard {
     std::int32_t xid = 0;
     std::int64_t zxid = 0;
@@ -51,7 +51,7 @@ public:
         : plant_(plant), id_(plant.server.connected(address, 4000, plant.now)) {}
 
     void write(std::string_view bytes) { plant_.server.receive(id_, bytes, plant_.now); }
-    /// Says that it can live with a server that can only be read, or knows of none.
+    /// Whether the connect request omits the read-only flag or sets it.
     enum class ReadOnly { unknown, accepted };
     void greet(Session wanted = {}, std::int64_t seen = 0, ReadOnly read_only = ReadOnly::unknown) {
         std::string greeting;
@@ -79,7 +79,7 @@ public:
         only_reads = read_only == ReadOnly::accepted && reader.flag();
         got_.erase(0, got_.size() - reader.rest().size());
     }
-    /// Its xid.
+    /// Sends a request and returns its xid.
     std::int32_t ask(Operation operation, std::string_view body) {
         write(request(operation, body, ++xid_));
         return xid_;
@@ -98,7 +98,7 @@ public:
         take();
         return !got_.empty();
     }
-    /// The next answer or event.
+    /// Returns the next response or watch event.
     Heard next() {
         take();
         RecordReader reader(got_);
@@ -113,18 +113,18 @@ public:
         got_.erase(0, 4 + size);
         return heard;
     }
-    /// All that came, as it is.
+    /// Returns and consumes all received bytes, unparsed.
     std::string text() {
         take();
         return std::exchange(got_, {});
     }
-    /// Reads nothing from now on.
+    /// Stops reading from the connection.
     void sleep() { reads_ = false; }
     bool is_over() {
         take();
         return over_;
     }
-    /// Asks, and takes the answer.
+    /// Sends a request and returns the next response or watch event.
     Heard call(Operation operation, std::string_view body) {
         ask(operation, body);
         plant_.turn();
@@ -162,7 +162,7 @@ inline std::string path_body(std::string_view path, bool watch = false) {
     return body;
 }
 
-/// With an access list for anyone.
+/// Returns the body of a create request. The default ACL grants all permissions to world:anyone.
 inline std::string create_body(std::string_view path, std::string_view data = {},
                                std::int32_t mode = 0, std::string_view scheme = "world",
                                std::string_view id = "anyone", std::int32_t rights = 31) {

@@ -5,12 +5,12 @@
 namespace quorate::zookeeper {
 namespace {
 
-TEST(Digest, IsWhatZooKeeperWrites) {
-    // As `DigestAuthenticationProvider super:test` says it.
+TEST(Digest, MatchesZooKeepersUserDigest) {
+    // This is the digest that `DigestAuthenticationProvider super:test` prints.
     EXPECT_EQ(user_digest("super:test"), "super:D/InIHSb7yEEbrWz8b9l71RjZJU=");
 }
 
-TEST(Digest, KnowsTheTestVectorsOfTheStandard) {
+TEST(Digest, MatchesTheStandardSha1TestVectors) {
     const auto hex = [](std::string_view bytes) {
         std::string text;
         for (const std::uint8_t byte : sha1(bytes)) {

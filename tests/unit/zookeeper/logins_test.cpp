@@ -1,4 +1,4 @@
-// Who is let in, and what the others are told.
+// Client authentication, and the errors that rejected clients receive.
 #include "tests/unit/zookeeper/caller.h"
 
 namespace quorate::zookeeper {
@@ -22,7 +22,7 @@ Settings needing(std::vector<std::string> schemes) {
     return settings;
 }
 
-TEST(ZooKeeperLogins, AreAnsweredByTheNumberThatTheClientGaveThem) {
+TEST(ZooKeeperLogins, ResponseEchoesTheRequestsXid) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -39,7 +39,7 @@ TEST(ZooKeeperLogins, AreAnsweredByTheNumberThatTheClientGaveThem) {
     EXPECT_TRUE(caller.is_over());
 }
 
-TEST(ZooKeeperLogins, BySaslFailWithAnAnswerThatHasNoToken) {
+TEST(ZooKeeperLogins, SaslFailsWithANullToken) {
     for (const Settings& settings : {Settings(), needing({"digest"})}) {
         Plant plant(settings);
         Caller caller(plant);
@@ -52,7 +52,7 @@ TEST(ZooKeeperLogins, BySaslFailWithAnAnswerThatHasNoToken) {
     }
 }
 
-TEST(ZooKeeperLogins, ComeBeforeAnyRequestWhereTheyAreNeeded) {
+TEST(ZooKeeperLogins, MustPrecedeAnyRequestIfRequired) {
     Plant plant(needing({"x509", "digest"}));
     for (const Operation operation : {Operation::create, Operation::exists, Operation::ping}) {
         Caller early(plant);
@@ -78,7 +78,7 @@ TEST(ZooKeeperLogins, ComeBeforeAnyRequestWhereTheyAreNeeded) {
     EXPECT_EQ(certified.call(Operation::exists, path_body("/a")).code, Code::ok);
 }
 
-TEST(ZooKeeperLogins, AreNeededWithoutAQuorumToo) {
+TEST(ZooKeeperLogins, AreAlsoRequiredInReadOnlyMode) {
     Plant plant(needing({"digest"}));
     Caller ann(plant);
     ann.greet();
@@ -91,7 +91,7 @@ TEST(ZooKeeperLogins, AreNeededWithoutAQuorumToo) {
     EXPECT_EQ(reader.call(Operation::get_data, path_body("/a")).code, lacks_a_login);
 }
 
-TEST(ZooKeeperLogins, AreNotNeededWhereAccessListsAreSkipped) {
+TEST(ZooKeeperLogins, AreNotNeededIfAclChecksAreSkipped) {
     Settings settings;
     settings.skips_access_lists = true;
     Plant plant(settings);
@@ -109,7 +109,7 @@ TEST(ZooKeeperLogins, AreNotNeededWhereAccessListsAreSkipped) {
               Code::unusable_access_list);
 }
 
-TEST(ZooKeeperRefusals, AreToldOnceAMinuteEachAndTenInAll) {
+TEST(ZooKeeperRefusals, AreDeduplicatedAndLimitedToTenLogLinesAMinute) {
     std::vector<std::string> told;
     Settings settings;
     settings.on_refusal = [&](const std::string& sentence) { told.push_back(sentence); };

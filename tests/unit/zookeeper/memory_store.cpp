@@ -9,7 +9,7 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr base::Nanos looks_every = std::chrono::milliseconds(100);
-/// Apache's server lets containers be for so long, too.
+/// Apache's server checks for empty containers at the same interval.
 constexpr base::Nanos containers_every = std::chrono::minutes(1);
 
 }  // namespace
@@ -34,8 +34,7 @@ void MemoryStore::pass(base::Nanos time) {
     remove_what_is_over();
 }
 
-/// As a leader does it: containers that once had a child and have none, and nodes whose time is
-/// over.
+/// Removes emptied containers and expired TTL nodes, as a leader does.
 void MemoryStore::remove_what_is_over() {
     const auto now_ms =
         began_ms + std::chrono::duration_cast<std::chrono::milliseconds>(now_).count();
@@ -61,7 +60,7 @@ void MemoryStore::end_session(SessionId session) {
 
 bool MemoryStore::follow(std::vector<registry::Recorded>& changes) {
     if (!holds) {
-        // What is asked while they are answered has its turn later.
+        // Requests that these callbacks submit wait for the next call.
         for (auto& asked : std::exchange(asked_, {})) asked();
     }
     changes.insert(changes.end(), records_.begin(), records_.end());
@@ -85,7 +84,7 @@ Changed MemoryStore::apply(const Asker& asker, const std::vector<registry::Part>
                                        .at = changed_at_ + 1,
                                        .now_ms = now_ms},
                                       parts);
-    // What was refused has a number too, as in any log.
+    // A rejected change also consumes an index, as in a real log.
     changed.at = ++changed_at_;
     if (loses) changed = {.status = Changed::Status::unknown, .outcome = {}, .at = changed_at_};
     return changed;

@@ -1,7 +1,7 @@
-// A Store without a group: a registry in memory, with its sessions. Tests say what goes wrong.
+// A Store without a group: an in-memory registry with sessions and fault injection.
 //
 //   MemoryStore store;
-//   store.holds = true;                  // nobody is answered from now on
+//   store.holds = true;                  // requests stay pending from now on
 //   store.end_session(id);
 #pragma once
 
@@ -19,17 +19,17 @@ public:
     /// The first change has the number after `changed_at`.
     explicit MemoryStore(std::uint64_t changed_at = 0, std::uint64_t seed = 1);
 
-    // ---- what tests decide ----
-    bool holds = false;                         ///< what is asked waits
-    bool loses = false;                         ///< what is asked is done, and nobody can tell
-    bool confirms = true;                       ///< that sessions go on
-    bool has_lists = true;                      ///< of what has changed
-    std::int64_t began_ms = 1'700'000'000'000;  ///< since 1970, when its clock stood at 0
+    // ---- fault injection and settings ----
+    bool holds = false;                         ///< requests stay pending
+    bool loses = false;                         ///< requests end with an unknown outcome
+    bool confirms = true;                       ///< sessions are confirmed as alive
+    bool has_lists = true;                      ///< follow() reports a complete list
+    std::int64_t began_ms = 1'700'000'000'000;  ///< the Unix time at simulated time 0
     std::optional<Mode> serves_as = Mode::standalone;
     void pass(base::Nanos time);
     void end_session(SessionId session);
     std::size_t sessions() const { return sessions_.size(); }
-    /// follow() has something to do.
+    /// Returns true if follow() would process a request.
     bool has_work() const { return !asked_.empty() && !holds; }
 
     bool follow(std::vector<registry::Recorded>& changes) override;
@@ -63,8 +63,8 @@ private:
     SessionId last_session_;
     base::Random random_;
     base::Nanos now_{};
-    base::Nanos looked_at_{};      ///< for what is over
-    base::Nanos containers_at_{};  ///< for containers without children
+    base::Nanos looked_at_{};      ///< the last check for expired sessions and nodes
+    base::Nanos containers_at_{};  ///< the last check for empty containers
 };
 
 }  // namespace quorate::zookeeper

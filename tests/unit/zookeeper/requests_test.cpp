@@ -1,11 +1,11 @@
-// Nodes, changes that are done together, and who may do what, as a client meets them.
+// Node operations, multi requests and ACLs, as seen by a client.
 #include "tests/unit/zookeeper/caller.h"
 #include "zookeeper/server/digest.h"
 
 namespace quorate::zookeeper {
 namespace {
 
-/// Puts changes together into one request.
+/// Builds the body of a multi request.
 class Several {
 public:
     Several& add(Operation operation, std::string_view body) {
@@ -46,7 +46,7 @@ std::string credentials(std::string_view user_and_password) {
     return body;
 }
 
-/// Of an answer to several that failed.
+/// Returns the code of each operation in the response to a failed multi request.
 std::vector<Code> codes_in(const Heard& heard) {
     EXPECT_EQ(heard.code, Code::ok) << "each part has its own";
     std::vector<Code> codes;
@@ -70,7 +70,7 @@ std::string set_stat_body(std::string_view path, std::int64_t children_ever, std
     return body;
 }
 
-/// For so many users, or so often for the same one.
+/// Returns the body of a setACL request whose `entries` entries cycle through `users` users.
 std::string set_access_body(std::string_view path, int entries, int users) {
     std::string body;
     RecordWriter writer(body);
@@ -91,7 +91,7 @@ struct ZooKeeperRequests : testing::Test {
     Caller caller{plant};
 };
 
-TEST_F(ZooKeeperRequests, NumberNodesByHowManyWereMadeBelowTheirParent) {
+TEST_F(ZooKeeperRequests, NumberSequentialNodesByTheParentsCreationCount) {
     caller.call(Operation::create, create_body("/queue"));
     constexpr std::int32_t numbered = 2;
     EXPECT_EQ(
@@ -104,16 +104,16 @@ TEST_F(ZooKeeperRequests, NumberNodesByHowManyWereMadeBelowTheirParent) {
         "/queue/0000000002");
 }
 
-TEST_F(ZooKeeperRequests, TellNoDataFromEmptyData) {
+TEST_F(ZooKeeperRequests, DistinguishNullDataFromEmptyData) {
     caller.call(Operation::create, create_body("/empty", ""));
     EXPECT_EQ(caller.call(Operation::get_data, path_body("/empty")).reader().number(), 0);
     std::string none = set_body("/empty", "");
-    none.replace(4 + 6, 4, "\xff\xff\xff\xff");  // behind the path stands how long the data is
+    none.replace(4 + 6, 4, "\xff\xff\xff\xff");  // the data length follows the path
     EXPECT_EQ(caller.call(Operation::set_data, none).code, Code::ok);
     EXPECT_EQ(caller.call(Operation::get_data, path_body("/empty")).reader().number(), -1);
 }
 
-TEST_F(ZooKeeperRequests, AreDoneTogetherOrNotAtAll) {
+TEST_F(ZooKeeperRequests, MultiIsAtomic) {
     const std::string good = Several()
                                  .add(Operation::create_and_stat, create_body("/a", "1"))
                                  .add(Operation::check, remove_body("/zookeeper/config", 0))
@@ -121,7 +121,7 @@ TEST_F(ZooKeeperRequests, AreDoneTogetherOrNotAtAll) {
                                  .end();
     const Heard done = caller.call(Operation::several, good);
     RecordReader reader(done.body);
-    // As the kind that all clients know, with the path alone.
+    // The result has the plain create type, which all clients support, and contains only the path.
     EXPECT_EQ(next_part(reader).type, 1);
     EXPECT_EQ(reader.string(), "/a");
     EXPECT_EQ(next_part(reader).type, 13);
@@ -145,12 +145,12 @@ TEST_F(ZooKeeperRequests, AreDoneTogetherOrNotAtAll) {
     EXPECT_EQ(caller.call(Operation::exists, path_body("/b")).code, Code::no_node);
 }
 
-TEST_F(ZooKeeperRequests, OfNoChangesNeedNoStore) {
+TEST_F(ZooKeeperRequests, EmptyMultiCompletesWithoutTheStore) {
     plant.store.holds = true;
     EXPECT_TRUE(codes_in(caller.call(Operation::several, Several().end())).empty());
 }
 
-TEST_F(ZooKeeperRequests, OfTooManyChangesNameTheFirstThatIsTooMany) {
+TEST_F(ZooKeeperRequests, OversizedMultiFailsAtTheFirstExcessOperation) {
     const auto sets = [](std::size_t count) {
         Several several;
         for (std::size_t i = 0; i < count; ++i)
@@ -166,7 +166,7 @@ TEST_F(ZooKeeperRequests, OfTooManyChangesNameTheFirstThatIsTooMany) {
     EXPECT_EQ(plant.store.tree().root().version, 1024u);
 }
 
-TEST_F(ZooKeeperRequests, FindNoNodeAtAPathOverTheBounds) {
+TEST_F(ZooKeeperRequests, TreatAnOversizedPathAsAMissingNode) {
     std::string deep;
     for (int i = 0; i < 65; ++i) deep += "/a";
     for (const std::string& path : {"/" + std::string(4096, 'a'), deep}) {
@@ -183,7 +183,7 @@ TEST_F(ZooKeeperRequests, FindNoNodeAtAPathOverTheBounds) {
     }
 }
 
-TEST_F(ZooKeeperRequests, HaveNoUseForAnAccessListOverTheBounds) {
+TEST_F(ZooKeeperRequests, RejectAnOversizedAcl) {
     const auto set = [&](int entries, int users) {
         caller.call(Operation::remove, remove_body("/a"));
         caller.call(Operation::create, create_body("/a"));
@@ -198,7 +198,7 @@ TEST_F(ZooKeeperRequests, HaveNoUseForAnAccessListOverTheBounds) {
               Code::unusable_access_list);
 }
 
-TEST_F(ZooKeeperRequests, SetTheCountersAndTimesOfANodeUnwatched) {
+TEST_F(ZooKeeperRequests, SetStatOverridesCountersAndTimesWithoutFiringWatches) {
     caller.call(Operation::create, create_body("/queue"));
     const std::int64_t made_at =
         caller.call(Operation::exists, path_body("/queue", true)).reader().long_number();
@@ -225,7 +225,7 @@ TEST_F(ZooKeeperRequests, SetTheCountersAndTimesOfANodeUnwatched) {
               Code::no_access);
 }
 
-TEST_F(ZooKeeperRequests, NameAVersionThatHasRunOverAsTheyWereToldIt) {
+TEST_F(ZooKeeperRequests, AcceptAVersionThatHasWrappedToNegative) {
     caller.call(Operation::create, create_body("/a"));
     caller.call(Operation::set_stat, set_stat_body("/a", 0, -7));
     EXPECT_EQ(caller.call(Operation::set_data, set_body("/a", "x", -7)).code, Code::ok);
@@ -249,7 +249,7 @@ TEST_F(ZooKeeperRequests, AreRefusedByAccessLists) {
     EXPECT_EQ(eve.call(Operation::get_data, path_body("/ann")).code, Code::ok);
 }
 
-TEST_F(ZooKeeperRequests, OfTheSuperUserAreRefusedByNoList) {
+TEST_F(ZooKeeperRequests, SuperUserBypassesAcls) {
     Settings settings;
     settings.super_digest = user_digest("super:test");
     Plant other(settings);
@@ -265,7 +265,7 @@ TEST_F(ZooKeeperRequests, OfTheSuperUserAreRefusedByNoList) {
     EXPECT_EQ(all.call(Operation::get_data, path_body("/ann")).code, Code::ok);
 }
 
-TEST_F(ZooKeeperRequests, ComeFromFewUsersAtATime) {
+TEST_F(ZooKeeperRequests, TooManyLoginsCloseTheConnection) {
     int shown = 0;
     while (shown < 100 &&
            caller.call(Operation::authenticate, credentials("user-" + std::to_string(shown) + ":x"))
@@ -276,7 +276,7 @@ TEST_F(ZooKeeperRequests, ComeFromFewUsersAtATime) {
     EXPECT_TRUE(caller.is_over());
 }
 
-TEST_F(ZooKeeperRequests, GoByTheNetworkOfWhoAsks) {
+TEST_F(ZooKeeperRequests, IpAclMatchesTheClientsSubnet) {
     caller.call(Operation::create, create_body("/near", "", 0, "ip", "10.0.0.0/8"));
     EXPECT_EQ(caller.call(Operation::set_data, set_body("/near", "x")).code, Code::ok);
     Caller far(plant, "192.168.0.1");
@@ -284,7 +284,7 @@ TEST_F(ZooKeeperRequests, GoByTheNetworkOfWhoAsks) {
     EXPECT_EQ(far.call(Operation::set_data, set_body("/near", "y")).code, Code::no_access);
 }
 
-TEST_F(ZooKeeperRequests, LeaveTheServersOwnNodesAlone) {
+TEST_F(ZooKeeperRequests, CannotModifyReservedNodes) {
     EXPECT_EQ(caller.call(Operation::get_data, path_body("/zookeeper/config")).code, Code::ok);
     EXPECT_EQ(caller.call(Operation::set_data, set_body("/zookeeper/config", "x")).code,
               Code::no_access);
@@ -295,7 +295,7 @@ TEST_F(ZooKeeperRequests, LeaveTheServersOwnNodesAlone) {
     EXPECT_EQ(caller.call(Operation::create, create_body("/zookeeper")).code, Code::node_exists);
 }
 
-TEST_F(ZooKeeperRequests, MakeNoChildrenBelowWhatGoesWithASession) {
+TEST_F(ZooKeeperRequests, CannotCreateChildrenOfEphemeralNodes) {
     caller.call(Operation::create, create_body("/mine", "", 1));
     EXPECT_EQ(caller.call(Operation::create, create_body("/mine/child")).code,
               Code::ephemeral_parent);

@@ -1,4 +1,4 @@
-// Sessions, order and what holds answers back, as a client meets them.
+// Sessions, response order and backpressure, as seen by a client.
 #include "zookeeper/server/server.h"
 
 #include <malloc.h>
@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::seconds;
 
-TEST(ZooKeeperServer, OpensASessionWithinItsBounds) {
+TEST(ZooKeeperServer, ClampsTheSessionTimeout) {
     Plant plant;
     Caller caller(plant);
     Session wanted;
@@ -25,7 +25,7 @@ TEST(ZooKeeperServer, OpensASessionWithinItsBounds) {
     EXPECT_NE(patient.session.id, caller.session.id);
 }
 
-TEST(ZooKeeperServer, GoesOnWithASessionAndClosesItsOlderConnection) {
+TEST(ZooKeeperServer, ResumesASessionAndClosesItsOldConnection) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -37,7 +37,7 @@ TEST(ZooKeeperServer, GoesOnWithASessionAndClosesItsOlderConnection) {
     EXPECT_EQ(again.call(Operation::exists, path_body("/mine")).code, Code::ok);
 }
 
-TEST(ZooKeeperServer, RefusesASessionThatIsNotTheClients) {
+TEST(ZooKeeperServer, RejectsAWrongSessionPassword) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -51,7 +51,7 @@ TEST(ZooKeeperServer, RefusesASessionThatIsNotTheClients) {
     EXPECT_FALSE(caller.is_over());
 }
 
-TEST(ZooKeeperServer, ShowsNobodyAnOlderTreeThanTheyKnow) {
+TEST(ZooKeeperServer, RejectsAClientThatHasSeenANewerZxid) {
     Plant plant;
     Caller caller(plant);
     caller.greet({}, 100);
@@ -59,7 +59,7 @@ TEST(ZooKeeperServer, ShowsNobodyAnOlderTreeThanTheyKnow) {
     EXPECT_EQ(caller.session.id, 0u);
 }
 
-TEST(ZooKeeperServer, AnswersInTheOrderOfAsking) {
+TEST(ZooKeeperServer, RespondsInRequestOrder) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -80,7 +80,7 @@ TEST(ZooKeeperServer, AnswersInTheOrderOfAsking) {
     EXPECT_EQ(last.reader().buffer(), "2");
 }
 
-TEST(ZooKeeperServer, TellsOfAChangeBeforeItShowsIt) {
+TEST(ZooKeeperServer, SendsAWatchEventBeforeAReadShowsTheChange) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -99,7 +99,7 @@ TEST(ZooKeeperServer, TellsOfAChangeBeforeItShowsIt) {
     EXPECT_EQ(caller.next().code, Code::ok);
 }
 
-TEST(ZooKeeperServer, SaysNothingWhileNobodyConfirmsTheSession) {
+TEST(ZooKeeperServer, WithholdsResponsesWhileTheSessionIsUnconfirmed) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -124,8 +124,8 @@ TEST(ZooKeeperServer, SaysNothingWhileNobodyConfirmsTheSession) {
     EXPECT_TRUE(caller.is_over()) << "the client may as well look for another server";
 }
 
-/// It may have been stopped itself, and its session goes on for the whole timeout.
-TEST(ZooKeeperServer, AnswersAClientThatWasSilentForLong) {
+/// The client may have been paused, and its session lasts for the whole timeout.
+TEST(ZooKeeperServer, RespondsToAClientAfterALongSilence) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -140,7 +140,7 @@ TEST(ZooKeeperServer, AnswersAClientThatWasSilentForLong) {
     EXPECT_EQ(caller.next().code, Code::ok);
 }
 
-TEST(ZooKeeperServer, EndsAConnectionWhereNobodyKnowsWhatBecameOfARequest) {
+TEST(ZooKeeperServer, ClosesTheConnectionOnAnUnknownOutcome) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -150,7 +150,7 @@ TEST(ZooKeeperServer, EndsAConnectionWhereNobodyKnowsWhatBecameOfARequest) {
     EXPECT_TRUE(caller.is_over());
 }
 
-TEST(ZooKeeperServer, EndsSessionsThatAreOver) {
+TEST(ZooKeeperServer, ExpiresSilentSessions) {
     Plant plant;
     Caller silent(plant);
     silent.greet();
@@ -170,7 +170,7 @@ TEST(ZooKeeperServer, EndsSessionsThatAreOver) {
     EXPECT_EQ(std::count(xids.begin(), xids.end(), event_xid), 1);
 }
 
-TEST(ZooKeeperServer, ClosesASessionAndSaysSo) {
+TEST(ZooKeeperServer, ClosesASessionOnRequestAndAcknowledges) {
     Settings settings;
     settings.words = {"*"};
     Plant plant(settings);
@@ -187,7 +187,7 @@ TEST(ZooKeeperServer, ClosesASessionAndSaysSo) {
     EXPECT_TRUE(people.text().starts_with("Sessions on this server (0)"));
 }
 
-TEST(ZooKeeperServer, EndsWhoeverAsksForWhatNobodyKnows) {
+TEST(ZooKeeperServer, ClosesTheConnectionOnAnUnknownOperationOrProtocol) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -198,7 +198,7 @@ TEST(ZooKeeperServer, EndsWhoeverAsksForWhatNobodyKnows) {
     EXPECT_TRUE(garbage.is_over());
 }
 
-TEST(ZooKeeperServer, LetsNobodyWaitForWhoReadsNothing) {
+TEST(ZooKeeperServer, AppliesBackpressureToAClientThatDoesNotRead) {
     Settings settings;
     settings.most_bytes_before_answers = 10'000;
     settings.most_under_way = 10;
@@ -213,7 +213,7 @@ TEST(ZooKeeperServer, LetsNobodyWaitForWhoReadsNothing) {
     EXPECT_LT(plant.server.output(caller.id(), plant.now).bytes.size(), 20'000u);
 }
 
-TEST(ZooKeeperServer, KeepsNoMemoryForLongRequestsThatAreOver) {
+TEST(ZooKeeperServer, ReleasesTheBufferOfACompletedLargeRequest) {
     const auto taken = [] {
         const auto heap = mallinfo2();
         return heap.uordblks + heap.hblkhd;
@@ -226,7 +226,7 @@ TEST(ZooKeeperServer, KeepsNoMemoryForLongRequestsThatAreOver) {
     EXPECT_LT(taken(), before + 500'000);
 }
 
-TEST(ZooKeeperServer, LetsWhoAcceptsThatReadWithoutAQuorum) {
+TEST(ZooKeeperServer, ServesReadOnlyClientsWithoutAQuorum) {
     Plant plant;
     Caller writer(plant);
     writer.greet();
@@ -252,7 +252,7 @@ TEST(ZooKeeperServer, LetsWhoAcceptsThatReadWithoutAQuorum) {
     EXPECT_TRUE(again.is_over()) << "now it can be served as a whole";
 }
 
-TEST(ZooKeeperServer, HoldsNobodyWhoCameAsTheQuorumWasLost) {
+TEST(ZooKeeperServer, ResolvesPendingConnectsWhenTheQuorumIsLost) {
     Plant plant;
     Caller writer(plant);
     writer.greet();
@@ -276,7 +276,7 @@ TEST(ZooKeeperServer, HoldsNobodyWhoCameAsTheQuorumWasLost) {
     EXPECT_EQ(plant.store.sessions(), 1u) << "those that came too late are closed";
 }
 
-TEST(ZooKeeperServer, TakesRequestsUpToItsBound) {
+TEST(ZooKeeperServer, EnforcesTheRequestSizeLimit) {
     for (const std::size_t bound : {std::size_t{100}, longest_frame, std::size_t{16} << 20}) {
         Settings settings;
         settings.most_request_bytes = bound;
@@ -292,7 +292,7 @@ TEST(ZooKeeperServer, TakesRequestsUpToItsBound) {
     }
 }
 
-TEST(ZooKeeperServer, TellsOfAChangeBehindTheLongestAnswer) {
+TEST(ZooKeeperServer, DeliversAWatchEventQueuedBehindALargeResponse) {
     Settings settings;
     settings.most_bytes_waiting = 1000;
     Plant plant(settings);
@@ -307,7 +307,7 @@ TEST(ZooKeeperServer, TellsOfAChangeBehindTheLongestAnswer) {
     EXPECT_EQ(reader.next().xid, event_xid);
 }
 
-TEST(ZooKeeperServer, TakesOneRequestAtATimeFromEachWhereAllHaveTooMany) {
+TEST(ZooKeeperServer, ReadsOneRequestPerClientWhenOverTheGlobalByteLimit) {
     Settings settings;
     settings.most_bytes_of_all = 1000;
     Plant plant(settings);
@@ -328,7 +328,7 @@ TEST(ZooKeeperServer, TakesOneRequestAtATimeFromEachWhereAllHaveTooMany) {
     EXPECT_TRUE(plant.server.wants_more(many.id()));
 }
 
-TEST(ZooKeeperServer, ClosesConnectionsThatNeverGreet) {
+TEST(ZooKeeperServer, ClosesConnectionsThatSendNoConnectRequest) {
     Plant plant;
     Caller caller(plant);
     EXPECT_FALSE(caller.is_over());

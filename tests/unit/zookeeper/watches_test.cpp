@@ -1,4 +1,4 @@
-// What clients are told of nodes that they watch.
+// The watch events that clients receive.
 #include "tests/unit/zookeeper/caller.h"
 
 namespace quorate::zookeeper {
@@ -18,7 +18,7 @@ struct ZooKeeperWatches : testing::Test {
         caller.greet();
         other.greet();
     }
-    /// All events that have come, and no answers.
+    /// Returns the watch events received so far, and discards responses.
     std::vector<Told> told() {
         std::vector<Told> all;
         while (caller.has_more()) {
@@ -44,14 +44,14 @@ struct ZooKeeperWatches : testing::Test {
     Caller other{plant};
 };
 
-TEST_F(ZooKeeperWatches, TellOnce) {
+TEST_F(ZooKeeperWatches, OneShotWatchFiresOnce) {
     caller.call(Operation::exists, path_body("/a", true));
     other.call(Operation::create, create_body("/a"));
     other.call(Operation::set_data, set_body("/a", "1"));
     EXPECT_EQ(told(), (std::vector<Told>{{Event::created, "/a"}}));
 }
 
-TEST_F(ZooKeeperWatches, TellOfChildrenToWhomeverListsThem) {
+TEST_F(ZooKeeperWatches, ChildWatchFiresOnANewChildButNotOnNewData) {
     caller.call(Operation::get_children, path_body("/", true));
     other.call(Operation::set_data, set_body("/", "1"));
     EXPECT_TRUE(told().empty());
@@ -59,7 +59,7 @@ TEST_F(ZooKeeperWatches, TellOfChildrenToWhomeverListsThem) {
     EXPECT_EQ(told(), (std::vector<Told>{{Event::children_changed, "/"}}));
 }
 
-TEST_F(ZooKeeperWatches, StayWhereTheyAreToStay) {
+TEST_F(ZooKeeperWatches, PersistentWatchFiresRepeatedly) {
     add_watch("/a", 0);
     other.call(Operation::create, create_body("/a"));
     other.call(Operation::create, create_body("/a/b"));
@@ -70,7 +70,7 @@ TEST_F(ZooKeeperWatches, StayWhereTheyAreToStay) {
                                          {Event::children_changed, "/a"}}));
 }
 
-TEST_F(ZooKeeperWatches, TellOfAllBelow) {
+TEST_F(ZooKeeperWatches, RecursiveWatchFiresForDescendants) {
     add_watch("/a", 1);
     other.call(Operation::create, create_body("/a"));
     other.call(Operation::create, create_body("/a/b"));
@@ -82,7 +82,7 @@ TEST_F(ZooKeeperWatches, TellOfAllBelow) {
                                          {Event::removed, "/a/b"}}));
 }
 
-TEST_F(ZooKeeperWatches, AreSetAgainWithWhatChangedMeanwhile) {
+TEST_F(ZooKeeperWatches, SetWatchesReportsMissedChanges) {
     for (const char* path : {"/changed", "/same", "/gone"}) {
         other.call(Operation::create, create_body(path));
     }
@@ -104,7 +104,7 @@ TEST_F(ZooKeeperWatches, AreSetAgainWithWhatChangedMeanwhile) {
     EXPECT_EQ(told(), (std::vector<Told>{{Event::data_changed, "/same"}}));
 }
 
-TEST_F(ZooKeeperWatches, TellNothingOfWhatOneMayNotRead) {
+TEST_F(ZooKeeperWatches, DoNotFireWithoutReadPermission) {
     other.call(Operation::create, create_body("/secret"));
     add_watch("/secret", 0);
     constexpr std::int32_t all_but_reading = 30;
@@ -121,7 +121,7 @@ TEST_F(ZooKeeperWatches, TellNothingOfWhatOneMayNotRead) {
     EXPECT_TRUE(told().empty());
 }
 
-TEST_F(ZooKeeperWatches, EndWithTheirConnectionWhereNobodyKnowsWhatChanged) {
+TEST_F(ZooKeeperWatches, WatchersAreDisconnectedIfTheChangeListIsIncomplete) {
     caller.call(Operation::exists, path_body("/a", true));
     plant.store.has_lists = false;
     plant.turn();

@@ -1,4 +1,4 @@
-// What probes and collectors are told.
+// The four-letter commands and metrics that health checks and monitoring systems use.
 #include "tests/unit/zookeeper/caller.h"
 #include "zookeeper/server/metric_table.h"
 
@@ -17,7 +17,7 @@ std::string answer_to(Plant& plant, std::string_view word) {
     return people.text();
 }
 
-/// Empty: `mntr` has no such line.
+/// Returns the value of `zk_NAME` in the output of `mntr`, or "" if it is missing.
 std::string monitored(Plant& plant, const std::string& name) {
     const std::string text = answer_to(plant, "mntr");
     const std::size_t line = text.find("zk_" + name + '\t');
@@ -26,7 +26,7 @@ std::string monitored(Plant& plant, const std::string& name) {
     return text.substr(value, text.find('\n', value) - value);
 }
 
-TEST(ZooKeeperWords, SayThatAServerWithoutAQuorumRuns) {
+TEST(ZooKeeperWords, RuokSucceedsWithoutAQuorum) {
     Plant plant;
     plant.store.serves_as.reset();
     EXPECT_EQ(answer_to(plant, "ruok"), "imok");
@@ -42,7 +42,7 @@ TEST(ZooKeeperWords, CountEphemeralNodesThroughAllChanges) {
     caller.call(Operation::create, create_body("/a/1", "", ephemeral));
     EXPECT_EQ(monitored(plant, "ephemerals_count"), "1");
 
-    // In one turn: each of the two paths has a node of one kind, and then of the other.
+    // Within one loop iteration, /b changes from ephemeral to persistent, and /c the other way.
     caller.ask(Operation::create, create_body("/b", "", ephemeral));
     caller.ask(Operation::remove, remove_body("/b"));
     caller.ask(Operation::create, create_body("/b"));
@@ -63,7 +63,7 @@ TEST(ZooKeeperWords, CountEphemeralNodesThroughAllChanges) {
     EXPECT_EQ(monitored(plant, "ephemerals_count"), "0");
 }
 
-TEST(ZooKeeperWords, HaveFractionsInAveragesAlone) {
+TEST(ZooKeeperWords, MntrPrintsFractionsOnlyInAverages) {
     Settings settings = with_all_words();
     settings.add_metrics = [](std::vector<ServerMetric>& rows) {
         MetricTable to(rows);
@@ -79,7 +79,7 @@ TEST(ZooKeeperWords, HaveFractionsInAveragesAlone) {
     EXPECT_EQ(monitored(plant, "last_proposal_size"), "-1");
 }
 
-TEST(ZooKeeperMetrics, AreShownOnceASecondWithOrWithoutAQuorum) {
+TEST(ZooKeeperMetrics, ArePublishedOnceASecondWithOrWithoutAQuorum) {
     int shown = 0;
     Settings settings;
     settings.on_metrics = [&](const std::vector<ServerMetric>& all) {
