@@ -1,4 +1,4 @@
-"""The kinds of machines that these tests play. Those of ARM run what their Debian packages hold."""
+"""The emulated ARM machines of these tests, which run the contents of their Debian packages."""
 
 import os
 import subprocess
@@ -17,7 +17,7 @@ def output_of(*command: str | Path) -> str:
 
 @dataclass(frozen=True)
 class Machine:
-    """One on which all packages of its architecture are unpacked below `root`."""
+    """An emulated machine, with all packages of its architecture unpacked below `root`."""
 
     architecture: str
     root: Path
@@ -45,7 +45,7 @@ class Machine:
 
     @property
     def qemu(self) -> list[str]:
-        """The processors are those of cmake/cross.cmake."""
+        """Returns the emulator's command prefix. The CPU models match cmake/cross.cmake."""
         program, processor = {"armhf": ("qemu-arm", "cortex-a8"), "arm64": ("qemu-aarch64", "cortex-a53")}[
             self.architecture
         ]

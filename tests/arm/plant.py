@@ -1,4 +1,4 @@
-"""Processes of `quorate member` in one group, each started by a command of its own, and driven by lines."""
+"""Runs `quorate member` processes in one group, each with its own command, and drives them through stdin."""
 
 import json
 import socket
@@ -11,7 +11,7 @@ from typing import Any
 Event = dict[str, Any]
 
 PATIENCE = 60.0
-# An emulator stands still whenever it meets code that it hasn't translated yet.
+# Timeouts are long because the emulator pauses to translate new code.
 CALM = "--heartbeat-ms 100 --election-min-ms 1500 --election-max-ms 3000 --peer-timeout-ms 20000".split()
 
 
@@ -36,7 +36,7 @@ class Member:
             self.changed.notify_all()
 
     def tells(self, event: str, such: Callable[[Event], bool] = lambda _: True, **fields: object) -> Event:
-        """The first event of that kind with these fields, past or to come."""
+        """Returns the first matching event, and waits for it if necessary."""
 
         def find() -> Event | None:
             wanted = {"event": event, **fields}.items()
@@ -49,7 +49,7 @@ class Member:
             return found
 
     def do(self, *lines: str) -> Event:
-        """All of them succeed. Returns the reply to the last."""
+        """Sends the commands, asserts that all succeed, and returns the last reply."""
         assert self.process.stdin
         self.process.stdin.writelines(line + "\n" for line in lines)
         self.process.stdin.flush()
@@ -71,7 +71,7 @@ class Plant:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.members: list[Member] = []
-        # A beacon that no other test hears. It doesn't leave this machine.
+        # A loopback broadcast on a free port reaches no other test or machine.
         with socket.socket(type=socket.SOCK_DGRAM) as probe:
             probe.bind(("127.0.0.1", 0))
             self.beacon = f"127.255.255.255:{probe.getsockname()[1]}"
@@ -87,7 +87,7 @@ class Plant:
 
 
 def leader_of(members: list[Member], after_term: int = 0) -> Member:
-    """Waits until all of them know the same one."""
+    """Waits until all members report the same leader, and returns it."""
     told = members[0].tells("leader_elected", lambda event: event["term"] > after_term)
     for member in members:
         member.tells("leader_elected", term=told["term"], leader=told["leader"])
@@ -95,9 +95,9 @@ def leader_of(members: list[Member], after_term: int = 0) -> Member:
 
 
 def work_together(members: list[Member], asker: Member) -> None:
-    """They vote, share data, hear a message and act at one moment, as `asker` asks."""
+    """Checks that a vote, a registry write, a message and a timed action from `asker` reach all members."""
     vote = asker.do("request-vote consensus 30000 open")["poll"]
-    # Bytes above 127 are negative in a char of x86, and positive in one of ARM.
+    # Bytes above 127 are included because char is signed on x86 and unsigned on ARM.
     asker.do(f"create /größe-{asker.name} 50 °C", f"send-ordered Grüße von {asker.name}")
     action = asker.do("request-action consensus 2000 3000 close")
     for member in members:

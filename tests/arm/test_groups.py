@@ -1,4 +1,4 @@
-"""Members of the target's kind among themselves."""
+"""Groups in which all members have the target architecture."""
 
 import re
 import shutil
@@ -8,7 +8,7 @@ from machines import Machine, output_of
 from plant import Plant, leader_of, work_together
 
 
-def test_three_work_together_and_outlive_their_leader(target: Machine, plant: Plant) -> None:
+def test_group_of_three_works_and_survives_a_leader_crash(target: Machine, plant: Plant) -> None:
     members = [plant.start(name, target.quorate) for name in ("anna", "bert", "carl")]
     leader = leader_of(members)
     for member in members:
@@ -23,7 +23,7 @@ def test_three_work_together_and_outlive_their_leader(target: Machine, plant: Pl
 
 
 def permitted_by(unit: str) -> set[str]:
-    """A set of calls holds calls and other sets."""
+    """Returns the system calls that the unit's SystemCallFilter allows, with nested sets expanded."""
     listing = output_of("systemd-analyze", "syscall-filter")
     paragraphs = re.findall(r"^(@\S+)\n((?: .*\n)*)", listing, re.M)
     sets = {name: re.findall(r"^ +([@\w-]+)$", lines, re.M) for name, lines in paragraphs}
@@ -36,7 +36,7 @@ def permitted_by(unit: str) -> set[str]:
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="there is no systemd-analyze")
 def test_the_units_permit_the_system_calls_of_a_member(target: Machine, plant: Plant) -> None:
-    """Where time_t had 32 bits, the calls with times have other names."""
+    """On 32-bit targets, the system calls that take 64-bit times have different names."""
     trace = plant.folder / "trace"
     traced = [*target.qemu, "-strace", "-D", str(trace), target.quorate[-1]]
     options = ["--size", "1", "--data-dir", str(plant.folder / "data"), "--metrics", "127.0.0.1:0"]
@@ -48,7 +48,7 @@ def test_the_units_permit_the_system_calls_of_a_member(target: Machine, plant: P
 
     told = trace.read_text(errors="replace")
     made = set(re.findall(rf"{alone.process.pid} ([a-z_][a-z_0-9]*)\(", told))
-    # Of some, qemu tells only the number.
+    # qemu prints only the number of a system call that it does not know.
     macros = output_of(f"{target.triplet}-gcc", "-dM", "-E", "-include", "asm/unistd.h", "-x", "c", "/dev/null")
     names = {number: name for name, number in re.findall(r"#define __NR_(\w+) (?:\(.* )?(\d+)\)?$", macros, re.M)}
     made |= {names[number] for number in re.findall(r"Unknown syscall (\d+)", told)}

@@ -1,4 +1,4 @@
-"""One group of a BeagleBone, a Raspberry Pi and this machine."""
+"""A group with an armhf, an arm64 and a native member."""
 
 import json
 
@@ -22,7 +22,7 @@ def hand_on(members: list[Member], to: Member) -> None:
         assert leader_of(members, after_term=status["term"]) is to
 
 
-def test_with_keys_each_kind_leads_the_others_and_gives_a_latecomer_the_state(kinds: Commands, plant: Plant) -> None:
+def test_each_architecture_leads_and_sends_a_snapshot_with_encryption(kinds: Commands, plant: Plant) -> None:
     keys = plant.folder / "keys"
     keys.mkdir()
     token = plant.folder / "token"
@@ -40,7 +40,7 @@ def test_with_keys_each_kind_leads_the_others_and_gives_a_latecomer_the_state(ki
     leader_of(members)
     for member in members:
         member.tells("seats", voters=3)
-    # The state takes several frames.
+    # Make the snapshot span several frames.
     long = "0123456789abcde" * 40_000
     members[0].do(f"create /one {long}", f"create /two {long[::-1]}")
 
@@ -54,7 +54,7 @@ def test_with_keys_each_kind_leads_the_others_and_gives_a_latecomer_the_state(ki
         leader.tells("member_left", id=late.tells("started")["id"])
 
 
-def test_each_kind_goes_on_with_the_directory_of_another(kinds: Commands, plant: Plant) -> None:
+def test_data_directories_are_portable_between_architectures(kinds: Commands, plant: Plant) -> None:
     names = ("anna", "bert", "carl")
     commands = list(kinds.values())
     ids = set()

@@ -1,4 +1,4 @@
-"""A seed keeps all rules on the target, and tells the same story there as here."""
+"""A simulator seed violates no invariant on the target, and produces the same trace as the native build."""
 
 import pytest
 from machines import NATIVE_PROGRAMS, Machine, output_of
@@ -6,9 +6,9 @@ from machines import NATIVE_PROGRAMS, Machine, output_of
 
 @pytest.mark.parametrize("seed", range(1, 6))
 @pytest.mark.parametrize("world", ["groups", "default", "durable", "core"])
-def test_a_seed_tells_the_same_story(target: Machine, world: str, seed: int) -> None:
+def test_trace_matches_the_native_build(target: Machine, world: str, seed: int) -> None:
     def story(*simulator: str) -> list[str]:
-        # The last line says how long it took. A rule that is broken makes the exit status 1.
+        # Drop the last line, which holds the run time. A violated invariant exits with status 1, which raises.
         return output_of(*simulator, "--world", world, "--seed", str(seed), "--trace").splitlines()[:-1]
 
     here = story(str(NATIVE_PROGRAMS / "quorate_sim"))

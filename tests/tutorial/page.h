@@ -1,4 +1,4 @@
-// A page of the manual as its reader takes it: what is to be saved, to be typed, and to be seen.
+// Parses the code blocks of a manual page: files to save, commands to run and expected output.
 #pragma once
 
 #include <string>
@@ -6,21 +6,21 @@
 
 namespace quorate::tutorial {
 
-/// A code block. ```LANGUAGE WORD… begins it; what the words mean, the page says in a comment.
+/// A code block that starts with ```LANGUAGE WORD…. A comment in the page explains the words.
 struct Block {
     std::string language;
     std::vector<std::string> words;
     std::vector<std::string> lines;
 
     bool is_file() const { return language != "sh" && language != "text"; }
-    /// Commands that a reader sees through before he goes on; else the last one runs on in a
-    /// terminal.
+    /// Returns true for commands that finish before the reader continues. In other shell blocks,
+    /// the last command keeps running in a terminal.
     bool runs_to_its_end() const {
         return language == "sh" && (words.empty() || words.front() == "everywhere");
     }
 };
 
-/// The blocks from the heading that begins so until the next one, in their order.
+/// Returns the blocks of the section whose heading starts with `heading`, in order.
 std::vector<Block> blocks_of(const std::string& page, const std::string& heading);
 
 }  // namespace quorate::tutorial

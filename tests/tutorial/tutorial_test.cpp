@@ -1,5 +1,5 @@
-// docs/tutorials/tutorial.md does what it says: its files are saved, its commands are typed, and
-// what it shows is awaited. Each relay has a host of its own, with a firewall that lets nobody in.
+// Executes docs/tutorials/tutorial.md: saves its files, runs its commands and waits for the output
+// that it shows. Each relay has its own host, whose firewall blocks inbound connections.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -21,8 +21,7 @@ using blackbox::Duration;
 using blackbox::Process;
 using netns::Network;
 
-/// For compilers, and for scripts of many small programs, on a machine that is busy with other
-/// things.
+/// Long enough for compilers and shell scripts on a busy machine.
 constexpr Duration readers_patience{400'000};
 
 class Tutorial : public testing::Test {
@@ -31,7 +30,7 @@ protected:
         std::string name = (std::filesystem::temp_directory_path() / "quorate-XXXXXX").string();
         ASSERT_NE(mkdtemp(name.data()), nullptr);
         home_ = name;
-        // Services run as somebody else.
+        // Services run as another user.
         std::filesystem::permissions(home_, std::filesystem::perms(0755));
         if (!Network::why_not()) {
             network_ = std::make_unique<Network>(2);
@@ -44,7 +43,7 @@ protected:
         if (!home_.empty()) std::filesystem::remove_all(home_);
     }
 
-    /// Of the steps before that one, only what it needs.
+    /// Saves the files and runs the setup commands of all steps before `step`.
     void prepare(int step) {
         for (int before = 1; before < step; ++before) {
             for (const Block& block : blocks_in(before)) {
@@ -52,7 +51,7 @@ protected:
             }
         }
     }
-    /// Does what the page says in that step.
+    /// Executes `step` and checks its output.
     void follow(int step) {
         prepare(step);
         const std::vector<Block> blocks = blocks_in(step);
@@ -64,15 +63,14 @@ protected:
             if (HasFatalFailure()) return;
         }
     }
-    /// The same as a reader who has chosen Python. `python3` is the one that the package was
-    /// built for.
+    /// Executes the Python variant of `step`, with the interpreter that the package was built for.
     void follow_in_python(int step) {
         if (std::string_view(PYTHON).empty()) GTEST_SKIP() << "the Python package isn't built";
         in_python_ = true;
         run("mkdir bin; ln -s '" PYTHON "' bin/python3");
         follow(step);
     }
-    /// Both hosts let in nobody but whom they asked themselves, as those of careful people do.
+    /// Blocks unsolicited inbound traffic on both hosts. Returns false if nft fails.
     bool close_firewalls() {
         const std::string wall =
             "nft 'table inet filter { chain input { type filter hook input priority 0; policy "
@@ -82,7 +80,7 @@ protected:
                std::system(("ip netns exec " + network_->space(1) + " " + wall).c_str()) == 0;
     }
 
-    /// `condition`: in Python, of what the page's /data has.
+    /// Waits until the Python expression `condition` holds for `page`, the JSON served at /data.
     void await_on_the_page(const std::string& condition) {
         run("python3 - <<'END'\nimport json, time, urllib.request\n"
             "ask = urllib.request.build_opener(urllib.request.ProxyHandler({})).open\n"
@@ -116,7 +114,7 @@ protected:
         for (const std::string& line : block.lines) stream << below_home(line) << '\n';
     }
 
-    /// The machine's own folders are left alone.
+    /// Redirects /etc and /usr/local into the test's directory, to leave the real ones untouched.
     std::string below_home(const std::string& line) const {
         static const std::regex system_folder("/(etc|usr/local)/");
         return std::regex_replace(line, system_folder, home_.string() + "/$1/");
@@ -141,15 +139,15 @@ protected:
 
     void start(const std::string& terminal, const std::string& commands) {
         end(terminal);
-        // The last command takes the shell's place, as a terminal's keys are for it alone.
+        // The last command replaces the shell, so that it receives Ctrl-C directly.
         const std::size_t last = commands.rfind('\n', commands.size() - 2) + 1;
-        // Those before it take turns with the other terminal's: both hosts have the same folders.
+        // The earlier commands run under a lock, because both hosts share one file system.
         const std::string typed =
             "{ flock 9\n" + commands.substr(0, last) + "} 9>.turn\nexec " + commands.substr(last);
         terminals_[terminal] = std::make_unique<Process>(shell(typed, terminal == "bert" ? 1 : 0));
     }
 
-    /// Ctrl-C.
+    /// Sends Ctrl-C to the terminal, and checks the exit status.
     void end(const std::string& terminal) {
         const auto ended = terminals_.extract(terminal);
         if (ended.empty()) return;
@@ -162,7 +160,7 @@ protected:
     void expect_shown(const Block& block) {
         Process& terminal = *terminals_.at(block.words.at(0));
         if (block.words.size() == 3) {
-            // What was shown before is not what comes of it.
+            // Discard earlier output, so that only the reaction to Ctrl-C can match.
             terminal.await_line([](const std::string&) { return false; }, Duration(1));
             end(block.words[2]);
         }
@@ -188,7 +186,8 @@ protected:
         return all;
     }
 
-    /// A line that tells who leads, without the name: it may be either of them.
+    /// Returns the prefix of a "NAME leads" line, because either member may lead. Returns nullopt
+    /// for other lines.
     static std::optional<std::string> leaderless(const std::string& line) {
         static const std::regex leads("(.*: )[a-z]+ leads");
         std::smatch match;
@@ -218,23 +217,23 @@ protected:
     }
 };
 
-TEST_F(TutorialOnTwoHosts, brings_them_together) {
+TEST_F(TutorialOnTwoHosts, forms_a_group) {
     follow(2);
 }
 
-TEST_F(TutorialOnTwoHosts, gives_them_keys) {
+TEST_F(TutorialOnTwoHosts, enables_encryption) {
     follow(3);
 }
 
-TEST_F(TutorialOnTwoHosts, brings_them_together_in_python) {
+TEST_F(TutorialOnTwoHosts, forms_a_group_in_python) {
     follow_in_python(2);
 }
 
-TEST_F(TutorialOnTwoHosts, gives_them_keys_in_python) {
+TEST_F(TutorialOnTwoHosts, enables_encryption_in_python) {
     follow_in_python(3);
 }
 
-TEST_F(TutorialOnTwoHosts, makes_services_of_them) {
+TEST_F(TutorialOnTwoHosts, runs_the_members_as_services) {
     follow(4);
 }
 
@@ -242,7 +241,7 @@ TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
     prepare(5);
     for (const Block& block : blocks_in(5)) {
         if (block.words.at(0) == "desk" && block.language == "sh") {
-            // A reader sees bert join before he turns to another terminal.
+            // Like a reader, wait until bert has joined before switching terminals.
             int groups = 0;
             terminals_.at("bert")->await_line(
                 [&](const std::string& line) {
@@ -253,7 +252,7 @@ TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
         }
         ASSERT_NO_FATAL_FAILURE(take(block));
     }
-    // Bert's host can't dial the page's, but for the members' port.
+    // The firewall of the page's host accepts only the members' port from bert's host.
     ASSERT_NO_FATAL_FAILURE(await_on_the_page(
         "page['health'] == 'good' and [m['condition'] for m in page['members']] == ['well'] * 2 "
         "and ('/setpoint', '0.8') in [(n['path'], n['data']) for n in page['registry']['nodes']]"));
@@ -265,7 +264,7 @@ TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
     await_on_the_page("page['headline'] == 'No quorum'");
 }
 
-TEST_F(Tutorial, opens_the_ports_where_no_rules_are_loaded) {
+TEST_F(Tutorial, firewall_commands_succeed_without_existing_rules) {
     if (!network_) GTEST_SKIP() << *Network::why_not();
     int commands = 0;
     for (const Block& block : blocks_of(TUTORIAL_PAGE, "## 2. ")) {

@@ -1,5 +1,5 @@
-// Queues for a lock with Curator, and says whether it has it: java -cp … CuratorLock.java HOST:PORT PATH
-// Lines of its standard input: `acquire MILLISECONDS` and `release`.
+// Contends for a lock with Curator: java -cp … CuratorLock.java HOST:PORT PATH
+// Reads `acquire MILLISECONDS` and `release` from stdin, and prints after each whether it holds the lock.
 import java.util.Scanner;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;

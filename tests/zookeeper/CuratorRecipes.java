@@ -67,7 +67,7 @@ public class CuratorRecipes {
         cache.start();
         expect(begun.await(60, TimeUnit.SECONDS), "a cache begins");
         other.create().creatingParentsIfNeeded().forPath("/cached/a", "1".getBytes());
-        // A cache that reads a new node after its first change has nothing more to tell.
+        // Wait first: if the cache read the node only after the change, it would report no change event.
         expect(made.await(60, TimeUnit.SECONDS), "a cache is told of new nodes: " + told);
         other.setData().forPath("/cached/a", "2".getBytes());
         expect(changed.await(60, TimeUnit.SECONDS), "a cache is told of a change: " + told);

@@ -1,5 +1,4 @@
-// Apache's client in Java asks for SASL. It ends well if the client gives up as its login has failed.
-//
+// Attempts a SASL login with Apache's Java client. Exits with 0 if the client reports AuthFailed.
 //   java -Djava.security.auth.login.config=FILE SaslLogin.java HOST:PORT
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;

@@ -1,4 +1,4 @@
-// Apache's C library as a client: what its manual shows, in the order of a small program.
+// Runs the basic operations of Apache's C client library against a server.
 //
 //   zookeeper_c_client HOST:PORT
 #include <zookeeper/zookeeper.h>

@@ -1,6 +1,6 @@
-"""Ensembles of `quorate serve` as operators configure and change them, with a client that writes all the while.
+"""Configures and resizes ensembles of `quorate serve` while a client keeps writing.
 
-Usage: changing_ensembles.py STORY"""
+Usage: changing_ensembles.py SCENARIO"""
 
 import contextlib
 import json
@@ -39,7 +39,7 @@ class Site:
         return f"server.{n}=127.0.0.1:{self.ports[4 + n]}:{self.ports[9 + n]}:{role};127.0.0.1:{self.ports[n - 1]}"
 
     def start(self, n, named, settings=()):
-        """With a file that names these servers. One that runs is stopped first."""
+        """Starts or restarts server `n` with a configuration file that lists the servers in `named`."""
         if n in self.all:
             self.all[n].stop()
         self.all[n] = servers.Served(self.folder / str(n), self.ports[n - 1], [*map(self.line, named), *settings], n)
@@ -62,7 +62,7 @@ class Site:
         return json.loads(asked.stdout) if asked.returncode == 0 else {}
 
     def await_participants(self, *those):
-        """They are the group, and each has its seat."""
+        """Waits until exactly these servers are the participants, and all of them are voters."""
         def are_seated():
             status = self.status(those[0])
             return (status.get("size"), status.get("may_fail")) == (len(those), (len(those) - 1) // 2)
@@ -97,10 +97,10 @@ class Writer(threading.Thread):
             try:
                 self.acknowledged.append(self.client.create("/written/", sequence=True))
             except KazooException:
-                pass  # its server has gone: it may be done or not
+                pass  # the connection was lost, so the outcome is unknown
 
     def check(self, reader):
-        """It still can write, and `reader` sees all that was acknowledged."""
+        """Checks that writes still succeed, and that `reader` sees all acknowledged ones."""
         before = len(self.acknowledged)
         await_that(lambda: len(self.acknowledged) > before, "a write is acknowledged")
         self.ends.set()
@@ -131,11 +131,11 @@ def grows_and_shrinks_by_its_files(site):
         site.start(n, range(1, 6))
     site.await_participants(1, 2, 3, 4, 5)
 
-    # The one that has served alone goes, too.
+    # This also removes the server that started as a standalone.
     site.start(3, [3, 4, 5])
     site.await_participants(3, 4, 5)
     await_that(lambda: site.mode(1) == site.mode(2) == "observer", "1 and 2 observe")
-    site.start(4, range(1, 6))  # a file that hasn't changed says nothing
+    site.start(4, range(1, 6))  # an unchanged file does not reconfigure the ensemble
     site.await_participants(3, 4, 5)
     for n in (1, 2, 5):
         site.all[n].kill()
@@ -174,7 +174,7 @@ def is_changed_by_reconfig(site):
     await_that(lambda: told, "the watch fires")
     assert [event.type for event in told] == ["CHANGED"], told
 
-    # All come back with the files that they had, and are what the request has made them.
+    # After a restart with the old files, the roles from the reconfig request still apply.
     for n in (1, 2, 3, 4):
         site.all[n].kill()
     for n in (1, 2, 3, 4):
@@ -191,7 +191,7 @@ def is_changed_by_reconfig(site):
 
 
 def tells_of_new_servers_that_came_too_early(site):
-    """Two new ones of three are a majority, and found an ensemble of their own."""
+    """Two new servers are a majority of three, so they found a separate ensemble."""
     site.start(1, [])
     site.await_serving(1)
     site.client(1).create("/old")
@@ -202,7 +202,7 @@ def tells_of_new_servers_that_came_too_early(site):
     site.start(1, [1, 2, 3])
     assert site.all[1].process.wait(90) == 77
 
-    # As its sentence says. While no client has come, they give way by themselves.
+    # Follow the advice in the error message. New servers that have had no client yield to the old one automatically.
     for client in site.clients:
         client.stop()
     for n in (2, 3):
@@ -243,6 +243,6 @@ def obeys_a_file_or_names_the_line(site):
 
 
 if __name__ == "__main__":
-    logging.disable(logging.CRITICAL)  # kazoo tells of each connection that breaks
+    logging.disable(logging.CRITICAL)  # kazoo logs every lost connection
     with tempfile.TemporaryDirectory(prefix="zookeeper_") as where, contextlib.closing(Site(where)) as machines:
         globals()[sys.argv[1]](machines)

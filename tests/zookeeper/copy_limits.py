@@ -10,7 +10,7 @@ from moving import ALL, AS_SUPER, READ, SEQUENTIAL, TIMES, WRITTEN, Running, Tre
 from servers import await_that
 
 LONGEST_REQUEST = 1_048_575
-SET_OVERHEAD, CREATE_OVERHEAD = 20, 47  # beside the path and the data; creating with the open list
+SET_OVERHEAD, CREATE_OVERHEAD = 20, 47  # bytes besides path and data; create uses the open ACL
 
 
 def fill(tree: Tree, path: str, size: int | None = None) -> None:

@@ -1,4 +1,5 @@
-"""10,000 clients at one server, with 100,000 watches: each is told of its own, and others are served meanwhile.
+"""Connects 10,000 clients with 100,000 watches to one server. Each client must receive exactly its own events, and the
+server must keep serving reads.
 
 Usage: crowd.py [CLIENTS [WATCHES_OF_EACH]]"""
 
@@ -18,7 +19,7 @@ def memory_mib(process):
 
 
 def slowest(client, times=100):
-    """Milliseconds that a client waits for a read at most."""
+    """Returns the maximum latency of `times` reads, in milliseconds."""
     longest = 0
     for _ in range(times):
         begin = time.monotonic()

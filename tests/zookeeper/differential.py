@@ -1,8 +1,7 @@
-"""Sends the same random requests to Apache's server and to ours, and compares each answer and event.
+"""Sends the same random requests to Apache's server and to ours, and compares each response and event.
 
-Usage: differential.py [SEED [REQUESTS]]; says where they differ, and exits 1.
-
-What may differ: times, ids of sessions, and the order of children."""
+Usage: differential.py [SEED [REQUESTS]]. Prints the differences, and exits with 1 if there are any.
+Timestamps, session ids and the order of children may differ."""
 
 import random
 import sys
@@ -13,16 +12,16 @@ from wire import access, data, flag, listed, long_number, number
 
 NAMES = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/z", "/b/z/2", "/c"]
 ANN = [(31, "digest", "ann:kd8"), (1, "world", "anyone")]
-WATCHED = "/a"  # with all below it; no other watches there, which in 3.8 would take its place
+WATCHED = "/a"  # watched recursively; it gets no other watch, which in 3.8 would replace the recursive one
 CALLERS = 3
 KNOWN = {
-    (-102, -101),  # nobody may remove it, and there is none: two errors, of which one is told
+    (-102, -101),  # deleting a missing node without permission: both errors apply
     (0, -121),  # 3.8's checkWatches answers for the watches of other clients, too
 }
 
 
 class Script:
-    """Draws requests."""
+    """Generates random requests."""
 
     def __init__(self, seed):
         self.random = random.Random(seed)
@@ -32,7 +31,7 @@ class Script:
         return self.random.choice(NAMES if self.random.random() < 0.93 else special)
 
     def own_path(self):
-        """Of what clients may change at ours, too."""
+        """Returns a path outside /zookeeper, which is read-only on our server."""
         return self.random.choice(NAMES + ["/", "/none"])
 
     def version(self):
@@ -90,7 +89,7 @@ class Script:
         return operation, self.body(operation)
 
     def batch(self):
-        """What is asked at once. In Apache's server another access list may hold only a moment later."""
+        """Returns requests to pipeline. A setACL ends the batch, because Apache's server may apply it late."""
         batch = []
         for _ in range(self.random.choice([1, 1, 1, 4])):
             batch.append(self.request())
@@ -127,7 +126,7 @@ class Script:
 
 
 class Side:
-    """A server, and those who call it."""
+    """The clients of one server."""
 
     def __init__(self, port):
         self.callers = [wire.Connection(port) for _ in range(CALLERS)]
@@ -149,7 +148,7 @@ class Side:
 
 
 class Comparison:
-    """Numbers of changes differ, and mean the same: each of one server stands for one of the other."""
+    """Compares responses. The servers' zxids differ, but each of Apache's must always map to the same one of ours."""
 
     def __init__(self, theirs, mine):
         self.sides = theirs, mine
@@ -190,7 +189,7 @@ def run(seed, count):
             expected, got = theirs.ask(who, batch), mine.ask(who, batch)
             for request, a, b in zip(batch, expected, got):
                 if request[0] == wire.EXISTS and a and b and (a["err"], b["err"]) == (0, -102):
-                    # From 3.8.4 on it needs the right to read, and so it does at ours.
+                    # exists() needs read permission on our server, as on Apache's since 3.8.4.
                     unwatched = wire.Reader(request[1]).data()
                     for side in theirs, mine:
                         side.callers[who].call(wire.REMOVE_WATCHES, data(unwatched) + number(2))

@@ -1,5 +1,5 @@
-"""Requests at and over the bounds, to the leader of an ensemble and to a follower: each is answered, and so is the one
-behind it in its session. What level 2 of the protocol brings outlasts a restart."""
+"""Sends requests at and over the size limits to the leader and the followers. Each must get a response, and so must the
+session's next request. Also checks that data of protocol level 2 survives a restart."""
 
 import os
 
@@ -31,7 +31,7 @@ def multi(parts):
 
 
 def outcome(client, request):
-    """Its code; of a multi those of its parts."""
+    """Sends the request and returns its error code, or a list of codes for a multi."""
     client.ask(*request)
     client.ask(*set_data("/", "behind"))
     answer = client.next()
@@ -54,7 +54,7 @@ def ask_for_too_much(port):
         got = outcome(client, request)
         assert got == expected, (request[0], request[1][:40], got)
 
-    # `auth` stands for each of its users: a short request comes to a change that is too long for the log.
+    # `auth` expands to every login of the client, so a short request can exceed the size limit of a log entry.
     for i in range(9):
         assert client.call(wire.AUTH, number(0) + data("digest") + data(f"{i}{'x' * 980}:secret"))["err"] == 0
     for_all = [(rights, "auth", "") for rights in range(1, 8)]

@@ -1,5 +1,5 @@
-"""Clients of an ensemble whose leader is killed: none loses its session, and what each asks for is done once and in its
-order.
+"""Kills an ensemble's leader. No client of a follower may lose its session, and all requests must be applied exactly
+once and in order.
 
 Usage: failover.py [TIMES]"""
 
@@ -16,12 +16,12 @@ UNDER_WAY = 20
 
 
 class Writer:
-    """Sets a node of its own again and again, each time only if it has the version that its change before has made."""
+    """Writes its own node repeatedly. Each write is conditional on the version that the previous one produces."""
 
     def __init__(self, port, name):
         self.connection = wire.Connection(port)
         self.path = f"/{name}"
-        self.version = 0  # of the last change that was asked for
+        self.version = 0  # the version after the last request sent
         self.answered = 0
         made = self.connection.call(wire.CREATE, data(self.path) + data("0") + access(wire.OPEN) + number(1))
         assert made["err"] == 0, made

@@ -1,4 +1,4 @@
-"""Runs kazoo's own tests, as its package has them, against an ensemble of ours.
+"""Runs the test suite from kazoo's package against an ensemble of `quorate serve`.
 
 Usage: kazoo_suite.py [ARGUMENTS OF PYTEST]"""
 
@@ -15,7 +15,7 @@ try:
 except ImportError as missing:
     servers.skip(f"{missing}: apt-get install python3-kazoo python3-pytest python3-mock python3-objgraph")
 
-# What no server of ours does: docs/how-to/zookeeper.md says so.
+# Unsupported features, as listed in docs/how-to/zookeeper.md.
 NOT_DONE = ["sasl"]
 
 

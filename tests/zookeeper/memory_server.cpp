@@ -1,7 +1,7 @@
-// Serves a registry in memory to ZooKeeper's clients, for the tests of this folder: prints the port
-// that it got, and ends with its input.
+// Serves an in-memory registry to ZooKeeper clients, for the tests in this folder. Prints its port,
+// and exits when stdin closes.
 //
-//   zookeeper_memory_server [TICK_MS [NUMBER]]     NUMBER: of the last change before the first one
+//   zookeeper_memory_server [TICK_MS [NUMBER]]     NUMBER is the initial zxid
 #include <poll.h>
 #include <unistd.h>
 
@@ -34,7 +34,7 @@ int main(int count, char** arguments) {
     Clock::time_point before = Clock::now();
     base::Nanos now{};
     while (true) {
-        // The store looks for what is over, however quiet it is.
+        // Wake up even when idle, so that the store can expire sessions and nodes.
         constexpr int looks_every_ms = 50;
         pollfd ready[] = {{sockets.descriptor(), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
         poll(ready, 2, store.has_work() ? 0 : looks_every_ms);

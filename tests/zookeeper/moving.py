@@ -40,7 +40,7 @@ def digest(login):
 
 
 class Tree:
-    """A server as its super user sees it, in a session that lasts as long as a test."""
+    """A super user's session with one server, which lasts for a whole test."""
 
     def __init__(self, port):
         self.port, self.address = port, f"127.0.0.1:{port}"
@@ -66,7 +66,7 @@ class Tree:
         self.call(wire.DELETE, wire.data(path) + wire.number(-1))
 
     def get(self, path):
-        """None: there is no such node."""
+        """Returns the getData response, or None if the node does not exist."""
         answer = self.connection.call(wire.GET_DATA, wire.data(path) + wire.flag(False))
         return answer if answer["err"] == 0 else None
 
@@ -75,7 +75,7 @@ class Tree:
         return [name.decode() for name in names]
 
     def dump(self, top, fields=()):
-        """All that a copy keeps, and more fields of the Stat, by the path below `top`."""
+        """Maps each non-ephemeral path below `top` to the attributes that a copy preserves, plus the Stat `fields`."""
         self.call(wire.SYNC, wire.data("/"))
         nodes, paths = {}, [""]
         for path in paths:
@@ -104,7 +104,7 @@ def assert_same(one, other):
 
 
 def copy(*words, status=0, **more):
-    """What it has written, to both outputs."""
+    """Runs `quorate registry copy`, checks its exit status, and returns its stdout and stderr combined."""
     ended = subprocess.run([os.environ["QUORATE"], "registry", "copy", *words], text=True, timeout=300, check=False,
                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **more)
     assert ended.returncode == status, (words, ended.returncode, ended.stdout[-3000:])
@@ -199,7 +199,7 @@ def count_connections(port: int) -> int:
     return int(re.findall(r"^Connections: (\d+)", answers, re.M)[0])
 
 
-def test_the_page_moves_clients_there_and_back(old, new):
+def test_the_guide_migrates_clients_and_rolls_back(old, new):
     commands = re.findall(r"^ +quorate registry copy (.*)", PAGE.read_text(), re.M)
     look, there, back = ([{"OLD": old.address, "NEW": new.address}.get(word, word) for word in command.split()]
                          for command in commands)
@@ -223,10 +223,10 @@ def test_the_page_moves_clients_there_and_back(old, new):
         running.end()
         assert_same(old.dump("", TIMES), new.dump("", TIMES))
 
-        # The same clients go on, in new sessions.
+        # The same clients continue with new sessions.
         way.lead_to(new.port)
         let_them_write()
-        for name in old.children("/plant/queue"):  # in place of waiting for their sessions to expire
+        for name in old.children("/plant/queue"):  # instead of waiting for the old sessions to expire
             if name.startswith("lock-"):
                 old.connection.call(wire.DELETE, wire.data(f"/plant/queue/{name}") + wire.number(-1))
         running = Running(*back, cwd=folder).await_line("caught up")
@@ -246,7 +246,7 @@ def test_the_page_moves_clients_there_and_back(old, new):
     assert len(paths) == len(set(paths)), "a number was given twice"
 
 
-def test_data_versions_and_numbers_are_kept(old, new):
+def test_preserves_data_versions_and_sequence_counters(old, new):
     for path, data in (("", b"top"), ("/none", None), ("/empty", b""), ("/long", b"\xff" * 900_000), ("/ü", b"\0"),
                        ("/queue", b""), ("/drained", b""), ("/locks", b"")):
         old.make("/kept" + path, data)
@@ -286,7 +286,7 @@ def test_data_versions_and_numbers_are_kept(old, new):
             "050", "600", "003"]
 
 
-def test_what_cannot_be_brought_is_named(old, new):
+def test_reports_nodes_that_cannot_be_copied(old, new):
     long_path, deep = "/odd/" + "x" * 4096, "/odd" + "/d" * 64
     for path in ("/odd", "/odd/fine", long_path, *(deep[:end] for end in range(6, len(deep) + 1, 2))):
         old.make(path)
@@ -312,7 +312,7 @@ def test_what_cannot_be_brought_is_named(old, new):
     assert new.get("/odd/kafka/below")
 
 
-def test_lists_do_not_lock_it_out(old, new):
+def test_copied_acls_do_not_lock_out_the_copier(old, new):
     ann = digest("ann:secret")
     old.make("/guarded", b"", [(READ | ADMIN, "digest", ann)])
     old.make("/guarded/fixed", b"", [(READ, "world", "anyone")])
@@ -336,7 +336,7 @@ def test_lists_do_not_lock_it_out(old, new):
     copy(old.address, new.address, "/guarded", *AS_SUPER)
 
 
-def test_it_removes_only_when_told_to(old, new):
+def test_removes_nodes_only_with_trim(old, new):
     for source, target, top in ((old, new, "/trimmed"), (new, old, "/trimmed_back")):
         words = (source.address, target.address, top)
         for path in ("", "/gone", "/gone/below", "/anew", "/edited"):
@@ -360,7 +360,7 @@ def test_it_removes_only_when_told_to(old, new):
         assert_same(wanted, found)
 
 
-def test_what_stays_at_the_target_stays_as_it_was(old, new):
+def test_leaves_target_nodes_intact_if_access_is_denied(old, new):
     for tree in (old, new):
         tree.make("/own")
         tree.make("/own/hidden", acl=[(ALL, "digest", digest("ann:secret")), (READ, "world", "anyone")])
@@ -375,7 +375,7 @@ def test_what_stays_at_the_target_stays_as_it_was(old, new):
     assert new.dump("/own/only")[""][1] == [(READ | ADMIN, b"world", b"anyone")]
 
 
-def test_it_refuses_sides_that_look_mixed_up(old, new):
+def test_rejects_swapped_overlapping_or_unusable_endpoints(old, new):
     for path in ("/live", "/live/a", "/live/z"):
         old.make(path)
     copy(old.address, new.address, "/live")
@@ -399,7 +399,7 @@ def test_it_refuses_sides_that_look_mixed_up(old, new):
     assert "is unreachable" in copy(old.address, closed.address, "--patience-ms", "200", status=69)
 
 
-def test_it_goes_on_after_breaks(old, new):
+def test_resumes_after_lost_connections_and_a_kill(old, new):
     old.make("/broken")
     for i in range(20):
         old.make(f"/broken/{i}", acl=[(READ, "world", "anyone")])
@@ -411,7 +411,7 @@ def test_it_goes_on_after_breaks(old, new):
     login = ("--to-auth", "copier:secret")
 
     def lose_session(request):
-        """A greeting with another password is answered as if the session had expired."""
+        """Zeroes the password in a connect request, so that the server reports an expired session."""
         return request[:28] + bytes(16) + request[44:] if request[:4] == bytes(4) else request
 
     for source, target, top in ((old, new, "/broken"), (new, old, "/broken_back")):
@@ -420,7 +420,7 @@ def test_it_goes_on_after_breaks(old, new):
         assert min(way.connections for way in ways) > 3
         assert_same(wanted, target.dump(top))
 
-        # It is killed while nodes still have its working list.
+        # Kill the copy while some nodes still have its temporary ACL.
         stalled = threading.Event()
 
         def stall(request, stalled=stalled):
@@ -439,7 +439,7 @@ def test_it_goes_on_after_breaks(old, new):
         assert_same(wanted, target.dump(top + "_killed"))
 
 
-def test_it_follows(old, new):
+def test_follows_changes_with_and_without_recursive_watches(old, new):
     def as_before_3_6(request):
         adds_watch = request[:4] != bytes(4) and request[4:8] == wire.number(wire.ADD_WATCH)
         return request[:4] + wire.number(999) + request[8:] if adds_watch else request
@@ -465,7 +465,7 @@ def test_it_follows(old, new):
         assert_same(old.dump(top, TIMES), new.dump(top, TIMES))
 
 
-def test_it_notices_a_client_that_still_writes(old, new):
+def test_reports_a_source_that_is_still_changing(old, new):
     old.make("/busy")
     old.make("/busy/last")
 

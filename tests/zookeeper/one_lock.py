@@ -1,4 +1,4 @@
-"""A component and a program with another library take turns at one lock.
+"""A Quorate component and a kazoo or Curator client contend for the same lock.
 
 Usage: one_lock.py kazoo | one_lock.py curator CuratorLock.java"""
 

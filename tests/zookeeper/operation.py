@@ -1,4 +1,4 @@
-"""What probes, collectors, systemd and the reader of the log see of three servers, from the first one's start until
+"""Checks the four-letter commands, metrics, systemd notifications and logs of three servers, from the first start until
 the quorum is lost."""
 
 import os
@@ -16,7 +16,7 @@ from servers import await_that
 
 UNIT = pathlib.Path(__file__).parents[2] / "packaging/quorate-serve@.service"
 PAGE = pathlib.Path(__file__).parents[2] / "docs/how-to/observability.md"
-# What collectd's plugin reads.
+# The metrics that collectd's ZooKeeper plugin reads.
 OF_ALL = """avg_latency min_latency max_latency packets_received packets_sent num_alive_connections outstanding_requests
     znode_count watch_count ephemerals_count approximate_data_size open_file_descriptor_count
     max_file_descriptor_count""".split()
@@ -24,7 +24,7 @@ OF_LEADERS = "followers synced_followers pending_syncs last_proposal_size min_pr
 
 
 class Service:
-    """A server as its unit file starts it. The test plays the manager's part."""
+    """A server started with the command from its unit file. The test receives its notifications in place of systemd."""
 
     def __init__(self, folder, number, port, lines):
         self.name = f"server-{number}"
@@ -55,7 +55,7 @@ class Service:
         return part in self.errors.read_text()
 
     def monitored(self):
-        """Empty while it doesn't serve."""
+        """Returns the values of `mntr`, or an empty dict if the server is not serving."""
         lines = wire.word(self.port, "mntr").splitlines()
         return dict(line[len("zk_"):].split("\t") for line in lines if line.startswith("zk_"))
 
@@ -66,7 +66,8 @@ class Service:
 
 
 def at_leader(three, **wanted):
-    """Who leads and its `mntr`, once that has these values. A busy machine may have another one elected meanwhile."""
+    """Waits until the leader's `mntr` has the `wanted` values, and returns the leader and all its values. The leader
+    may change meanwhile on a busy machine."""
     def find():
         for each in three:
             values = each.monitored()
@@ -133,7 +134,7 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     at_leader([leader, last], followers=1, synced_followers=1)
     await_that(lambda: servers.serves(last.port), "it doesn't serve")
     expired = last.scraped()["sessionless_connections_expired"]
-    # Its connections stay: for a while the last one takes it for alive.
+    # A stopped leader keeps its connections open, so the last server considers it alive for a while.
     leader.process.send_signal(signal.SIGSTOP)
     os.waitpid(leader.process.pid, os.WUNTRACED)
     assert wire.Connection(last.port).session is None

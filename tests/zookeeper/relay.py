@@ -1,4 +1,4 @@
-"""A port that passes ZooKeeper's frames on to a server: what stands between clients and an ensemble, and can fail."""
+"""A proxy that forwards ZooKeeper frames to a server, with fault injection."""
 
 import contextlib
 import socket
@@ -7,8 +7,8 @@ import threading
 
 
 class Relay:
-    """`frames`: so many a client can send before its connection breaks.
-    `change`: makes another of each, of the same length."""
+    """`frames` is the number of client frames after which a connection is closed.
+    `change` rewrites each request, and must preserve its length."""
 
     def __init__(self, port, frames=None, change=lambda request: request):
         self.target, self.frames, self.change = port, frames, change
@@ -16,11 +16,11 @@ class Relay:
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         self.lock = threading.Lock()
         self.open = []
-        self.connections = 0  # that were passed on
+        self.connections = 0  # the number of connections forwarded so far
         threading.Thread(target=self.accept, daemon=True).start()
 
     def lead_to(self, port):
-        """Ends all connections. None: there are no new ones."""
+        """Closes all connections and forwards new ones to `port`, or closes them too if it is None."""
         with self.lock:
             self.target = port
             self.end(self.open)

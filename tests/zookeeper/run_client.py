@@ -15,7 +15,7 @@ def command_for(kind, what, hosts):
 
 
 def main():
-    command_for(*sys.argv[1:3], "")  # or it is skipped
+    command_for(*sys.argv[1:3], "")  # skips the test early if the client is not installed
     with servers.Ensemble(3) as ensemble:
         return subprocess.run(command_for(*sys.argv[1:3], ensemble.hosts), timeout=300, check=False).returncode
 

@@ -17,7 +17,7 @@ def run(hosts, command):
 
 def main():
     kind, *command = sys.argv[1:]
-    # Containers without children stay for a minute otherwise.
+    # By default, empty containers remain for up to a minute.
     soon = "znode.container.checkIntervalMs=100"
     if kind == "apache":
         with servers.Apaches(settings=[f"-D{soon}"]) as server:

@@ -1,4 +1,4 @@
-"""Clients that ask for SASL give up, and don't come again and again: kazoo, and Apache's in Java."""
+"""kazoo and Apache's Java client must report a failed SASL login instead of reconnecting forever."""
 
 import pathlib
 import queue
@@ -20,7 +20,7 @@ if shutil.which("javac") is None or JARS is None:
 def kazoo_gives_up(ensemble):
     client = KazooClient(ensemble.hosts, timeout=20,
                          sasl_options={"mechanism": "DIGEST-MD5", "username": "ann", "password": "secret"})
-    # It closes right afterwards: only the listener sees why.
+    # The client closes right after the failure, so only a listener can observe the reason.
     reasons = queue.Queue()
     client.add_listener(lambda state: reasons.put(client.client_state) if state == KazooState.LOST else None)
     client.start_async()

@@ -16,7 +16,7 @@ import time
 
 import wire
 
-# Where Debian has them; JARS names other folders.
+# Debian's folder for jar files. The variable JARS can add others.
 JARS = ["/usr/share/java", *os.environ.get("JARS", "").split(":")]
 NEEDED = ("zookeeper zookeeper-jute slf4j-api slf4j-nop netty-all metrics-core snappy-java commons-cli "
           "jackson-databind jackson-core jackson-annotations commons-io commons-lang3")
@@ -25,7 +25,7 @@ SKIPPED = 77
 
 
 def find_jars(names):
-    """As a class path; None: one of them is missing."""
+    """Returns the jars as a class path, or None if one is missing."""
     found = [next((f"{folder}/{name}.jar" for folder in JARS if os.path.exists(f"{folder}/{name}.jar")), None)
              for name in names.split()]
     return None if None in found else ":".join(found)
@@ -37,7 +37,7 @@ def skip(why):
 
 
 def java_with_curator():
-    """How a command begins that runs a program with Curator's recipes."""
+    """Returns the java command with Curator on its class path. Skips the test if either is missing."""
     jars = find_jars(f"curator-recipes curator-framework curator-client guava {NEEDED}")
     if shutil.which("javac") is None or jars is None:
         skip("Curator isn't there: apt-get install libcurator-recipes-java default-jdk-headless")
@@ -45,7 +45,7 @@ def java_with_curator():
 
 
 class Ours:
-    """A registry in memory; `changed_at`: the number of its last change before the first one."""
+    """A server with an in-memory registry. `changed_at` is its initial zxid."""
 
     def __init__(self, tick_ms=1000, changed_at=0):
         program = os.environ["ZOOKEEPER_MEMORY_SERVER"]
@@ -65,8 +65,8 @@ CLAIMS = []
 
 
 def free_ports(count):
-    """They stay free while their servers are down: connections get theirs from 32768 on, and the tests of this folder
-    leave a port alone whose name another one holds."""
+    """Reserves ports that stay free while their servers are down. They are below the ephemeral range, and an abstract
+    Unix socket per port keeps the other tests in this folder from choosing them."""
     ports = []
     while len(ports) < count:
         port = random.SystemRandom().randrange(10000, 32768)
@@ -79,7 +79,7 @@ def free_ports(count):
 
 
 def serves(port):
-    """A server listens before it does."""
+    """Returns whether the server serves clients. An open port is not enough, because it listens earlier."""
     try:
         return "Mode: " in wire.word(port, "srvr")
     except OSError:
@@ -87,7 +87,7 @@ def serves(port):
 
 
 def await_that(condition, what):
-    """For what only a server can say: it is asked again and again. Returns what `condition` has found."""
+    """Polls `condition` until its result is true, and returns that result. Fails after 60 s."""
     deadline = time.monotonic() + 60
     while not (found := condition()):
         assert time.monotonic() < deadline, f"in vain: {what}"
@@ -96,7 +96,7 @@ def await_that(condition, what):
 
 
 def await_serving(serves_now, process, seconds=60):
-    """Nothing but the server itself says when it does: it is asked again and again."""
+    """Polls `serves_now` until it is true. Raises if the process exits or the time runs out."""
     deadline = time.monotonic() + seconds
     while not serves_now():
         if process.poll() is not None:
@@ -150,7 +150,7 @@ class Served:
 
 
 class Ensemble:
-    """Some of them, as a list."""
+    """A sequence of `quorate serve` processes that form one ensemble."""
 
     def __init__(self, size=3, tick_ms=1000, settings=()):
         self.folder = tempfile.TemporaryDirectory(prefix="zookeeper_")
@@ -170,7 +170,7 @@ class Ensemble:
         return ",".join(server.address for server in self.servers)
 
     def leader(self):
-        """None: nobody leads now."""
+        """Returns the leading server, or None if there is none."""
         for server in self.servers:
             if server.running and "Mode: leader" in wire.word(server.port, "srvr"):
                 return server
@@ -190,7 +190,7 @@ class Ensemble:
 
 
 class Apaches:
-    """`settings`: of its JVM, such as -Dznode.container.checkIntervalMs=100."""
+    """Apache's server. `settings` are JVM options, such as -Dznode.container.checkIntervalMs=100."""
 
     def __init__(self, tick_ms=1000, settings=()):
         path = find_jars(NEEDED)

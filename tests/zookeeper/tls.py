@@ -1,7 +1,7 @@
-"""Clients over TLS: who has a certificate is let in, and known by it in access lists; who has none, or says something
-else, costs itself alone.
+"""TLS clients. A client certificate authenticates its holder and is its identity in ACLs. A client without one, or with
+another protocol, is rejected without affecting the others.
 
-Makes its certificates by openssl."""
+The certificates are generated with openssl."""
 
 import shutil
 import socket
@@ -20,7 +20,8 @@ def run(*command):
 
 
 def make_certificates(folder):
-    """An authority, and one certificate with its key for each of the others, as PEM; the server's as PKCS #12, too."""
+    """Creates a CA, and a PEM certificate and key for the server and each client. Also exports the server's as PKCS
+    #12."""
     run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
         "-subj", "/CN=plant", "-keyout", f"{folder}/plant.key", "-out", f"{folder}/plant.pem")
     for name in ("server", "ann", "bob"):
@@ -54,7 +55,7 @@ def is_let_in(port, tls):
 def try_clients(folder, port):
     ann = wire.Connection(port, tls=tls_of(folder, "ann"))
     bob = wire.Connection(port, tls=tls_of(folder, "bob"))
-    # Longer than what is sealed at once, both ways.
+    # The request and the response each span several TLS records.
     long_text = "x" * 300_000
     own = access([(31, "x509", "CN=ann,O=Plant")])
     assert ann.call(wire.CREATE, data("/ann") + data(long_text) + own + number(0))["err"] == 0

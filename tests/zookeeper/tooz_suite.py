@@ -1,4 +1,4 @@
-"""Runs tooz's own tests of its ZooKeeper driver, as its package has them, against an ensemble of ours.
+"""Runs the ZooKeeper driver tests from tooz's package against an ensemble of `quorate serve`.
 
 Usage: tooz_suite.py [ARGUMENTS OF PYTEST]"""
 
@@ -23,7 +23,8 @@ OF_OTHERS = "Zake or IPC or File"
 def main(arguments):
     folder = pathlib.Path(tooz.__file__).parent / "tests"
     with servers.Ensemble(3) as ensemble:
-        # Read on being imported. One server for all: they expect to see at once what another client has changed.
+        # The tests read this on import. All clients use one server, because they expect to see each other's writes
+        # immediately.
         os.environ["TOOZ_TEST_URL"] = f"zookeeper://{ensemble[0].address}"
         files = [str(folder / name) for name in OF_ANY_DRIVER]
         return pytest.main(["-p", "no:cacheprovider", "-k", f"not ({OF_OTHERS})", *files, *arguments])

@@ -1,4 +1,4 @@
-"""ZooKeeper's protocol, written and taken apart field by field, for tests that compare servers."""
+"""Encodes and decodes ZooKeeper's wire protocol field by field, for tests that compare servers."""
 
 import socket
 import struct
@@ -71,7 +71,7 @@ class Reader:
 
 
 def read_body(operation, r):
-    """What follows the header of an answer without an error, by name."""
+    """Parses the body of a successful response into a dict."""
     if operation == CREATE:
         return {"path": r.data()}
     if operation in (CREATE2, CREATE_CONTAINER, CREATE_TTL):
@@ -112,7 +112,7 @@ def read_body(operation, r):
 
 
 class Connection:
-    """One client. `session`: (id, password, timeout) as it was given."""
+    """A client connection. `session` is the (id, password, timeout) that the server granted, or None."""
 
     def __init__(self, port, session=(0, b"\0" * 16, 10000), seen=0, read_only=False, tls=None):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=30)
@@ -138,10 +138,10 @@ class Connection:
         try:
             self.socket.sendall(number(len(raw)) + raw)
         except ConnectionError:
-            pass  # frame() tells
+            pass  # frame() reports the closed connection
 
     def frame(self):
-        """Nothing: the server has closed the connection."""
+        """Returns the next frame, or None if the server has closed the connection."""
         raw = b""
         size = 4
         while len(raw) < size:
@@ -165,7 +165,7 @@ class Connection:
         return xid
 
     def next(self):
-        """The next answer; events before it are kept in `events`. Nothing: the connection is closed."""
+        """Returns the next response, or None if the connection is closed. Appends watch events to `events`."""
         while True:
             frame = self.frame()
             if frame is None:
@@ -187,7 +187,7 @@ class Connection:
         return self.next()
 
     def take_events(self):
-        """All that were caused by what was answered before."""
+        """Returns and clears the watch events caused by all completed requests, or None if the connection is closed."""
         if self.call(PING) is None:
             return None
         events, self.events = self.events, []

@@ -1,4 +1,4 @@
-// A component that has its registry on a ZooKeeper ensemble.
+// The registry API backed by a ZooKeeper ensemble.
 #include "quorate/ensemble.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Ensemble, keeps_what_components_share) {
+TEST(Ensemble, shares_nodes_between_components) {
     const std::string where = "zookeeper:" + ensemble_hosts() + path_of_a_room();
     auto server = open_registry(where);
     ASSERT_TRUE(server) << server.error().message;
@@ -38,7 +38,7 @@ TEST(Ensemble, keeps_what_components_share) {
     EXPECT_EQ(client->registry().find("/config").data(), "threads=2");
 }
 
-TEST(Ensemble, is_named_by_one_string) {
+TEST(Ensemble, rejects_an_invalid_connection_string_or_timeout) {
     for (const char* wrong :
          {"", "zk1:2181", "zookeeper:", "zookeeper:/app", "zookeeper:zk1:0", "zookeeper:zk1:port",
           "zookeeper:zk1,,zk2", "zookeeper:zk1/app/", "zookeeper:zk1//app", "zookeeper:z k1"}) {
@@ -49,7 +49,7 @@ TEST(Ensemble, is_named_by_one_string) {
     EXPECT_FALSE(open_registry("zookeeper:127.0.0.1/app", {.session_timeout = 1ms}));
 }
 
-/// A component behind a network that breaks, and another one that nothing happens to.
+/// Two components: `here` connects through a relay that can fail, and `there` connects directly.
 struct Divided {
     explicit Divided(Duration session_timeout = 10s)
         : here(open_registry("zookeeper:" + relay.address() + path,
@@ -69,7 +69,7 @@ struct Divided {
     Result<OpenedRegistry> there = open_registry("zookeeper:" + ensemble_hosts() + path);
 };
 
-TEST(Ensemble, is_found_again_by_a_component_whose_connection_broke) {
+TEST(Ensemble, resumes_the_session_after_connection_loss) {
     Divided world;
     std::vector<Session> told;
     Registry& registry = world.here->registry();
@@ -91,7 +91,7 @@ TEST(Ensemble, is_found_again_by_a_component_whose_connection_broke) {
     EXPECT_EQ(registry.find("/here").created_at(), created) << "the session has lived on";
 }
 
-TEST(Ensemble, gives_a_lock_on_when_its_holder_is_cut_off) {
+TEST(Ensemble, grants_a_lock_to_the_next_waiter_when_its_holder_is_partitioned) {
     Divided world(4s);
     Lock former(world.here->registry(), "/disk");
     Lock next(world.there->registry(), "/disk");
@@ -115,7 +115,7 @@ TEST(Ensemble, gives_a_lock_on_when_its_holder_is_cut_off) {
     EXPECT_TRUE(world.await([&] { return former.held(); })) << "it has queued anew";
 }
 
-TEST(Ensemble, shows_what_became_of_a_request_whose_answer_was_lost) {
+TEST(Ensemble, reports_an_unknown_outcome_if_the_response_is_lost) {
     Divided world;
     Registry& registry = world.here->registry();
     ASSERT_TRUE(world.await([&] { return registry.session() == Session::connected; }));
@@ -162,7 +162,7 @@ TEST(Ensemble, KeepsOneSequentialNodePerPresenceIfResponsesAreLost) {
     EXPECT_EQ(registry.find("/all/0000000000").data(), "plain");
 }
 
-TEST(Ensemble, that_is_not_there_is_said_in_time) {
+TEST(Ensemble, fails_requests_with_no_quorum_if_unreachable) {
     Divided world;
     world.relay.breaks(true);
     auto alone = open_registry("zookeeper:" + world.relay.address());
@@ -172,14 +172,14 @@ TEST(Ensemble, that_is_not_there_is_said_in_time) {
     EXPECT_EQ(alone->registry().session(), Session::lost);
 }
 
-TEST(Ensemble, gets_its_path_again_where_somebody_removed_it) {
+TEST(Ensemble, recreates_its_chroot_path_after_removal) {
     const std::string where = "zookeeper:" + ensemble_hosts() + path_of_a_room();
     auto above = open_registry(where);
     auto here = open_registry(where + "/deep/down");
     ASSERT_TRUE(here->await(here->registry().create("/a")));
     ASSERT_TRUE(above->await(above->registry().remove("/deep/down/a")));
     ASSERT_TRUE(above->await(above->registry().remove("/deep/down")));
-    // It may not have been told yet.
+    // Retry, because the client may not have noticed the removal yet.
     const auto deadline = std::chrono::steady_clock::now() + 60s;
     while (!here->await(here->registry().set("/", "here")).ok()) {
         ASSERT_LT(std::chrono::steady_clock::now(), deadline);
@@ -189,7 +189,7 @@ TEST(Ensemble, gets_its_path_again_where_somebody_removed_it) {
     EXPECT_TRUE(here->await(here->registry().create("/b")));
 }
 
-TEST(Ensemble, that_was_left_keeps_nothing_of_the_component) {
+TEST(Ensemble, leaving_removes_ephemeral_nodes_and_ends_the_session) {
     const std::string where = "zookeeper:" + ensemble_hosts() + path_of_a_room();
     auto one = open_registry(where);
     auto other = open_registry(where);

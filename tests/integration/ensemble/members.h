@@ -1,6 +1,5 @@
-// Components on an ensemble, by the names that a group's members have in
-// tests/integration/group/members.h: so the same tests run on both. ENSEMBLE says where it is; each
-// room has a path of its own there.
+// Ensemble clients with the interface of tests/integration/group/members.h, so that the same tests
+// run on both backends. The variable ENSEMBLE lists the servers. Each Room uses its own path.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -17,13 +16,13 @@
 
 namespace quorate::testing {
 
-/// "HOST:PORT,…"
+/// Returns the servers as "HOST:PORT,…".
 inline std::string ensemble_hosts() {
     const char* hosts = std::getenv("ENSEMBLE");
     return hosts != nullptr ? hosts : "127.0.0.1:2181";
 }
 
-/// One that no other room has.
+/// Returns a path that no other Room uses.
 inline std::string path_of_a_room() {
     static int rooms = 0;
     return "/rooms/" + std::to_string(getpid()) + "-" + std::to_string(++rooms);
@@ -33,14 +32,14 @@ inline GroupSpec spec_of(std::uint32_t size) {
     return {.size = size};
 }
 
-/// What tests ask of a group, of which an ensemble has a part.
+/// The subset of quorate::Group that the shared tests use.
 class Group {
 public:
     explicit Group(OpenedRegistry& opened) : opened_(opened) {}
     Registry& registry() const { return opened_.registry(); }
     Result<RequestDone> await(const Request& request) const { return opened_.await(request); }
     Request sync() const { return opened_.sync(); }
-    // Members are none of an ensemble's: these tests are skipped there, or go on without.
+    // An ensemble has no membership. Tests that call these are skipped or ignore the result.
     static MemberId id() { return {}; }
     static GroupStatus status() { return {}; }
     static Request transfer_leadership(MemberId, const Completion&) {
@@ -76,8 +75,8 @@ struct Member {
     bool left = false;
 };
 
-/// Dispatches all members until `condition` holds; false when `limit` passes before. That is long,
-/// as the servers are other processes, which a busy machine holds up.
+/// Dispatches all members until `condition` holds. Returns false after `limit`, which is long
+/// because a busy machine can delay the server processes.
 inline bool await(const std::vector<Member*>& members, const std::function<bool()>& condition,
                   Duration limit = std::chrono::seconds(60)) {
     const auto deadline = std::chrono::steady_clock::now() + limit;
@@ -88,7 +87,7 @@ inline bool await(const std::vector<Member*>& members, const std::function<bool(
     return true;
 }
 
-/// Members are alike here: the first one stands for the leader.
+/// Clients that share one path. No client leads, so leader() returns the first.
 class Room {
 public:
     explicit Room(std::size_t size, const std::function<void(CoordinatorOptions&)>& = {}) {

@@ -1,4 +1,4 @@
-// A network between a component and a server, both on this machine, that a test can break.
+// A loopback TCP proxy between a component and a server, with fault injection.
 #pragma once
 
 #include <arpa/inet.h>
@@ -21,7 +21,7 @@ namespace quorate::testing {
 
 class Relay {
 public:
-    /// `server`: "127.0.0.1:PORT", with others behind a comma, which are not used.
+    /// `server` is a comma-separated list of "127.0.0.1:PORT". Only the first entry is used.
     explicit Relay(const std::string& server)
         : server_port_(static_cast<std::uint16_t>(std::stoi(server.substr(server.find(':') + 1)))),
           listener_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -43,9 +43,9 @@ public:
     Relay& operator=(const Relay&) = delete;
 
     const std::string& address() const { return address_; }
-    /// Ends each connection; then there are none until `broken` is false again.
+    /// Closes all connections, including new ones, while `broken` is true.
     void breaks(bool broken) { broken_ = broken; }
-    /// What the server says is kept back, and lost with its connection.
+    /// Holds back the server's responses. They are lost if the connection then closes.
     void loses_answers(bool loses) { loses_answers_ = loses; }
 
 private:
@@ -111,7 +111,7 @@ private:
     std::atomic<bool> ends_{false};
     std::atomic<bool> broken_{false};
     std::atomic<bool> loses_answers_{false};
-    std::vector<Pair> pairs_;  ///< the thread's own
+    std::vector<Pair> pairs_;  ///< used only by thread_ while it runs
     std::thread thread_;
 };
 

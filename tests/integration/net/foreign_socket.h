@@ -1,5 +1,4 @@
-// libzmq's own sockets, as somebody else's program would have them: what members say and hear is
-// ZeroMQ's protocol.
+// Wrappers for libzmq sockets, used to check that members interoperate with ZeroMQ's protocol.
 #pragma once
 
 #include <zmq.h>
@@ -24,7 +23,7 @@ private:
 class ZmqSocket {
 public:
     ZmqSocket() = default;
-    /// Empty (false) when libzmq has none left to give; errno says why.
+    /// If libzmq cannot create the socket, the object converts to false and errno holds the reason.
     ZmqSocket(void* context, int type) : socket_(zmq_socket(context, type)) { set(ZMQ_LINGER, 0); }
     ZmqSocket(ZmqSocket&& other) noexcept : socket_(std::exchange(other.socket_, nullptr)) {}
     ZmqSocket& operator=(ZmqSocket&& other) noexcept {

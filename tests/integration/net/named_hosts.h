@@ -1,4 +1,4 @@
-// Host names for one test: a process whose /etc/hosts is a file that the test writes.
+// Runs a test in a process whose /etc/hosts is a file that the test controls.
 #pragma once
 
 #include <sched.h>
@@ -16,7 +16,7 @@
 
 namespace quorate::net::test {
 
-/// What run_with_hosts() answers where that can't be had: it takes CAP_SYS_ADMIN.
+/// The result of run_with_hosts() if the process lacks CAP_SYS_ADMIN.
 inline constexpr int may_not = 77;
 
 class HostsFile {
@@ -29,7 +29,7 @@ public:
     HostsFile& operator=(const HostsFile&) = delete;
     ~HostsFile() { unlink(path_.c_str()); }
 
-    /// The addresses of relay.test from now on.
+    /// Makes relay.test resolve to `addresses`.
     void write(std::initializer_list<const char*> addresses) const {
         std::ofstream file(path_);
         file << "127.0.0.1 localhost\n";
@@ -41,8 +41,8 @@ private:
     std::string path_ = "/tmp/quorate-hosts-XXXXXX";
 };
 
-/// Runs `story` in a process and a mount namespace of its own, and returns what it returns; -1 if
-/// it didn't end by itself.
+/// Runs `story` in a child process with its own mount namespace. Returns its result, or -1 if the
+/// child did not exit normally.
 inline int run_with_hosts(const std::function<int(const HostsFile&)>& story) {
     const HostsFile hosts;
     hosts.write({});
@@ -55,7 +55,7 @@ inline int run_with_hosts(const std::function<int(const HostsFile&)>& story) {
         int outcome = may_not;
         try {
             if (mounted) outcome = story(hosts);
-        } catch (const std::exception& exception) {  // of which the test must not hear twice
+        } catch (const std::exception& exception) {  // must not unwind into GoogleTest
             std::fprintf(stderr, "%s\n", exception.what());
             outcome = 99;
         }

@@ -1,4 +1,4 @@
-// Names that stand for several addresses, and what a member tells the others of its own.
+// Host names with several addresses, and the address that a member advertises.
 #include <algorithm>
 #include <set>
 
@@ -15,7 +15,7 @@ namespace {
 
 using Answer = io::ProbeAnswered::Answer;
 
-/// Expects a story of the hosts file to end with 0.
+/// Runs `story` with a private hosts file, and expects it to return 0.
 void expect_well(const std::function<int(const HostsFile&)>& story) {
     const int outcome = run_with_hosts(story);
     if (outcome == may_not) GTEST_SKIP() << "a hosts file of its own takes CAP_SYS_ADMIN";
@@ -26,7 +26,8 @@ std::string port_in(const std::string& endpoint) {
     return endpoint.substr(endpoint.rfind(':'));
 }
 
-/// Members come and go at one address after the other of a name, on one port.
+/// Starts a receiver at each address of one name in turn, on the same port. Returns 0 if the sender
+/// reaches all of them, or else a code for the failed step.
 int reach_each_address(const HostsFile& hosts, const TcpOptions& senders, TcpOptions receivers) {
     hosts.write({"127.0.0.2", "127.0.0.3", "127.0.0.4", "::1"});
     Node sender(senders);
@@ -40,7 +41,7 @@ int reach_each_address(const HostsFile& hosts, const TcpOptions& senders, TcpOpt
             try {
                 receiver = std::make_unique<Node>(receivers);
             } catch (const std::runtime_error&) {
-                return false;  // the port is still being given back
+                return false;  // the port has not been released yet
             }
             return true;
         });
@@ -59,7 +60,7 @@ TEST(Names, ALinkTriesEachAddressUntilOneAnswers) {
     expect_well([](const HostsFile& hosts) { return reach_each_address(hosts, {}, {}); });
 }
 
-TEST(Names, ALinkWithKeysTriesEachAddressToo) {
+TEST(Names, AnEncryptedLinkTriesEachAddress) {
     const KeyBox box;
     const KeyPair ann = box.make();
     const KeyPair bob = box.make();
@@ -71,7 +72,7 @@ TEST(Names, ALinkWithKeysTriesEachAddressToo) {
     });
 }
 
-TEST(Names, WhatWaitsForALinkGoesToTheAddressThatAnswers) {
+TEST(Names, QueuedFramesGoToTheAddressThatAccepts) {
     expect_well([](const HostsFile& hosts) {
         hosts.write({"127.0.0.2", "127.0.0.3"});
         Node ann;
@@ -83,7 +84,7 @@ TEST(Names, WhatWaitsForALinkGoesToTheAddressThatAnswers) {
     });
 }
 
-TEST(Names, AKnockGoesToEachAddress) {
+TEST(Names, AOneShotDialTriesEachAddress) {
     expect_well([](const HostsFile& hosts) {
         hosts.write({"127.0.0.2", "127.0.0.3"});
         Node ann;
@@ -97,8 +98,9 @@ TEST(Names, AKnockGoesToEachAddress) {
     });
 }
 
-// Who dials a name may find itself there, or a stranger: the group greets each address by itself.
-TEST(Names, TheGroupIsToldOfSeveralAddresses) {
+// A name may also resolve to the member itself or to an unrelated host, so the group contacts each
+// address separately.
+TEST(Names, TransportReportsAllAddressesOfAName) {
     expect_well([](const HostsFile& hosts) {
         hosts.write({"127.0.0.2", "127.0.0.3"});
         Node ann;
@@ -119,7 +121,7 @@ TEST(Names, TheGroupIsToldOfSeveralAddresses) {
     });
 }
 
-TEST(Names, NobodyListensOnlyWhereEveryAddressRefuses) {
+TEST(Names, ProbeReportsRefusedOnlyIfEveryAddressRefuses) {
     expect_well([](const HostsFile& hosts) {
         hosts.write({"127.0.0.2", "127.0.0.1"});
         Node ann;
@@ -137,9 +139,8 @@ TEST(Names, NobodyListensOnlyWhereEveryAddressRefuses) {
     });
 }
 
-// Debian gives a host's own name 127.0.1.1; where it has an address on a network too, others reach
-// that one alone.
-TEST(Names, AMemberListensWhereOthersReachIt) {
+// Debian maps a host's own name to 127.0.1.1, which peers cannot reach.
+TEST(Names, ResolverPrefersANonLoopbackAddress) {
     expect_well([](const HostsFile& hosts) {
         hosts.write({"127.0.1.1", "192.0.2.77"});
         if (resolve_blocking("relay.test")->host() != "192.0.2.77") return 1;
@@ -148,7 +149,7 @@ TEST(Names, AMemberListensWhereOthersReachIt) {
     });
 }
 
-TEST(Names, ALinkLocalAddressIsLookedForOnEveryInterface) {
+TEST(Names, ALinkLocalAddressResolvesOnEveryInterface) {
     Resolver resolver;
     const auto all = resolver.look_up({"fe80::7", 5600});
     std::set<std::string> expected;
@@ -169,13 +170,13 @@ std::string told(const std::string& bound, const std::string& advertise = "",
     return chosen ? *chosen : chosen.error().message;
 }
 
-TEST(Advertised, AnInterfaceOfThisHostIsNotNamedToOthers) {
+TEST(Advertised, OmitsTheInterfaceOfALinkLocalAddress) {
     EXPECT_EQ(told("tcp://[fe80::7%lo]:5600"), "tcp://[fe80::7]:5600");
     EXPECT_EQ(told("tcp://[fe80::7%no-such-if]:5600"), "tcp://[fe80::7]:5600");
     EXPECT_EQ(told("tcp://10.0.0.7:5600", "tcp://[fe80::7%lo]:5601"), "tcp://[fe80::7]:5601");
 }
 
-TEST(Advertised, WhatWasBoundOrGivenIsToldAsItIs) {
+TEST(Advertised, KeepsASpecificBoundOrConfiguredAddress) {
     EXPECT_EQ(told("tcp://127.0.1.1:5600"), "tcp://127.0.1.1:5600");
     EXPECT_EQ(told("tcp://[fd00::7]:5600"), "tcp://[fd00::7]:5600");
     EXPECT_EQ(told("tcp://0.0.0.0:5600", "tcp://relay-7:5601"), "tcp://relay-7:5601");

@@ -49,8 +49,8 @@ protected:
     Fd other_;
 };
 
-/// So that whoever has much to say looks at its timers in between.
-TEST_F(Outgoing, WritesNoMoreThanItsShareBeforeItIsPolled) {
+/// The limit lets a worker with a long send queue service its timers between writes.
+TEST_F(Outgoing, WritesAtMostItsByteBudgetBetweenPolls) {
     constexpr std::size_t frame = 10'000;
     for (int i = 0; i < 10; ++i) stream_.push(Payload(std::string(frame, 'x')));
     for (const std::size_t left : {8, 5, 2, 0}) {  // each frame has a header
@@ -61,8 +61,8 @@ TEST_F(Outgoing, WritesNoMoreThanItsShareBeforeItIsPolled) {
     }
 }
 
-/// The other side is slow, so that a next connection would overtake the one before it.
-TEST(WornOutKey, IsFollowedByAnotherAndNoFrameIsLostOrOvertaken) {
+/// The receiver is slow, so frames on a new connection could overtake those on the old one.
+TEST(WornOutKey, IsReplacedWithoutLosingOrReorderingFrames) {
     constexpr std::uint64_t most_bytes = 100'000;
     constexpr std::size_t frames_a_turn = 7;
     const KeyBox box;

@@ -1,11 +1,11 @@
-// Several transports in one process, as the groups of a component have them.
+// Several transports in one process, as in a component that joins several groups.
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"
 
 namespace quorate::net::test {
 namespace {
 
-TEST(SeveralTransports, OneThatEndsSaysItsLastWordsAndTheOthersGoOn) {
+TEST(SeveralTransports, ClosingOneFlushesItsFramesAndLeavesTheOthersRunning) {
     constexpr std::size_t last_words = 1000;
     Node stays;
     Node hears;
@@ -24,7 +24,7 @@ TEST(SeveralTransports, OneThatEndsSaysItsLastWordsAndTheOthersGoOn) {
         eventually({&stays, &hears}, [&] { return hears.frames.size() == 2 + last_words; }));
 }
 
-TEST(SeveralTransports, APortIsFreeAsSoonAsItsTransportHasGone) {
+TEST(SeveralTransports, APortIsReusableRightAfterItsTransportIsDestroyed) {
     const Node stays;
     TcpOptions options;
     for (int life = 0; life < 20; ++life) {
@@ -34,7 +34,7 @@ TEST(SeveralTransports, APortIsFreeAsSoonAsItsTransportHasGone) {
     }
 }
 
-TEST(SeveralTransports, EachTransportLetsInWhoIsAuthorizedThere) {
+TEST(SeveralTransports, EachTransportUsesItsOwnAuthorizedKeys) {
     KeyBox home;
     KeyBox abroad;
     const auto watch = KeyWatch::open();
@@ -44,7 +44,7 @@ TEST(SeveralTransports, EachTransportLetsInWhoIsAuthorizedThere) {
     const KeyPair keys_of_bob = home.make();
     home.let_in("bob", keys_of_bob);
     home.let_in("ann", keys_of_ann);
-    home.let_in("eve", keys_of_eve);  // whom bob talks to, and who doesn't know him
+    home.let_in("eve", keys_of_eve);  // bob trusts eve, but eve does not trust bob
     Node ann;
     Node eve;
     for (auto& [node, options] : {std::pair(&ann, home.options(keys_of_ann)),

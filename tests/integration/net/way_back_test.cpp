@@ -1,4 +1,4 @@
-// Who can't be dialled is answered over a connection that it offers.
+// A peer that cannot be dialled receives responses over a reverse connection that it opens.
 #include "net/transport/shared_port.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"
@@ -15,19 +15,20 @@ protected:
         box_.let_in(name, keys);
         return box_.options(keys, "token");
     }
-    /// Tells of a port at that host where nobody listens.
+    /// Returns options that advertise a closed port on `host`.
     TcpOptions walled_in(const std::string& host) {
         TcpOptions options = asker_;
         options.advertise = "tcp://" + host + ":" + std::to_string(unused_port(SOCK_STREAM));
         return options;
     }
-    /// The member has the question, and its answer waits.
+    /// Delivers a request to the member and queues its response.
     static void ask(Node& asker, Node& member, Node& acceptor) {
         ASSERT_TRUE(asker.send(member.endpoint(), "question"));
         ASSERT_TRUE(eventually({&asker, &acceptor}, [&] { return !acceptor.frames.empty(); }));
         ASSERT_TRUE(member.send(asker.endpoint(), "answer"));
     }
-    /// An offer that comes while the member happens to dial is passed over, and made again.
+    /// Offers reverse connections until a response arrives. The member ignores an offer while it is
+    /// dialling. Returns false on timeout.
     static bool offers_until_answered(Node& asker, Node& member, Node& acceptor) {
         std::size_t offers = 0;
         return eventually({&asker, &member, &acceptor}, [&] {
@@ -47,7 +48,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(, WalledIn, testing::Bool(),
                          [](const auto& keys) { return keys.param ? "with_keys" : "in_clear"; });
 
-TEST_P(WalledIn, gets_the_answer_that_waits_and_those_after_it) {
+TEST_P(WalledIn, receives_queued_and_later_frames_over_a_reverse_connection) {
     Node asker(walled_in("127.0.0.1"));
     Node member(member_);
     ask(asker, member, member);
@@ -75,8 +76,8 @@ TEST_P(WalledIn, reaches_its_group_at_a_shared_port) {
     EXPECT_TRUE(offers_until_answered(asker, second, first));
 }
 
-TEST_P(WalledIn, gets_nothing_that_is_for_another_host) {
-    Node asker(walled_in("127.0.0.2"));  // and dials from 127.0.0.1
+TEST_P(WalledIn, receives_no_frames_addressed_to_another_host) {
+    Node asker(walled_in("127.0.0.2"));  // but it dials from 127.0.0.1
     Node member(member_);
     ask(asker, member, member);
     asker.transport->offer_way_back(member.endpoint(), "");

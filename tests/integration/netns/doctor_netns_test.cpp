@@ -1,5 +1,5 @@
-// The doctor between two hosts with firewalls: it says which direction is blocked, for all packets
-// or for long ones, and members don't notice that it asks.
+// `quorate doctor` between two hosts with firewalls. It reports which direction blocks all packets
+// or only large ones, and does not disturb running members.
 #include <gtest/gtest.h>
 
 #include "keys.h"
@@ -13,7 +13,7 @@ using blackbox::Arguments;
 using blackbox::Json;
 using blackbox::Process;
 
-/// What a doctor has said, up to its end.
+/// The findings and the exit status of one doctor run.
 struct Diagnosis {
     explicit Diagnosis(Process& doctor) {
         doctor.await([&](const Json& json) {
@@ -22,7 +22,8 @@ struct Diagnosis {
         });
         status = doctor.await_exit();
     }
-    /// The first finding of a check, which is the worst.
+    /// Returns the first finding of `check`, which is the most severe, or a placeholder if there is
+    /// none.
     Json of(const std::string& check) const {
         for (const Json& finding : findings) {
             if (finding["check"] == check) return finding;
@@ -60,7 +61,7 @@ protected:
         network_ = std::make_unique<Network>(2);
         network_->join_by_cable(anna, bert, "cable");
     }
-    /// Of what comes in at that host.
+    /// Adds an nftables rule for the inbound traffic of `host`.
     void firewall(std::size_t host, const std::string& rule) const {
         const std::string shell =
             "ip netns exec " + network_->space(host) +
@@ -87,7 +88,7 @@ protected:
     std::unique_ptr<Process> doctor(std::size_t host, const Arguments& more = {}) const {
         return start(host, {"doctor", "--expect", "1"}, more);
     }
-    /// It has had nothing to complain of.
+    /// Stops the member, and checks that it exits cleanly with an empty stderr.
     static void expect_undisturbed(Process& member) {
         member.close_input();
         EXPECT_EQ(member.await_exit(), 0);
@@ -98,13 +99,13 @@ protected:
     std::unique_ptr<Network> network_;
 };
 
-TEST_F(DoctorBetweenHosts, tries_a_member_which_does_not_notice) {
+TEST_F(DoctorBetweenHosts, probes_a_member_without_disturbing_it) {
     const auto running = member(bert);
     EXPECT_TRUE(Diagnosis(*doctor(anna)).says_all_is_well());
     expect_undisturbed(*running);
 }
 
-TEST_F(DoctorBetweenHosts, tries_a_member_with_keys) {
+TEST_F(DoctorBetweenHosts, probes_a_member_that_uses_encryption) {
     const blackbox::Keys keys;
     const Arguments annas = keys.of("anna");
     const auto running = member(bert, keys.of("bert"));
@@ -116,7 +117,7 @@ TEST_F(DoctorBetweenHosts, tries_a_member_with_keys) {
     expect_undisturbed(*running);
 }
 
-TEST_F(DoctorBetweenHosts, says_that_the_way_out_to_a_member_is_blocked) {
+TEST_F(DoctorBetweenHosts, reports_blocked_outbound_tcp) {
     const auto running = member(bert);
     for (const char* how : {"drop", "reject", "reject with icmpx admin-prohibited"}) {
         firewall(bert, std::string("tcp dport 5600 ") + how);
@@ -128,7 +129,7 @@ TEST_F(DoctorBetweenHosts, says_that_the_way_out_to_a_member_is_blocked) {
     }
 }
 
-TEST_F(DoctorBetweenHosts, says_that_the_way_in_from_a_member_is_blocked) {
+TEST_F(DoctorBetweenHosts, reports_blocked_inbound_tcp) {
     const auto running = member(bert);
     firewall(anna, "tcp dport 5600 drop");
     const Diagnosis diagnosis(*doctor(anna));
@@ -137,7 +138,7 @@ TEST_F(DoctorBetweenHosts, says_that_the_way_in_from_a_member_is_blocked) {
     EXPECT_EQ(diagnosis.status, 1);
 }
 
-TEST_F(DoctorBetweenHosts, says_which_way_long_packets_are_dropped) {
+TEST_F(DoctorBetweenHosts, reports_the_direction_that_drops_large_packets) {
     const auto running = member(bert);
     firewall(bert, "meta length > 1400 drop");
     const Diagnosis out(*doctor(anna));
@@ -152,10 +153,10 @@ TEST_F(DoctorBetweenHosts, says_which_way_long_packets_are_dropped) {
     EXPECT_TRUE(in.says("long_packets", "failed", "way from " + endpoint(bert)));
 }
 
-TEST_F(DoctorBetweenHosts, is_content_with_a_lower_mtu_that_fits) {
+TEST_F(DoctorBetweenHosts, accepts_a_lowered_mtu_that_fits_the_path) {
     for (const std::size_t host : {anna, bert}) {
         firewall(host, "meta length > 1400 drop");
-        // Without gso_max_segs a virtual cable hands on many segments as one packet.
+        // Without gso_max_segs, a veth pair forwards many segments as one packet.
         const std::string lower =
             "ip -n " + network_->space(host) + " link set cable mtu 1400 gso_max_segs 1";
         ASSERT_EQ(std::system(lower.c_str()), 0);
@@ -164,7 +165,7 @@ TEST_F(DoctorBetweenHosts, is_content_with_a_lower_mtu_that_fits) {
     EXPECT_TRUE(Diagnosis(*doctor(anna)).says_all_is_well());
 }
 
-TEST_F(DoctorBetweenHosts, tries_the_way_out_where_a_member_has_the_port) {
+TEST_F(DoctorBetweenHosts, checks_outbound_tcp_even_if_a_member_holds_the_port) {
     const auto running = member(bert);
     const auto here = member(anna);
     firewall(bert, "tcp dport 5600 drop");
@@ -174,7 +175,7 @@ TEST_F(DoctorBetweenHosts, tries_the_way_out_where_a_member_has_the_port) {
     EXPECT_TRUE(diagnosis.says("tcp_in", "warning", "on another host"));
 }
 
-TEST_F(DoctorBetweenHosts, says_that_it_has_tried_nothing_where_it_is_alone) {
+TEST_F(DoctorBetweenHosts, warns_that_tcp_is_untested_without_peers) {
     const Diagnosis diagnosis(*start(anna, {"doctor"}, {}));
     EXPECT_TRUE(diagnosis.says("tcp_out", "warning", "not tested"));
     EXPECT_EQ(diagnosis.status, 0);
@@ -182,7 +183,7 @@ TEST_F(DoctorBetweenHosts, says_that_it_has_tried_nothing_where_it_is_alone) {
 
 // ---- two doctors, before any member runs ----
 
-TEST_F(DoctorBetweenHosts, two_try_each_other) {
+TEST_F(DoctorBetweenHosts, two_doctors_probe_each_other) {
     const blackbox::Keys keys;
     const Arguments annas = keys.of("anna");
     const Arguments berts = keys.of("bert");
@@ -194,7 +195,7 @@ TEST_F(DoctorBetweenHosts, two_try_each_other) {
     }
 }
 
-TEST_F(DoctorBetweenHosts, two_agree_on_whose_firewall_it_is) {
+TEST_F(DoctorBetweenHosts, two_doctors_blame_the_same_firewall) {
     firewall(bert, "tcp dport 5600 drop");
     const auto one = doctor(anna);
     const auto other = doctor(bert);
@@ -206,7 +207,7 @@ TEST_F(DoctorBetweenHosts, two_agree_on_whose_firewall_it_is) {
     EXPECT_TRUE(berts.says("tcp_in", "failed", "inbound TCP to " + endpoint(bert)));
 }
 
-TEST_F(DoctorBetweenHosts, two_find_both_firewalls) {
+TEST_F(DoctorBetweenHosts, two_doctors_detect_both_firewalls) {
     firewall(anna, "tcp dport 5600 reject");
     firewall(bert, "tcp dport 5600 drop");
     const auto one = doctor(anna);
@@ -218,7 +219,7 @@ TEST_F(DoctorBetweenHosts, two_find_both_firewalls) {
     }
 }
 
-TEST_F(DoctorBetweenHosts, two_agree_on_the_way_that_drops_long_packets) {
+TEST_F(DoctorBetweenHosts, two_doctors_agree_on_the_direction_that_drops_large_packets) {
     firewall(bert, "meta length > 1400 drop");
     const auto one = doctor(anna);
     const auto other = doctor(bert);
@@ -226,7 +227,7 @@ TEST_F(DoctorBetweenHosts, two_agree_on_the_way_that_drops_long_packets) {
     EXPECT_TRUE(Diagnosis(*other).says("long_packets", "failed", "way from " + endpoint(anna)));
 }
 
-TEST_F(DoctorBetweenHosts, two_without_a_beacon_meet_by_one_seed) {
+TEST_F(DoctorBetweenHosts, two_doctors_find_each_other_by_seed_without_a_beacon) {
     beacon_ = "off";
     const Arguments seeds{"--seed", endpoint(anna), "--seed", endpoint(bert)};
     const auto one = doctor(anna, seeds);

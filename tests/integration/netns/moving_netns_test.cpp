@@ -1,4 +1,4 @@
-// Hosts get other addresses, as by DHCP, while members run there that listen on a wildcard.
+// Hosts change their addresses, as with DHCP, while their members listen on a wildcard.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -21,7 +21,7 @@ protected:
         network_ = std::make_unique<Network>(3);
     }
 
-    /// On the next host.
+    /// Starts a member on the next unused host.
     Member& start(Arguments options, const Arguments& more = {}) {
         const std::size_t host = members_.size();
         options.insert(options.end(), more.begin(), more.end());
@@ -45,7 +45,8 @@ protected:
     }
     static std::string at(const std::string& address) { return "tcp://" + address + ":5600"; }
 
-    /// Each member has all in its roster: under their first ids, and at these addresses.
+    /// Waits until every roster lists all members with their original ids at `addresses`. Returns
+    /// false on timeout.
     bool all_are_at(const std::vector<std::string>& addresses) {
         std::map<std::string, std::string> wanted;
         for (std::size_t i = 0; i < members_.size(); ++i)
@@ -59,7 +60,7 @@ protected:
             });
         });
     }
-    /// What each one says reaches the others.
+    /// Returns true if a message that each member sends with `command` reaches all others.
     bool all_hear_each_other(const std::string& command) {
         const std::string word = "round" + std::to_string(++rounds_);
         return std::all_of(members_.begin(), members_.end(), [&](const auto& sender) {
@@ -81,7 +82,7 @@ protected:
     int rounds_ = 0;
 };
 
-// One of the three leads when its turn comes, or has led.
+// All three hosts move, so this covers a current or former leader too.
 TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
     for (const std::string name : {"m0", "m1", "m2"}) keys_.of(name);
     for (const std::string name : {"m0", "m1", "m2"}) {
@@ -102,7 +103,8 @@ TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
     }
 }
 
-// Between two addresses on the cable they could meet by the router, and must not settle there.
+// While the cable has no addresses, the members could connect through the router. They must return
+// to the cable afterwards.
 TEST_F(MovingHosts, all_move_at_once_and_meet_by_the_beacon) {
     network_->join_by_cable(0, 1, "cable");
     int last = 1;
@@ -125,7 +127,7 @@ TEST_F(MovingHosts, all_move_at_once_and_meet_by_the_beacon) {
     }
 }
 
-// The second host has an address that leads nowhere, as a bridge for containers has.
+// The second host also has an unreachable address, like that of a container bridge.
 TEST_F(MovingHosts, members_start_before_their_hosts_have_an_address) {
     network_->join_by_cable(1, 2, "cable");
     for (std::size_t host = 0; host < 2; ++host) {
@@ -139,12 +141,12 @@ TEST_F(MovingHosts, members_start_before_their_hosts_have_an_address) {
     EXPECT_TRUE(all_hear_each_other("send-ordered"));
 }
 
-TEST_F(MovingHosts, an_address_stays_while_it_serves_and_an_advertised_one_for_good) {
+TEST_F(MovingHosts, keeps_an_address_that_is_in_use_or_explicitly_advertised) {
     const Arguments seed{"--seed", at(address(0, 1))};
     start({"--size", "2", "--listen", "tcp://*:5600"}, seed);
     Member& in_company = start({"--size", "2", "--listen", "tcp://*:5600"}, seed);
     ASSERT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
-    // Nobody is connected to these two: their seed is a host without a member.
+    // These two have no connections, because no member runs at their seed.
     const auto lonely = [&](Arguments more) {
         more.insert(more.end(), {"--size", "1", "--log", "info", "--seed", at(address(2, 1))});
         return Member("alone", more, network_->space(1));
@@ -163,7 +165,7 @@ TEST_F(MovingHosts, an_address_stays_while_it_serves_and_an_advertised_one_for_g
     EXPECT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
 }
 
-TEST_F(MovingHosts, a_program_that_is_started_after_a_move_is_told_the_new_endpoint) {
+TEST_F(MovingHosts, a_program_started_after_a_move_receives_the_new_endpoint) {
     blackbox::Process run({"run", "--group", "test.A", "--size", "1", "--beacon", "off", "--listen",
                            "tcp://*:5600", "--", "sh", "-c", "echo at $QUORATE_ENDPOINT >&2"},
                           network_->space(0));

@@ -1,5 +1,5 @@
-// Addresses between hosts: names that stand for several of them, wildcards, link-local addresses,
-// and what a doctor says of a name that means the host itself.
+// Addressing between hosts: names with several addresses, wildcards, link-local addresses, and the
+// doctor's findings about the advertised address.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -16,7 +16,7 @@ using blackbox::Arguments;
 using blackbox::Json;
 using blackbox::Process;
 
-/// Two hosts, each with eth0 to a router; and what they take for /etc/hosts.
+/// Two hosts, each connected to a router by eth0, with a private hosts file.
 class AddressesBetweenHosts : public testing::Test {
 protected:
     void SetUp() override {
@@ -33,7 +33,7 @@ protected:
         file << "127.0.0.1 localhost\n";
         for (const std::string& address : addresses) file << address << ' ' << name << '\n';
     }
-    /// The quorate executable on that host, where /etc/hosts is this test's.
+    /// Runs the quorate executable on `host`, with the test's file mounted as /etc/hosts.
     std::unique_ptr<Process> run(std::size_t host, const Arguments& arguments) const {
         Arguments all{"ip",
                       "netns",
@@ -54,7 +54,7 @@ protected:
         arguments.insert(arguments.end(), more.begin(), more.end());
         return run(host, arguments);
     }
-    /// Both are in one group, and tell where they are.
+    /// Checks that both members join, and returns their advertised endpoints.
     std::vector<std::string> expect_to_meet(Process& one, Process& other) const {
         std::vector<std::string> endpoints;
         for (Process* each : {&one, &other}) {
@@ -74,9 +74,9 @@ protected:
     std::string hosts_ = "/tmp/quorate-hosts-XXXXXX";
 };
 
-// One configuration for all of them: each finds itself under that name too, and a host that is
-// down.
-TEST_F(AddressesBetweenHosts, members_meet_by_one_name_that_stands_for_all_of_them) {
+// All members use the same seed name, which also resolves to the member itself and to a host that
+// is down.
+TEST_F(AddressesBetweenHosts, members_join_through_one_name_that_resolves_to_all) {
     write_hosts("relays.test", {"10.99.0.77", network_->address(0), network_->address(1)});
     const auto seeded = [&](std::size_t host) {
         return member(host, {"--listen", "tcp://" + network_->address(host) + ":5600", "--seed",
@@ -99,8 +99,8 @@ TEST_F(AddressesBetweenHosts, members_that_listen_on_a_wildcard_are_reached) {
     }
 }
 
-// Of a host's two addresses the others are told the one on their side.
-TEST_F(AddressesBetweenHosts, a_wildcard_becomes_the_address_on_the_way_to_the_seeds) {
+// A host with two addresses advertises the one on its peers' network.
+TEST_F(AddressesBetweenHosts, a_wildcard_advertises_the_address_that_routes_to_the_seeds) {
     network_->join_by_cable(0, 1, "cable");
     const auto one = member(0, {"--listen", "tcp://0.0.0.0:5600", "--beacon-interface", "cable"});
     const auto other = member(1, {"--listen", "tcp://0.0.0.0:5600", "--seed",
@@ -129,7 +129,7 @@ TEST_F(AddressesBetweenHosts, members_meet_on_link_local_addresses) {
     EXPECT_EQ(status->await_exit(), 0);
 }
 
-TEST_F(AddressesBetweenHosts, a_doctor_says_when_a_hosts_name_is_its_loopback) {
+TEST_F(AddressesBetweenHosts, doctor_reports_a_host_name_that_resolves_to_loopback) {
     write_hosts("relay-7", {"127.0.1.1"});
     const auto examine = [&](const Arguments& more) {
         Arguments arguments{"doctor", "--json",   "--beacon",
@@ -150,7 +150,7 @@ TEST_F(AddressesBetweenHosts, a_doctor_says_when_a_hosts_name_is_its_loopback) {
     EXPECT_NE(with_others["why"].get<std::string>().find(seed), std::string::npos) << with_others;
 }
 
-TEST_F(AddressesBetweenHosts, a_doctor_says_which_address_a_wildcard_leaves_out) {
+TEST_F(AddressesBetweenHosts, doctor_reports_an_address_that_a_wildcard_does_not_advertise) {
     const auto examine = [&] {
         return run(0, {"doctor", "--json", "--beacon", "off", "--listen", "tcp://0.0.0.0:5600"})
             ->await([](const Json& json) { return json["check"] == "advertise"; });

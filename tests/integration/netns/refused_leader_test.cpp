@@ -1,5 +1,5 @@
-// The leader's own host begins to refuse every connection, while its process lives. The others take
-// it for dead and elect another at once; but am_leader() is never true at both.
+// The leader's host starts to refuse all connections while its process keeps running. The others
+// declare it dead and elect a new leader at once, but am_leader() is never true on both.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -33,7 +33,7 @@ protected:
         }
     }
 
-    /// The host whose member leads under a lease, with everybody in.
+    /// Waits for a leader with a lease and three live voters, and returns its host.
     std::size_t await_leading_host() {
         std::optional<std::size_t> leading;
         EXPECT_TRUE(watch_.until([&] {
@@ -58,11 +58,11 @@ protected:
     Watch watch_{{}};
 };
 
-TEST_F(RefusedLeader, never_shares_its_lease_with_the_next_one) {
+TEST_F(RefusedLeader, lease_never_overlaps_the_next_leaders) {
     for (int round = 0; round < 5; ++round) {
         const std::size_t walled = await_leading_host();
         if (!network_->refuse_all(walled)) GTEST_SKIP() << "nft can't make a firewall here";
-        std::int64_t last_of_old = 0;  // asked then, or later, it still held the lease
+        std::int64_t last_of_old = 0;  // the old leader held the lease at or after this time
         std::optional<std::int64_t> first_of_new;
         ASSERT_TRUE(watch_.until([&] {
             for (std::size_t host = 0; host < three; ++host) {

@@ -16,7 +16,8 @@ double number(const char* variable) {
     return text != nullptr ? std::atof(text) : 1;
 }
 
-/// What `quorate run` starts goes by the true time: the acts of all hosts are compared.
+/// Returns the clock rate. Children of `quorate run` use the true time, because the test compares
+/// their timestamps across hosts.
 double rate() {
     static const double rate = std::getenv("QUORATE_GROUP") != nullptr ? 1 : number("SLEW_RATE");
     return rate;

@@ -1,7 +1,7 @@
-// `quorate run` on three hosts under random faults: no two controllers act at once (Plant looks at
-// each act), and each of them finds the last set point that was acknowledged.
-//
-// QUORATE_FAULTS says how many faults each test has, QUORATE_SEED which. Each prints its gaps.
+// `quorate run` on three hosts under random faults. No two controllers may act at once (Plant
+// checks this), and each new controller must see the last acknowledged set point. QUORATE_FAULTS
+// sets the number of faults per test, and QUORATE_SEED the random seed. Each test prints its
+// failover gaps.
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <sys/mount.h>
@@ -25,8 +25,8 @@ unsigned long setting(const char* name, unsigned long otherwise) {
     return text != nullptr ? std::stoul(text) : otherwise;
 }
 
-/// As --on-active: notes the set point that it finds, and raises it for as long as the turn lasts.
-/// A set point is its node's version, so a change that comes late changes nothing.
+/// The --on-active hook. It logs the current set point, then increments it while the member is
+/// active. The set point equals its node's version, so a late write fails the version check.
 constexpr const char* raise_set_points = R"sh(
     registry() { "$quorate" registry --connect "$QUORATE_ENDPOINT" "$@" 2>/dev/null; }
     grep -q acknowledged "$notes" || registry create /setpoint 0
@@ -84,7 +84,8 @@ public:
 private:
     std::string file(const std::string& name) const { return plant_.folder() + '/' + name; }
     std::string disk(std::size_t host) const { return file("disk-" + std::to_string(host)); }
-    /// Its clock is slewed as far as chrony does it, or not at all.
+    /// Starts the member on `host`, with a clock that is either exact or slewed at chrony's maximum
+    /// rate.
     void start(std::size_t host) {
         constexpr std::array rates{"0.917", "1", "1.083"};
         setenv("SLEW_RATE", rates.at(random_() % rates.size()), 1);
@@ -96,11 +97,11 @@ private:
         unsetenv("LD_PRELOAD");
     }
 
-    /// One fault, from its beginning until it is mended. Returns its name; empty: none could be
-    /// made.
+    /// Injects one random fault and repairs it. Returns its name, or "" if it could not be
+    /// injected.
     std::string strike(const Plant::Turn turn) {
         const pid_t guard = getsid(turn.program);
-        if (guard <= 0) return "";  // the turn is over
+        if (guard <= 0) return "";  // the program has already exited
         const pid_t member = plant_.member(turn.host).pid();
         const std::size_t standby = (turn.host + 1 + random_() % 2) % Plant::hosts;
         const auto hit = [&](std::initializer_list<pid_t> all, int signal) {
@@ -181,7 +182,7 @@ private:
             }
             case 16:
                 if (++disks_filled_ > 4)
-                    return "";  // each time all three logs grow by a file or two
+                    return "";  // each run adds a file or two to all three logs
                 fill_disk(turn.host);
                 return "disk full";
             default:
@@ -203,7 +204,7 @@ private:
                      [&] { return begin_order(host, command).next_line(30s).starts_with('{'); });
     }
 
-    /// The fault lasts until another controller has acted for a while.
+    /// Waits until another controller has been active for a random time of up to 300 ms.
     void await_successor() {
         plant_.await_turn(known_);
         const std::int64_t end =
@@ -211,7 +212,7 @@ private:
         Plant::await("a successor's acts", [&] { return plant_.turns().back().last_ns >= end; });
     }
 
-    /// The log has room set aside: long changes use that up.
+    /// Fills the disk, then sends large messages to exhaust the log's preallocated space.
     void fill_disk(std::size_t host) {
         const std::string filler = disk(host) + "/filler";
         (void)!std::system(("cat /dev/zero >" + filler + " 2>/dev/null").c_str());
@@ -244,15 +245,15 @@ private:
     Plant plant_{QUORATE_EXECUTABLE};
     std::mt19937_64 random_{setting("QUORATE_SEED", 1)};
     int disks_filled_ = 0;
-    std::size_t known_ = 0;  ///< turns before the present fault
+    std::size_t known_ = 0;  ///< the number of activations before the current fault
 };
 
-TEST(StandbyUnderFaults, cold_and_volatile) {
+TEST(StandbyUnderFaults, cold_standby_in_memory_never_overlaps_or_loses_a_set_point) {
     if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
     FaultyPlant(false, false).play();
 }
 
-TEST(StandbyUnderFaults, warm_and_durable) {
+TEST(StandbyUnderFaults, warm_standby_on_disk_never_overlaps_or_loses_a_set_point) {
     if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
     FaultyPlant(true, true).play();
 }
