@@ -1,4 +1,5 @@
-// What people type: names in the place of ids, the latest vote, words with a letter wrong.
+// Conveniences for typed commands: member names instead of ids, a default poll, and suggestions for
+// typos.
 #include <gtest/gtest.h>
 
 #include "group_of_members.h"
@@ -6,7 +7,7 @@
 namespace quorate::blackbox {
 namespace {
 
-TEST(Commands, name_members_where_the_name_is_unique) {
+TEST(Commands, accept_a_unique_member_name_or_an_id_prefix) {
     const Arguments options{"--kind", "membership", "--size", "4"};
     Member anna("anna", options);
     Arguments more = options;
@@ -28,7 +29,7 @@ TEST(Commands, name_members_where_the_name_is_unique) {
     }
 }
 
-TEST(Commands, vote_in_the_latest_that_is_open) {
+TEST(Commands, vote_defaults_to_the_latest_open_poll) {
     GroupOfMembers group(1);
     Member& member = group[0];
     EXPECT_EQ(member.ask("vote yes")["error"], "unknown_poll");
@@ -49,7 +50,7 @@ TEST(Commands, vote_in_the_latest_that_is_open) {
     }
 }
 
-TEST(Commands, carry_bytes_that_no_line_could) {
+TEST(Commands, accept_base64_payloads) {
     GroupOfMembers group(1);
     group[0].process.write_line(R"(send-ordered {"base64": "b25lCnR3bw=="})");
     EXPECT_EQ(group[0].process.await_event("message")["data"], "one\ntwo");
@@ -57,7 +58,7 @@ TEST(Commands, carry_bytes_that_no_line_could) {
     EXPECT_EQ(group[0].ask(R"(send {"base64": "?"})")["error"], "bad_command");
 }
 
-TEST(Commands, mistyped_are_told_what_was_meant) {
+TEST(Commands, suggest_a_correction_for_a_typo) {
     Member alone("alone", {"--size", "3", "--clock", "group", "--beacon-hops", "3"});
     const Json reply = alone.ask("sned-ordered x");
     EXPECT_NE(reply["message"].get<std::string>().find("did you mean send-ordered?"),
@@ -72,7 +73,7 @@ TEST(Commands, mistyped_are_told_what_was_meant) {
     EXPECT_NE(run({"membre"}).errors.find("did you mean member?"), std::string::npos);
 }
 
-TEST(Commands, are_answered_readably_with_names_and_short_ids) {
+TEST(Commands, text_output_shows_names_and_short_ids) {
     Process process(
         {"member", "--group", "test.A", "--beacon", "off", "--size", "1", "--name", "anna"});
     process.write_line("send hello");

@@ -1,5 +1,5 @@
-// Configuration files, key files and token files as people save and type them: read as they were
-// meant, or refused with a reason.
+// Configuration, key and token files in various encodings and spellings are either parsed as
+// intended or rejected with a reason.
 #include <gtest/gtest.h>
 
 #include <sstream>
@@ -18,7 +18,8 @@ protected:
         std::filesystem::permissions(file, std::filesystem::perms::owner_read);
         return file;
     }
-    /// The name that a member goes by which is started with that file alone; or its complaint.
+    /// Starts a member with this configuration. Returns its name, or its stderr if it fails to
+    /// start.
     std::string name_from(const std::string& content) {
         Process process({"member", "--json", "--config", save(content)});
         process.close_input();
@@ -32,7 +33,7 @@ private:
     int files_ = 0;
 };
 
-/// ASCII as Windows saves "Unicode".
+/// Encodes ASCII text as UTF-16, with a byte order mark if `mark` is set.
 std::string utf16(const std::string& text, bool little_endian, bool mark = true) {
     std::string bytes = !mark ? "" : little_endian ? "\xFF\xFE" : "\xFE\xFF";
     for (const char c : text) bytes += little_endian ? std::string{c, '\0'} : std::string{'\0', c};
@@ -41,7 +42,7 @@ std::string utf16(const std::string& text, bool little_endian, bool mark = true)
 
 const std::string group_lines = "group = test.A\nbeacon = off\n";
 
-TEST_F(SavedFile, configuration_is_read_as_it_was_meant) {
+TEST_F(SavedFile, configuration_accepts_common_encodings_and_spellings) {
     const std::string plain = group_lines + "name = relay 7\n";
     std::string crlf;
     for (const char c : plain) crlf += c == '\n' ? "\r\n" : std::string{c};
@@ -63,7 +64,7 @@ TEST_F(SavedFile, configuration_is_read_as_it_was_meant) {
     EXPECT_EQ(name_from(group_lines + "name = \"bay # three\"\n"), "bay # three");
 }
 
-TEST_F(SavedFile, configuration_that_could_mean_something_else_is_refused_by_line) {
+TEST_F(SavedFile, invalid_configuration_is_rejected_with_its_line_number) {
     const std::string long_name = "name = " + std::string(65, 'x');
     const std::pair<const char*, const char*> lines[] = {
         {"name = relay 7 # the left one", "--name"},
@@ -99,7 +100,7 @@ TEST_F(SavedFile, configuration_that_could_mean_something_else_is_refused_by_lin
     }
 }
 
-TEST_F(SavedFile, configuration_of_several_groups_is_refused_by_line) {
+TEST_F(SavedFile, invalid_group_section_is_rejected_with_its_line_number) {
     const std::pair<const char*, const char*> lines[] = {
         {"[test.A]", "line 2"},           {"name = relay 7", "above the first section"},
         {"group = test.B", "line 2"},     {"size = many", "--size"},
@@ -116,7 +117,7 @@ TEST_F(SavedFile, configuration_of_several_groups_is_refused_by_line) {
     }
 }
 
-/// A member alone with that key file and token file; what it complains about.
+/// Runs a single member with these key and token files, and returns its stderr.
 std::string complaint(const Keys& keys, const std::string& key, const std::string& token) {
     return run({"member", "--group", "test.A", "--size", "1", "--beacon", "off", "--key", key,
                 "--authorized-keys", keys.directory(), "--token-file", token})
@@ -128,7 +129,7 @@ std::string bytes_of(const std::string& file) {
     return {std::istreambuf_iterator<char>(stream), {}};
 }
 
-TEST_F(SavedFile, a_key_is_read_as_it_was_meant) {
+TEST_F(SavedFile, key_file_accepts_common_encodings_and_rejects_invalid_keys) {
     folder_.make("m");
     folder_.let_in("m");
     const std::string token = save("seven green relays at 4th street\n");
@@ -152,7 +153,7 @@ TEST_F(SavedFile, a_key_is_read_as_it_was_meant) {
     }
 }
 
-TEST_F(SavedFile, a_token_is_the_same_however_it_was_saved) {
+TEST_F(SavedFile, token_is_independent_of_the_files_encoding) {
     const Arguments keys = folder_.of("m");
     const auto with_token = [&](const std::string& content, Arguments more) {
         more.insert(more.end(), keys.begin(), keys.end());
@@ -172,7 +173,7 @@ TEST_F(SavedFile, a_token_is_the_same_however_it_was_saved) {
     }
 }
 
-TEST_F(SavedFile, whose_name_is_no_utf8_is_no_trouble_for_the_doctor) {
+TEST_F(SavedFile, doctor_prints_valid_json_for_a_path_that_is_not_utf8) {
     folder_.make("m");
     const Ended ended = run({"doctor", "--json", "--beacon", "off", "--key", folder_.file("m"),
                              "--authorized-keys", folder_.file("keys-\xFC")});

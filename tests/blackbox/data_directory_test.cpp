@@ -1,5 +1,5 @@
-// What becomes of a member whose data directory is looked at from outside, damaged, an old copy, or
-// full; and of a group that has lost most of them.
+// Inspecting, repairing and recovering data directories that are damaged, outdated or full,
+// including the loss of a majority.
 #include <sched.h>
 #include <sys/mount.h>
 
@@ -31,7 +31,8 @@ protected:
         members_[i]->process.send_signal(SIGTERM);
         EXPECT_EQ(members_[i]->process.await_exit(), 0);
     }
-    /// Asked again and again, as it is there a moment after others were told.
+    /// Polls until the node at `path` holds `data`, because the member may lag. Returns the last
+    /// value read.
     static Json await_data(Member& member, const std::string& path, const std::string& data) {
         Json reply;
         for (const auto until = std::chrono::steady_clock::now() + patience;
@@ -43,7 +44,7 @@ protected:
     }
 };
 
-TEST_F(DataDirectory, tells_from_outside_what_a_member_has_kept) {
+TEST_F(DataDirectory, inspect_reports_the_contents_without_changing_them) {
     start_whole_group();
     const std::uint64_t index = say(*members_[0], "kept");
     const Json meanwhile = inspected(0);
@@ -60,7 +61,7 @@ TEST_F(DataDirectory, tells_from_outside_what_a_member_has_kept) {
     EXPECT_EQ(run({"inspect", "--data-dir", directory(0) + "/none"}).status, 73);
 }
 
-TEST_F(DataDirectory, that_is_damaged_is_repaired_from_the_others) {
+TEST_F(DataDirectory, repair_lets_a_damaged_member_rejoin_with_a_new_id) {
     start_whole_group();
     await_stored(0, say(*members_[0], "before"));
     EXPECT_EQ(members_[1]->ask("create /limit 40")["ok"], true);
@@ -77,7 +78,7 @@ TEST_F(DataDirectory, that_is_damaged_is_repaired_from_the_others) {
     EXPECT_GT(say(repaired, "after"), 0u);
 }
 
-TEST_F(DataDirectory, repaired_ones_found_no_group_without_the_others) {
+TEST_F(DataDirectory, repaired_majority_does_not_found_a_new_group) {
     start_whole_group();
     say(*members_[0], "before");
     EXPECT_EQ(members_[1]->ask("create /limit 40")["ok"], true);
@@ -86,24 +87,24 @@ TEST_F(DataDirectory, repaired_ones_found_no_group_without_the_others) {
     for (const std::size_t i : {0, 1}) mend("repair", i);
     Member& first = start(0);
     Member& second = start(1);
-    // Long enough for new members to find each other and found one.
+    // Two new members would have founded a group within this time.
     EXPECT_TRUE(second.process.await_event("joined", Duration(2000)).is_null());
     EXPECT_TRUE(first.process.await_event("joined", Duration(1)).is_null());
 
-    // Only one of three is left: it goes on alone, and the others join it.
+    // Recover the only intact member. It continues alone, and the others join it.
     const std::string said = mend("recover", 2, {"--yes"});
     EXPECT_NE(said.find("end of the log will now count as committed"), std::string::npos) << said;
     Member& left = start(2);
     EXPECT_FALSE(left.process.await_event("leader_elected").is_null());
     EXPECT_EQ(await_data(first, "/limit", "40"), "40");
     EXPECT_EQ(await_data(second, "/limit", "40"), "40");
-    // As safe as before: one of them may fail again.
+    // The group tolerates one failure again.
     await_one_to_spare(left);
     left.process.kill();
     EXPECT_GT(say(first, "without it"), 0u);
 }
 
-TEST_F(DataDirectory, that_is_recovered_gives_up_a_timing_that_was_made_faster) {
+TEST_F(DataDirectory, recover_discards_a_retime_to_a_faster_timing) {
     start_whole_group();
     ASSERT_EQ(members_[0]->ask("retime 40 140 900 5000")["ok"], true);
     await_stored(0, say(*members_[0], "after the retime"));
@@ -114,7 +115,7 @@ TEST_F(DataDirectory, that_is_recovered_gives_up_a_timing_that_was_made_faster) 
     EXPECT_EQ(left.status()["timing"]["election_min_ms"], 150);
 }
 
-TEST_F(DataDirectory, recovers_nothing_without_being_told_to) {
+TEST_F(DataDirectory, recover_requires_confirmation_and_a_stopped_member) {
     start_whole_group();
     say(*members_[0], "before");
     EXPECT_EQ(run({"recover", "--data-dir", directory(0), "--yes"}).status, 73) << "it runs";
@@ -125,13 +126,13 @@ TEST_F(DataDirectory, recovers_nothing_without_being_told_to) {
     EXPECT_EQ(inspected(0), before);
 }
 
-TEST_F(DataDirectory, that_was_being_recovered_when_the_power_went_is_recovered_again) {
+TEST_F(DataDirectory, recover_can_be_repeated_after_power_loss) {
     start_whole_group();
     const std::uint64_t index = say(*members_[0], "before");
     await_stored(0, index);
     kill_all();
     mend("recover", 0, {"--yes"});
-    // As if the power had gone before the last two files were in their place.
+    // Simulate power loss before the last two files were moved into place.
     const fs::path whole(directory(0));
     const fs::path rest = whole / "beginning-in-place";
     fs::create_directory(rest);
@@ -147,7 +148,7 @@ TEST_F(DataDirectory, that_was_being_recovered_when_the_power_went_is_recovered_
     EXPECT_FALSE(start(0).process.await_event("leader_elected").is_null());
 }
 
-TEST_F(DataDirectory, that_is_a_copy_of_an_earlier_day_is_refused) {
+TEST_F(DataDirectory, copy_from_an_earlier_run_is_refused) {
     start_whole_group();
     say(*members_[0], "before");
     stop(0);
@@ -169,7 +170,7 @@ TEST_F(DataDirectory, that_is_a_copy_of_an_earlier_day_is_refused) {
     EXPECT_GT(say(start(0), "back"), 0u);
 }
 
-TEST_F(DataDirectory, that_was_copied_while_in_use) {
+TEST_F(DataDirectory, outdated_copy_taken_while_running_is_refused) {
     start_whole_group();
     std::size_t leader = 0;
     while (leader < 2 && members_[leader]->status()["state"] != "leader") ++leader;
@@ -179,7 +180,7 @@ TEST_F(DataDirectory, that_was_copied_while_in_use) {
     const fs::path copy = folder_ / "copy";
     for (int i = 0; i < 100; ++i) other.write_command("send-ordered load");
     fs::copy(directory(one), copy);
-    // Without the other one, nothing is decided before this one has it on its disk.
+    // With the other follower stopped, a commit needs this member's disk.
     other.process.send_signal(SIGSTOP);
     say(*members_[one], "later");
     other.process.send_signal(SIGCONT);
@@ -188,7 +189,7 @@ TEST_F(DataDirectory, that_was_copied_while_in_use) {
     fs::remove_all(directory(one));
     fs::rename(copy, directory(one));
 
-    // It has acknowledged more than is in the copy.
+    // The member has acknowledged entries that the copy lacks.
     inspected(one);
     Member& old = start(one);
     EXPECT_EQ(old.process.await_exit(), 77);
@@ -198,17 +199,17 @@ TEST_F(DataDirectory, that_was_copied_while_in_use) {
     EXPECT_GT(say(start(one), "back"), 0u);
 }
 
-/// Only this process and its children see what it mounts from here on.
+/// Enters a private mount namespace. Returns false if that is not permitted.
 bool mount_for_itself() {
     return unshare(CLONE_NEWNS) == 0 &&
            mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
 }
-/// A small file system of its own.
+/// Mounts a private 40 MiB tmpfs at `path`. Returns false on failure.
 bool mount_small(const std::string& path) {
     return mount_for_itself() && mount("quorate-test", path.c_str(), "tmpfs", 0, "size=40m") == 0;
 }
 
-TEST_F(DataDirectory, that_is_the_root_of_a_volume_keeps_what_is_not_its_members) {
+TEST_F(DataDirectory, repair_and_recover_keep_unrelated_files) {
     start_whole_group();
     say(*members_[0], "before");
     const fs::path volume = directory(0);
@@ -232,7 +233,7 @@ TEST_F(DataDirectory, that_is_the_root_of_a_volume_keeps_what_is_not_its_members
     EXPECT_TRUE(others_files_are_there());
 }
 
-TEST_F(DataDirectory, with_a_file_that_can_not_be_moved_stays_as_it_is) {
+TEST_F(DataDirectory, repair_and_recover_change_nothing_if_a_file_cannot_be_moved) {
     start_whole_group();
     const std::uint64_t index = say(*members_[0], "before");
     stop(0);
@@ -270,7 +271,7 @@ TEST_F(DataDirectory, that_is_full_holds_up_its_member_alone_until_there_is_room
         while (file.write(piece.data(), piece.size()).flush()) {
         }
     }
-    // More than fits into the file that the log has already.
+    // Write more than the preallocated log segment holds.
     const std::string long_text(60'000, 'x');
     for (int i = 0; i < 300; ++i) say(*members_[0], long_text);
     EXPECT_TRUE(members_[2]->process.await_error("the disk is full"));
@@ -284,7 +285,7 @@ TEST_F(DataDirectory, that_is_full_holds_up_its_member_alone_until_there_is_room
     EXPECT_EQ(umount(directory(2).c_str()), 0);
 }
 
-TEST_F(DataDirectory, that_can_not_be_written_to_is_told) {
+TEST_F(DataDirectory, on_a_read_only_file_system_is_reported) {
     fs::create_directories(directory(0));
     if (!mount_small(directory(0)) ||
         mount(nullptr, directory(0).c_str(), nullptr, MS_REMOUNT | MS_RDONLY, nullptr) != 0) {

@@ -1,4 +1,4 @@
-// Three members with a data directory each, for tests that end them in any way.
+// Three members with a data directory each, for tests that stop, kill and restart them.
 #pragma once
 
 #include <filesystem>
@@ -10,7 +10,7 @@
 
 namespace quorate::blackbox {
 
-/// They listen elsewhere at every start.
+/// Each start of a member uses a new port.
 class Durable : public testing::Test {
 protected:
     ~Durable() override {
@@ -35,8 +35,8 @@ protected:
         for (auto& member : members_) member.reset();
         for (std::size_t i = 0; i < members_.size(); ++i) start(i, more);
     }
-    /// Until `member` is told that any one of them may fail: by then all have written down who they
-    /// are.
+    /// Waits until `member` reports may_fail = 1, which implies that all members have stored the
+    /// membership.
     static void await_one_to_spare(Member& member) {
         const auto until = std::chrono::steady_clock::now() + patience;
         for (Json status = member.status(); status["may_fail"] != 1; status = member.status()) {
@@ -62,7 +62,7 @@ protected:
             std::this_thread::sleep_for(Duration(10));
         }
     }
-    /// At that byte of each of its files.
+    /// Corrupts each log segment of member `i` at offset `byte`.
     void damage_log(std::size_t i, std::streamoff byte) const {
         for (const auto& file : std::filesystem::directory_iterator(directory(i))) {
             if (!file.path().filename().string().starts_with("log-")) continue;
@@ -71,19 +71,19 @@ protected:
             log.write("damage", 6);
         }
     }
-    /// At once: nobody sees another one die, and writes that down.
+    /// Pauses all members before killing them, so that none can record another's failure.
     void kill_all() {
         for (auto& member : members_) member->process.send_signal(SIGSTOP);
         for (auto& member : members_) member->process.kill();
     }
-    /// Asks until the group has decided it: its index.
+    /// Sends an ordered message until one is committed, and returns its index.
     std::uint64_t say(Member& member, const std::string& text) {
         for (const auto until = std::chrono::steady_clock::now() + patience;
              std::chrono::steady_clock::now() < until;) {
             const Json reply = member.ask("send-ordered " + text);
             if (reply.is_null()) break;
             if (reply["ok"] == true) return reply["index"];
-            // Nobody knows whether that one comes: the next has another name.
+            // The failed message may still be delivered, so retry with a different text.
             member.process.await_event("leader_elected", Duration(300));
             return say(member, text + "'");
         }

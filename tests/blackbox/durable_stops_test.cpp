@@ -1,5 +1,5 @@
-// Durable members that are stopped, not killed: they keep their place, and what was under way goes
-// on. And what of it outlives them all.
+// Durable members that stop keep their identity, and open polls and agreed actions survive a
+// restart of the whole group.
 #include "durable_members.h"
 
 namespace quorate::blackbox {
@@ -18,7 +18,7 @@ protected:
     }
 };
 
-TEST_F(Stopped, all_by_a_signal_come_back_as_they_were) {
+TEST_F(Stopped, whole_group_restarts_with_its_state_after_sigterm) {
     start_whole_group();
     const std::vector<std::string> before = ids();
     const Json incarnation = members_[0]->status()["incarnation"];
@@ -37,7 +37,7 @@ TEST_F(Stopped, all_by_a_signal_come_back_as_they_were) {
     EXPECT_EQ(members_[2]->ask("get /limit")["data"], "40");
 }
 
-TEST_F(Stopped, what_they_were_told_is_not_told_again) {
+TEST_F(Stopped, messages_are_not_redelivered_after_a_restart) {
     start_whole_group();
     say(*members_[2], "before");
     for (auto& member : members_) EXPECT_EQ(member->ask("sync")["ok"], true);
@@ -52,7 +52,7 @@ TEST_F(Stopped, what_they_were_told_is_not_told_again) {
     }
 }
 
-TEST_F(Stopped, by_the_end_of_its_input_a_member_keeps_its_place) {
+TEST_F(Stopped, member_keeps_its_identity_after_end_of_input) {
     start_whole_group();
     const std::string id = members_[2]->id;
     members_[2]->process.close_input();
@@ -64,7 +64,7 @@ TEST_F(Stopped, by_the_end_of_its_input_a_member_keeps_its_place) {
     EXPECT_EQ(back.status()["members"].size(), 3u);
 }
 
-TEST_F(Stopped, with_its_directory_renamed_it_is_the_same_one) {
+TEST_F(Stopped, member_keeps_its_identity_if_its_directory_is_renamed) {
     start_whole_group();
     const std::string id = members_[1]->id;
     members_[1]->process.send_signal(SIGTERM);
@@ -79,7 +79,7 @@ TEST_F(Stopped, with_its_directory_renamed_it_is_the_same_one) {
     EXPECT_GT(say(*members_[1], "here again"), 0u);
 }
 
-TEST_F(Stopped, for_so_long_that_another_has_its_place_it_is_refused) {
+TEST_F(Stopped, member_is_refused_after_another_has_replaced_it) {
     start_whole_group();
     const std::string id = members_[2]->id;
     members_[2]->process.send_signal(SIGTERM);
@@ -98,9 +98,9 @@ TEST_F(Stopped, for_so_long_that_another_has_its_place_it_is_refused) {
     EXPECT_NE(why.find("group_full"), std::string::npos) << why;
 }
 
-TEST_F(Stopped, open_votes_and_agreed_actions_outlive_them_all) {
-    // Nobody leads before all are started again: the last one would be taken for lost, as nobody
-    // listens where it was.
+TEST_F(Stopped, open_votes_and_agreed_actions_survive_killing_all_members) {
+    // Delay the election until all members have restarted. An earlier leader would evict the last
+    // one, whose old port refuses connections.
     const Arguments own_clock{"--clock",           "monotonic", "--election-min-ms", "2000",
                               "--election-max-ms", "4000",      "--peer-timeout-ms", "20000"};
     start_whole_group(own_clock);
@@ -132,7 +132,7 @@ TEST_F(Stopped, open_votes_and_agreed_actions_outlive_them_all) {
     }
 }
 
-TEST_F(Stopped, by_its_disk_a_member_says_so_and_the_others_go_on) {
+TEST_F(Stopped, member_reports_a_disk_failure_and_the_others_continue) {
     start_whole_group();
     members_[2]->process.forbid_writing();
     say(*members_[0], "what a disk can't take");

@@ -1,10 +1,10 @@
-// Durable members: what they kept is there when they start again, whatever ended them.
+// Durable members recover their state after a restart, however they ended.
 #include "durable_members.h"
 
 namespace quorate::blackbox {
 namespace {
 
-TEST_F(Durable, all_killed_come_back_as_they_were) {
+TEST_F(Durable, whole_group_restarts_with_its_state_after_sigkill) {
     start_all();
     std::vector<std::string> ids;
     for (auto& member : members_) {
@@ -32,7 +32,7 @@ TEST_F(Durable, all_killed_come_back_as_they_were) {
     EXPECT_EQ(members_[1]->ask("get /limit")["data"], "40");
 }
 
-TEST_F(Durable, an_observer_needs_no_directory_and_stays_through_all) {
+TEST_F(Durable, observer_without_a_directory_survives_a_group_restart) {
     start_all();
     for (auto& member : members_) member->process.await_event("leader_elected");
     Member observer("looks-on", {"--size", "3", "--role", "observer", "--seed",
@@ -50,7 +50,7 @@ TEST_F(Durable, an_observer_needs_no_directory_and_stays_through_all) {
     EXPECT_FALSE(observer.process.await(second).is_null());
 }
 
-TEST_F(Durable, a_signal_stops_a_member_and_leave_lets_it_go) {
+TEST_F(Durable, sigterm_keeps_the_membership_and_leave_ends_it) {
     start_all();
     for (auto& member : members_) member->process.await_event("leader_elected");
     const std::string id = members_[2]->id;
@@ -66,7 +66,7 @@ TEST_F(Durable, a_signal_stops_a_member_and_leave_lets_it_go) {
     EXPECT_EQ(left["id"], id);
 }
 
-TEST_F(Durable, a_directory_is_one_members_and_damage_is_told_with_its_place) {
+TEST_F(Durable, rejects_a_directory_that_is_in_use_foreign_or_damaged) {
     start_all();
     members_[0]->process.await_event("leader_elected");
     const Ended second = run(member_arguments("twin", options(0)));

@@ -15,7 +15,7 @@ class EveryKill : public Durable, public testing::WithParamInterface<unsigned> {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, EveryKill, testing::Values(7u, 8u, 9u, 10u, 11u, 12u));
 
-TEST_P(EveryKill, leaves_what_was_acknowledged) {
+TEST_P(EveryKill, loses_no_acknowledged_message) {
     start_all();
     const int rounds = static_cast<int>(tests::runs(20));
     std::mt19937 random(GetParam());
@@ -46,7 +46,8 @@ TEST_P(EveryKill, leaves_what_was_acknowledged) {
     kill_all();
     start_all({"--replay-from", "1"});
     for (auto& member : members_) {
-        // Each at its place, once; others may stand between.
+        // Each acknowledged message is replayed at its index. Unacknowledged ones may appear in
+        // between.
         for (const auto& [index, text] : said) {
             const Json message = member->process.await([&, at = index](const Json& json) {
                 return json["event"] == "message" && json["index"] >= at;
@@ -58,14 +59,14 @@ TEST_P(EveryKill, leaves_what_was_acknowledged) {
     }
 }
 
-/// Members that are asked for more before they have answered.
+/// Kills members while they have requests outstanding.
 class EveryKillMidway : public EveryKill {
 protected:
     struct Said {
         std::string text;
         std::uint64_t index = 0;
     };
-    /// `count` messages: "2-17" is by m2, and behind its "2-16".
+    /// Sends `count` numbered messages without waiting. For example, m2 sends "2-17" after "2-16".
     void speak(std::size_t speaker, int count) {
         Asked& asked = asked_[speaker];
         for (int i = 0; i < count; ++i) {
@@ -81,7 +82,7 @@ protected:
             acknowledged_.push_back({asked.mapped(), reply["index"]});
         }
     }
-    /// All answers, but no more than `most`.
+    /// Waits for the outstanding replies, up to `most` of them.
     void hear_answers(std::size_t speaker, std::size_t most) {
         const std::size_t until = asked_[speaker].size() - std::min(most, asked_[speaker].size());
         if (asked_[speaker].size() == until) return;
@@ -90,7 +91,7 @@ protected:
             return asked_[speaker].size() <= until;
         });
     }
-    /// What it said in its last moments counts.
+    /// Kills the member, and records the replies that it printed before it died.
     void kill(std::size_t speaker) {
         members_[speaker]->process.kill();
         for (const Json& last : members_[speaker]->process.remaining_events()) note(speaker, last);
@@ -105,7 +106,7 @@ protected:
 
 INSTANTIATE_TEST_SUITE_P(Seeds, EveryKillMidway, testing::Values(1u, 2u, 3u));
 
-TEST_P(EveryKillMidway, leaves_what_was_acknowledged_once_and_in_order) {
+TEST_P(EveryKillMidway, delivers_acknowledged_messages_once_and_in_order) {
     start_all();
     std::mt19937 random(GetParam());
     const int rounds = static_cast<int>(tests::runs(12));

@@ -1,4 +1,4 @@
-// Who doesn't know an endpoint: quorate groups, and --group in place of --connect.
+// Discovery without a known endpoint: `quorate groups`, and --group instead of --connect.
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <unistd.h>
@@ -13,7 +13,7 @@
 namespace quorate::blackbox {
 namespace {
 
-/// One that no other test is on.
+/// Returns a beacon address whose port is specific to this test process.
 std::string beacon_to_find_on(const std::string& host = "127.255.255.255") {
     return host + ":" + std::to_string(20000 + getpid() % 20000);
 }
@@ -23,13 +23,14 @@ Arguments followed_by(Arguments first, const Arguments& more) {
     return first;
 }
 
-/// It ends when a member answers: the time is for a busy machine.
+/// Runs a query with --group. The search ends at the first response, so the long timeout matters
+/// only on a busy machine.
 Ended run_looking(const Arguments& arguments, const std::string& beacon = beacon_to_find_on()) {
     return run(
         followed_by(arguments, {"--group", "test.A", "--beacon", beacon, "--search-ms", "15000"}));
 }
 
-/// By name.
+/// Returns the output of `quorate groups`, keyed by group name.
 std::map<std::string, Json> groups_listed(const Arguments& where) {
     const Ended ended = run(followed_by({"groups", "--json"}, where));
     EXPECT_EQ(ended.status, 0) << ended.errors;
@@ -63,7 +64,7 @@ TEST(Finding, works_by_multicast) {
     EXPECT_EQ(Json::parse(ended.output)["name"], "one");
 }
 
-TEST(Finding, members_tell_each_others_endpoints) {
+TEST(Finding, members_lists_the_endpoints_of_all_members) {
     GroupOfMembers group(3);
     const Ended ended = run({"members", "--json", "--connect", group[0].endpoint});
     std::map<std::string, std::string> endpoints;
@@ -74,7 +75,7 @@ TEST(Finding, members_tell_each_others_endpoints) {
     for (auto& member : group.all()) EXPECT_EQ(endpoints[member->name], member->endpoint);
 }
 
-TEST(Finding, passes_over_seeds_that_hang_or_hold_no_registry) {
+TEST(Finding, skips_seeds_that_hang_or_have_no_registry) {
     Member hung("hung", {"--size", "1"});
     hung.process.send_signal(SIGSTOP);
     GroupOfMembers group({{}, {}, {"--role", "witness"}}, calm_timing());
@@ -85,7 +86,7 @@ TEST(Finding, passes_over_seeds_that_hang_or_hold_no_registry) {
     EXPECT_EQ(ended.status, 0) << ended.errors;
 }
 
-TEST(Finding, watch_goes_on_with_another_member) {
+TEST(Finding, watch_fails_over_to_another_member) {
     GroupOfMembers group(3, calm_timing());
     Member& first = group.follower();
     Process watching({"watch", "--group", "test.A", "--beacon", "off", "--seed", first.endpoint,
@@ -97,7 +98,7 @@ TEST(Finding, watch_goes_on_with_another_member) {
     EXPECT_NE(next["name"], first.name);
 }
 
-TEST(Finding, says_why_nobody_was_found) {
+TEST(Finding, explains_why_no_member_was_found) {
     Member other("other", {"--size", "3", "--beacon", beacon_to_find_on()});
     const Ended unheard = run(
         {"status", "--group", "test.B", "--beacon", beacon_to_find_on(), "--search-ms", "2000"});
@@ -117,7 +118,7 @@ TEST(Finding, says_why_nobody_was_found) {
     }
 }
 
-TEST(Finding, needs_keys_to_ask_but_none_to_list) {
+TEST(Finding, needs_keys_to_query_a_group_but_not_to_list_it) {
     const Keys keys;
     const Keys others;
     const Arguments asking = keys.of("asking");
@@ -134,7 +135,7 @@ TEST(Finding, needs_keys_to_ask_but_none_to_list) {
     EXPECT_TRUE(groups_listed(briefly).contains("test.A"));
 }
 
-TEST(Groups, lists_what_runs_here) {
+TEST(Groups, lists_the_groups_heard_on_the_beacon) {
     const Arguments beacon{"--beacon", beacon_to_find_on()};
     GroupOfMembers group(3, followed_by(calm_timing(), beacon));
     Process waiting(followed_by({"member", "--group", "test.B", "--size", "3", "--json"}, beacon));
@@ -151,7 +152,7 @@ TEST(Groups, lists_what_runs_here) {
     EXPECT_EQ(groups["test.B"]["members"].size(), 1u);
 }
 
-TEST(Groups, lines_up_names_that_are_not_ascii) {
+TEST(Groups, aligns_columns_with_non_ascii_names) {
     Member one("Süd", {"--size", "2"});
     Member other("Ost", {"--size", "2", "--seed", one.endpoint});
     ASSERT_FALSE(one.process.await_event("joined").is_null());
@@ -160,7 +161,7 @@ TEST(Groups, lines_up_names_that_are_not_ascii) {
     EXPECT_TRUE(has_words(listed, "Ost  tcp")) << listed;
 }
 
-TEST(Groups, asks_the_seeds_where_the_beacon_is_off) {
+TEST(Groups, queries_the_seeds_if_the_beacon_is_off) {
     GroupOfMembers group(3, calm_timing());
     const Arguments question{"groups", "--beacon", "off", "--seed", group[1].endpoint};
     const Ended ended = run(question);

@@ -1,4 +1,5 @@
-// Members that stand by for each other: who may act, and what a pair keeps.
+// Standby pairs: the lease moves away from an unresponsive component, and the registry survives the
+// loss of one member.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -12,7 +13,7 @@ Json await_lease(Member& member, bool held) {
         [&](const Json& json) { return json["event"] == "lease" && json["held"] == held; });
 }
 
-TEST(ComponentTimeout, a_silent_leader_hands_on_until_its_next_line) {
+TEST(ComponentTimeout, leader_yields_the_lease_until_its_component_sends_input) {
     Member wanted("wanted",
                   calm_timing({"--size", "2", "--priority", "1", "--component-timeout", "1500"}));
     Member other("other", calm_timing({"--size", "2", "--seed", wanted.endpoint}));

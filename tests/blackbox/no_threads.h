@@ -1,5 +1,4 @@
-// quorate on a machine that has no thread to give: each is to have a stack larger than any address
-// space.
+// Runs quorate so that thread creation fails: the default stack size exceeds the address space.
 #pragma once
 
 #include <string>
@@ -15,7 +14,7 @@ inline Process::Program without_threads(const std::string& command) {
 }
 
 #ifdef __SANITIZE_THREAD__
-constexpr bool works_without_threads = false;  // the sanitizer needs one of its own
+constexpr bool works_without_threads = false;  // the sanitizer needs its own thread
 #else
 constexpr bool works_without_threads = true;
 #endif

@@ -1,4 +1,4 @@
-// Manual pages and tab completion against --help.
+// Checks the manual pages and the tab completion against --help.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -13,7 +13,7 @@
 namespace quorate::blackbox {
 namespace {
 
-/// What the tab key offers behind these words, of which the last is being typed.
+/// Returns the completions for the last of `words`.
 std::set<std::string> offered(const Arguments& words) {
     Arguments arguments{"-c",
                         apps::bash_completion() +
@@ -34,7 +34,7 @@ std::set<std::string> offered(const Arguments& words) {
 
 using Offered = std::set<std::string>;
 
-TEST(Completion, offers_what_may_stand_there) {
+TEST(Completion, offers_subcommands_options_and_values) {
     EXPECT_EQ(offered({"re"}), (Offered{"recover", "registry", "repair"}));
     EXPECT_EQ(offered({"member", "--beacon-"}), (Offered{"--beacon-hops", "--beacon-interface"}));
     EXPECT_EQ(offered({"member", "--role", ""}), (Offered{"member", "observer", "witness"}));
@@ -63,7 +63,7 @@ TEST(ManualPages, have_every_option_and_every_subcommand) {
     }
 }
 
-TEST(Version, is_the_project_s_everywhere_and_the_changelog_tells_of_it) {
+TEST(Version, matches_in_the_executable_the_header_and_the_changelog) {
     EXPECT_EQ(run({"--version"}).output, "quorate " PROJECT_VERSION "\n");
     EXPECT_STREQ(QUORATE_VERSION, PROJECT_VERSION);
     std::ifstream changelog(CHANGELOG);

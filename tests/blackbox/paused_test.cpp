@@ -1,5 +1,5 @@
-// A receiver that is stopped for a while, and in the group all the same: what was accepted for it
-// waits, though its window is closed for longer than any cut is put up with.
+// A receiver is paused but stays in the group. Its messages remain queued, even though its TCP
+// window stays closed for longer than a partition would be tolerated.
 #include <string>
 
 #include "watch.h"
@@ -12,8 +12,8 @@ using Clock = std::chrono::steady_clock;
 
 TEST(Paused, a_receiver_stopped_for_4_seconds_gets_every_message_in_order) {
     constexpr int count = 4000;
-    const std::string filling(400, '.');  // more than its kernel takes for it
-    // As a group over a wide area is set, but nobody is evicted where the machine is busy.
+    const std::string filling(400, '.');  // the total exceeds the socket buffers
+    // The long peer timeout prevents an eviction on a busy machine.
     GroupOfMembers group(3, {"--profile", "wan", "--peer-timeout-ms", "120000"});
     Member& sender = group.leader();
     Member& receiver = group.follower();

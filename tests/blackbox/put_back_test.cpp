@@ -1,5 +1,5 @@
-// Data directories that are put back from copies which were taken while their members ran, all but
-// the latest first: two histories of one group meet.
+// Data directories are restored from copies of different ages. The members with the older copies
+// start first, so the group's history diverges from the newest copy.
 #include "durable_members.h"
 
 namespace quorate::blackbox {
@@ -11,8 +11,8 @@ class PutBack : public Durable {
 protected:
     std::string copy_of(std::size_t i) const { return directory(i) + "-copy"; }
     void copy(std::size_t i) const { fs::copy(directory(i), copy_of(i)); }
-    /// Members 0 and 1 go on from before what member 2 knows to be agreed. They have agreed on
-    /// something else by the time this returns.
+    /// Restarts members 0 and 1 from copies that lack entries which member 2 has committed, and
+    /// makes them commit different entries.
     void start_from_an_earlier_day(const Arguments& more = {}) {
         copy(0);
         copy(1);
@@ -31,7 +31,7 @@ protected:
         say(*members_[0], "instead");
         EXPECT_EQ(members_[0]->ask("create /later new")["ok"], true);
     }
-    /// As it is there a moment after others were told.
+    /// Expects the node at `path` to hold `data`. Polls, because the member may lag.
     static void expect_data(Member& member, const std::string& path, const std::string& data) {
         Json reply;
         for (const auto until = std::chrono::steady_clock::now() + patience;
@@ -43,7 +43,7 @@ protected:
     }
 };
 
-TEST_F(PutBack, who_holds_another_history_than_the_group_says_so_and_is_repaired) {
+TEST_F(PutBack, member_with_a_divergent_log_exits_and_can_be_repaired) {
     start_whole_group();
     say(*members_[0], "before");
     start_from_an_earlier_day();
@@ -60,7 +60,7 @@ TEST_F(PutBack, who_holds_another_history_than_the_group_says_so_and_is_repaired
     EXPECT_GT(say(back, "back"), 0u);
 }
 
-TEST_F(PutBack, an_observer_that_keeps_nothing_joins_anew) {
+TEST_F(PutBack, observer_without_a_directory_resets_and_rejoins) {
     start_whole_group();
     Member observer("o", {"--size", "3", "--role", "observer", "--seed", members_[0]->endpoint});
     EXPECT_FALSE(observer.process.await_event("joined").is_null());

@@ -1,4 +1,4 @@
-// docs/reference/command_line.md against the program: nothing undocumented, nothing invented.
+// Checks that docs/reference/command_line.md documents exactly what the program offers.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -24,7 +24,7 @@ namespace {
 using Words = std::set<std::string>;
 using Row = std::vector<std::string>;
 
-/// A table's line, `| one | two |`, where `\\|` is no end.
+/// Splits a Markdown table row into cells. An escaped pipe does not end a cell.
 Row cells_of(const std::string& line) {
     Row row;
     std::string cell;
@@ -40,7 +40,7 @@ Row cells_of(const std::string& line) {
     return row;
 }
 
-/// The rows of the tables between `heading` and the next one, without those that name columns.
+/// Returns the table rows of the section `heading`, without header rows.
 std::vector<Row> rows_below(const std::string& heading) {
     std::ifstream page(COMMAND_LINE_PAGE);
     std::vector<Row> rows;
@@ -53,7 +53,7 @@ std::vector<Row> rows_below(const std::string& heading) {
     return rows;
 }
 
-/// What stands in `backquotes`.
+/// Returns the code spans in `cell`.
 Words code_in(const std::string& cell) {
     static const std::regex code("`([^`]+)`");
     Words words;
@@ -175,8 +175,9 @@ TEST(Reference, has_every_option_and_its_default) {
     EXPECT_EQ(documented_options("quorate registry"), registry);
 }
 
-/// `name = value`, as docs/reference/configuration.md shows one of each option, in a file.
-TEST(Reference, has_an_example_of_every_option_that_is_taken_as_it_stands) {
+/// Writes the `name = value` examples of docs/reference/configuration.md to one file, and parses
+/// it.
+TEST(Reference, has_a_valid_example_of_every_option) {
     std::ifstream page(CONFIGURATION_PAGE);
     const std::regex example("\\| `([a-z-]+) = [^`]+` \\|.*");
     const std::string file = testing::TempDir() + "quorate-examples-" + std::to_string(getpid());
@@ -189,7 +190,7 @@ TEST(Reference, has_an_example_of_every_option_that_is_taken_as_it_stands) {
         if (!std::regex_match(line, match, example)) continue;
         const std::string name = match[1];
         EXPECT_EQ(left.erase("--" + name), 1u) << line;
-        // These name files, which are read.
+        // Skip the options that name files, because the parser would read them.
         const bool is_there = name != "key" && name != "authorized-keys" && name != "token-file";
         if (is_there) all << first_code(cells_of(line)) << '\n';
     }
@@ -206,12 +207,12 @@ std::vector<Event> one_of_each(std::index_sequence<I...>) {
     return {Event(std::in_place_index<I>)...};
 }
 
-/// Those that are none of the library's: as a member tells them.
+/// Runs a member to collect the fields of the events that only the executable emits.
 void take_events_of_the_executable(std::map<std::string, Words>& all) {
     Words awaited{"metrics", "registry", "node", "lock_granted", "lock_lost"};
     Process process(member_arguments("alone", {"--size", "1", "--metrics", "127.0.0.1:0"}));
     process.write("view /a\nlock /b\n");
-    // What goes with its member has no children: so this lock is never had.
+    // An ephemeral node cannot have children, so this lock fails with lock_lost.
     process.write("announce /c\nlock /c/d\n");
     process.await([&](const Json& json) {
         const std::string event = json["event"];
@@ -226,7 +227,7 @@ void take_events_of_the_executable(std::map<std::string, Words>& all) {
 
 TEST(Reference, has_every_event_with_its_fields) {
     std::vector<Event> events = one_of_each(std::make_index_sequence<std::variant_size_v<Event>>());
-    // Some fields are there only where they mean something.
+    // Add variants that include the optional fields.
     Message message;
     message.ordered = message.from_leader = true;
     MessageToMember direct;
@@ -255,11 +256,11 @@ TEST(Reference, has_every_event_with_its_fields) {
     EXPECT_EQ(documented, all);
 }
 
-TEST(Reference, has_all_that_registry_does) {
+TEST(Reference, has_every_registry_operation) {
     Words all;
     std::istringstream help(apps::registry_help());
     for (std::string line; std::getline(help, line);) {
-        const std::string form = line.substr(2);  // and two blanks behind it
+        const std::string form = line.substr(2);  // skip the indent; two spaces end the form
         all.insert(form.substr(0, form.find("  ")));
     }
     EXPECT_EQ(first_cells("Registry operations"), all);
@@ -276,7 +277,7 @@ Words fields_below(const std::string& heading) {
     return fields;
 }
 
-TEST(Reference, has_all_that_inspect_tells) {
+TEST(Reference, has_every_field_of_inspect) {
     const auto folder =
         std::filesystem::temp_directory_path() / ("quorate-reference-" + std::to_string(getpid()));
     {
@@ -302,7 +303,7 @@ TEST(Reference, has_every_error) {
     Words all;
     for (int code = 0; code <= static_cast<int>(ErrorCode::unusable_data); ++code) {
         const auto error = static_cast<ErrorCode>(code);
-        // Told by an exit status, not by a reply.
+        // These are reported by an exit status, never in a reply.
         if (error == ErrorCode::no_answer || error == ErrorCode::not_permitted ||
             error == ErrorCode::unusable_data) {
             continue;
@@ -312,7 +313,7 @@ TEST(Reference, has_every_error) {
     EXPECT_EQ(first_cells("Errors"), all);
 }
 
-TEST(Reference, has_every_command_with_what_its_reply_has) {
+TEST(Reference, has_every_command_with_its_reply_fields) {
     std::map<std::string, Words> documented;
     Words forms;
     for (const Row& row : rows_below("Commands")) {
@@ -356,7 +357,7 @@ TEST(Reference, has_every_command_with_what_its_reply_has) {
     const Json question = group[0].process.await_event("question");
     group[0].write_command("answer " + question["question"].get<std::string>().substr(0, 12) +
                            " t");
-    // The one who asks and the one who answers are told in any order.
+    // The replies to `ask` and `answer` arrive in either order.
     std::map<std::uint64_t, Json> both;
     group[0].process.await([&](const Json& json) {
         if (json["event"] == "reply") both[json["seq"]] = json;

@@ -1,5 +1,4 @@
-// `quorate registry import`, and what it does beside making and changing: it trims, and says first
-// what it would do.
+// `quorate registry import`: --trim, --dry-run and error reporting.
 #include <gtest/gtest.h>
 
 #include "group_of_members.h"
@@ -7,7 +6,7 @@
 namespace quorate::blackbox {
 namespace {
 
-/// What `quorate registry` says of a member's group.
+/// Runs `quorate registry` against `member`, expects success, and returns its output.
 std::string registry_of(const Member& member, Arguments words, const std::string& input = "") {
     words.insert(words.begin(), {"registry", "--connect", member.endpoint});
     const Ended ended = run(words, input);
@@ -20,7 +19,7 @@ constexpr const char* plan = R"({"path": "/web"}
 {"path": "/web/b/c", "data": "2"}
 )";
 
-TEST(RegistryImport, trims_what_is_below_the_nodes_of_the_input) {
+TEST(RegistryImport, trim_removes_unlisted_descendants_of_imported_nodes) {
     GroupOfMembers group(1);
     const Member& member = group[0];
     for (const char* path : {"/other/x", "/web/a/old/older", "/web/b/old", "/web/used/old"}) {
@@ -50,7 +49,7 @@ TEST(RegistryImport, trims_what_is_below_the_nodes_of_the_input) {
     EXPECT_EQ(registry_of(member, {"import", "--trim", "--dry-run"}, plan), "");
 }
 
-TEST(RegistryImport, trims_nothing_where_the_input_is_none) {
+TEST(RegistryImport, trim_removes_nothing_for_empty_or_invalid_input) {
     GroupOfMembers group(1);
     EXPECT_EQ(group[0].ask("create --parents /web/a")["ok"], true);
     EXPECT_EQ(registry_of(group[0], {"import", "--trim"}, ""),
@@ -62,7 +61,7 @@ TEST(RegistryImport, trims_nothing_where_the_input_is_none) {
     EXPECT_EQ(registry_of(group[0], {"tree"}), "/\n/web\n/web/a\n");
 }
 
-TEST(RegistryImport, says_in_which_line_a_node_can_not_be) {
+TEST(RegistryImport, reports_the_line_of_an_invalid_node) {
     GroupOfMembers group(1);
     const std::string good = "{\"path\": \"/a\"}\n";
     const std::string too_long =
@@ -83,7 +82,7 @@ std::string many_nodes(int count) {
     return lines;
 }
 
-TEST(RegistryImport, changes_nothing_where_the_input_ends_in_the_middle) {
+TEST(RegistryImport, changes_nothing_if_the_input_is_truncated) {
     GroupOfMembers group(1);
     std::string cut = many_nodes(1200);
     cut.resize(cut.size() - 5);
@@ -93,7 +92,7 @@ TEST(RegistryImport, changes_nothing_where_the_input_ends_in_the_middle) {
     EXPECT_EQ(registry_of(group[0], {"tree"}), "/\n");
 }
 
-TEST(RegistryImport, says_how_far_it_got) {
+TEST(RegistryImport, reports_the_applied_count_after_a_partial_failure) {
     GroupOfMembers group(1);
     EXPECT_EQ(group[0].ask("create --ephemeral /here")["ok"], true);
     const Ended ended = run({"registry", "--connect", group[0].endpoint, "import"},
@@ -103,9 +102,9 @@ TEST(RegistryImport, says_how_far_it_got) {
         << ended.errors;
 }
 
-TEST(RegistryImport, reads_an_export_that_was_saved_again) {
+TEST(RegistryImport, accepts_utf16_crlf_and_blank_lines) {
     GroupOfMembers group(1);
-    std::string saved = "\xFF\xFE";  // UTF-16, CRLF, blank lines, and no end of the last one
+    std::string saved = "\xFF\xFE";  // UTF-16, CRLF, blank lines and no final newline
     for (const char c : std::string("{\"path\": \"/web\", \"data\": \"\"}\r\n"
                                     "{\"path\": \"/web/a\", \"data\": \"1\"}\r\n\r\n \r\n"
                                     "{\"path\": \"/web/b\", \"data\": \"2\"}")) {

@@ -1,4 +1,4 @@
-// The registry by commands: processes that share named data.
+// The registry commands of `quorate member`.
 #include <map>
 
 #include "group_of_members.h"
@@ -34,7 +34,7 @@ TEST(Registry, is_shared_by_processes) {
     EXPECT_EQ(gone["exists"], true) << "what was made on the way stays: " << gone;
 }
 
-TEST(Registry, says_of_each_part_of_a_transaction_what_became_of_it) {
+TEST(Registry, reports_the_outcome_of_each_part_of_a_transaction) {
     GroupOfMembers group(1);
     Member& member = group[0];
     EXPECT_EQ(member.ask("create /a 1")["ok"], true);
@@ -59,7 +59,7 @@ TEST(Registry, says_of_each_part_of_a_transaction_what_became_of_it) {
     EXPECT_EQ(member.ask("get /b")["data"], Json({{"base64", "/w=="}}));
 }
 
-/// The replies to commands that are written at once, by number.
+/// Writes all `lines` at once, and returns the replies keyed by line number.
 std::map<std::uint64_t, Json> replies_to(Member& member, const std::string& lines) {
     const auto count = static_cast<std::size_t>(std::count(lines.begin(), lines.end(), '\n'));
     const std::uint64_t before = member.commands;
@@ -73,7 +73,7 @@ std::map<std::uint64_t, Json> replies_to(Member& member, const std::string& line
     return replies;
 }
 
-TEST(Registry, shows_what_earlier_lines_have_written) {
+TEST(Registry, pipelined_reads_see_earlier_writes) {
     GroupOfMembers group(3);
     Member& member = group.follower();
     auto replies = replies_to(member,
@@ -88,12 +88,12 @@ TEST(Registry, shows_what_earlier_lines_have_written) {
     EXPECT_EQ(replies[2]["data"], "y") << "it was decided before: " << replies[2];
 }
 
-TEST(Registry, shows_it_also_where_the_input_ends_at_once) {
+TEST(Registry, pipelined_read_sees_the_write_even_if_input_ends_at_once) {
     const Ended ended = run(member_arguments("alone", {"--size", "1"}), "create /a x\nget /a\n");
     EXPECT_NE(ended.output.find(R"("ok":true,"data":"x")"), std::string::npos) << ended.output;
 }
 
-TEST(Registry, removes_a_node_with_all_below_it) {
+TEST(Registry, removes_a_subtree_recursively) {
     GroupOfMembers group(1);
     Member& member = group[0];
     EXPECT_EQ(member.ask("create --parents /web/a/b")["ok"], true);
@@ -103,13 +103,13 @@ TEST(Registry, removes_a_node_with_all_below_it) {
     EXPECT_EQ(member.ask("remove --recursive /web")["error"], "no_node");
 }
 
-TEST(Registry, says_where_there_is_none) {
+TEST(Registry, is_unavailable_in_a_membership_group) {
     Member alone("alone", {"--kind", "membership"});
     EXPECT_EQ(alone.ask("get /a")["error"], "not_coordinated");
     EXPECT_EQ(alone.ask("view /a")["error"], "not_coordinated");
 }
 
-TEST(Registry, tells_of_a_node_as_long_as_it_is_viewed) {
+TEST(Registry, reports_node_changes_until_unview) {
     GroupOfMembers group(1);
     Member& member = group[0];
     for (const char* path : {"/web", "/web/z", "/web/a", "/web/m"}) {
@@ -126,7 +126,7 @@ TEST(Registry, tells_of_a_node_as_long_as_it_is_viewed) {
     EXPECT_EQ(next["path"], "/web/a") << next;
 }
 
-TEST(Registry, names_only_what_came_and_went_where_that_is_asked_for) {
+TEST(Registry, view_changes_omits_the_full_child_list) {
     GroupOfMembers group(1);
     Member& member = group[0];
     for (const char* path : {"/web", "/web/a"}) {
@@ -140,7 +140,7 @@ TEST(Registry, names_only_what_came_and_went_where_that_is_asked_for) {
     EXPECT_EQ(member.ask("view --all /web")["error"], "bad_command");
 }
 
-TEST(Registry, refuses_a_lock_that_nobody_could_queue_for) {
+TEST(Registry, rejects_a_lock_path_too_long_for_its_queue_nodes) {
     GroupOfMembers group(1);
     const Json reply = group[0].ask("lock /" + std::string(4090, 'x'));
     EXPECT_EQ(reply["error"], "bad_command") << reply;
@@ -152,7 +152,7 @@ Json await_session(Member& member, const char* session) {
     });
 }
 
-TEST(Registry, is_there_again_after_the_group_began_anew) {
+TEST(Registry, restores_presences_and_views_after_a_group_reset) {
     GroupOfMembers group(3, {"--refound-after-ms", "2000"});
     Member& last = group.follower();
     EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
@@ -176,7 +176,7 @@ TEST(Registry, is_there_again_after_the_group_began_anew) {
     EXPECT_EQ(kept["data"], "2") << "its view goes on: " << kept;
 }
 
-TEST(Registry, is_there_again_for_a_member_that_was_taken_for_lost) {
+TEST(Registry, restores_presences_and_data_after_an_eviction) {
     GroupOfMembers group(3);
     Member& stopped = group.follower();
     Member& other = group.leader();
@@ -203,7 +203,7 @@ Json await_about(Member& member, const char* event, const char* path) {
         [&](const Json& json) { return json["event"] == event && json["path"] == path; });
 }
 
-TEST(Registry, hands_the_lock_of_a_killed_process_on) {
+TEST(Registry, grants_a_killed_holders_lock_to_the_next_waiter) {
     GroupOfMembers group(3);
     Member& holder = group.follower();
     Member& next = group.leader();
@@ -217,7 +217,7 @@ TEST(Registry, hands_the_lock_of_a_killed_process_on) {
     EXPECT_EQ(next.ask("unlock /disk")["ok"], true);
 }
 
-TEST(Registry, has_removed_what_was_withdrawn_or_unlocked_when_it_says_so) {
+TEST(Registry, withdraw_and_unlock_reply_after_the_node_is_removed) {
     GroupOfMembers group(3);
     Member& member = group.follower();
     EXPECT_EQ(member.ask("announce /web/here")["ok"], true);
@@ -233,7 +233,7 @@ TEST(Registry, has_removed_what_was_withdrawn_or_unlocked_when_it_says_so) {
     EXPECT_EQ(member.ask("get /disk")["children"], Json::array());
 }
 
-TEST(Registry, says_that_a_presence_is_there_only_when_it_is) {
+TEST(Registry, announce_replies_only_once_the_node_exists) {
     Member first("first", {"--size", "2"});
     first.write_command("announce /here 7");
     Member second("second", {"--size", "2", "--seed", first.endpoint});
@@ -242,14 +242,14 @@ TEST(Registry, says_that_a_presence_is_there_only_when_it_is) {
     EXPECT_EQ(first.ask("get /here")["data"], "7");
 }
 
-TEST(Registry, says_in_time_that_a_presence_can_not_be_there_yet) {
+TEST(Registry, announce_fails_without_a_quorum) {
     Member alone("alone", {"--size", "2"});
     const Json reply = alone.ask("announce /here 7");
     EXPECT_EQ(reply["error"], "no_quorum") << reply;
     EXPECT_EQ(alone.ask("withdraw /here")["ok"], true);
 }
 
-TEST(Registry, takes_the_lock_from_a_process_that_is_stopped) {
+TEST(Registry, revokes_the_lock_of_a_paused_process) {
     GroupOfMembers group(3);
     Member& holder = group.follower();
     Member& next = group.leader();
@@ -262,7 +262,7 @@ TEST(Registry, takes_the_lock_from_a_process_that_is_stopped) {
     await_about(holder, "lock_lost", "/disk");
 }
 
-TEST(Registry, has_presences_that_go_with_their_process) {
+TEST(Registry, waiting_presence_takes_over_when_the_owner_is_killed) {
     GroupOfMembers group(3);
     Member& server = group.follower();
     Member& other = group.leader();

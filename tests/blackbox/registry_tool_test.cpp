@@ -1,4 +1,4 @@
-// `quorate registry`: the named data of a running member's group, from outside.
+// `quorate registry` reads and writes a group's registry through a running member.
 #include <gtest/gtest.h>
 
 #include "group_of_members.h"
@@ -7,7 +7,7 @@
 namespace quorate::blackbox {
 namespace {
 
-/// `quorate registry`, asked of one member.
+/// Runs `quorate registry` against one member.
 struct Tool {
     const Member& member;
 
@@ -22,7 +22,7 @@ struct Tool {
     }
 };
 
-TEST(RegistryTool, reads_and_changes_what_a_group_holds) {
+TEST(RegistryTool, reads_and_writes_nodes) {
     GroupOfMembers group(3);
     const Tool one{group.leader()};
     const Tool other{group.follower()};
@@ -40,7 +40,7 @@ TEST(RegistryTool, reads_and_changes_what_a_group_holds) {
     EXPECT_EQ(one({"tree"}), "/\n/web\n/web/one  -1\n");
 }
 
-TEST(RegistryTool, says_why_not) {
+TEST(RegistryTool, reports_errors_with_a_reason_and_an_exit_status) {
     GroupOfMembers group(1);
     const Tool tool{group[0]};
     const auto refused = [&](const Arguments& words, const std::string& why) {
@@ -57,7 +57,7 @@ TEST(RegistryTool, says_why_not) {
     EXPECT_EQ(refused({}, "missing operation"), 64);
 }
 
-TEST(RegistryTool, changes_nothing_where_an_option_does_not_fit) {
+TEST(RegistryTool, rejects_an_inapplicable_option_without_changes) {
     GroupOfMembers group(1);
     const Tool tool{group[0]};
     tool({"create", "/x", "a"});
@@ -67,7 +67,7 @@ TEST(RegistryTool, changes_nothing_where_an_option_does_not_fit) {
     EXPECT_EQ(tool({"tree"}), "/\n/x  a\n");
 }
 
-TEST(RegistryTool, removes_a_node_with_all_below_it) {
+TEST(RegistryTool, removes_a_subtree_recursively) {
     GroupOfMembers group(1);
     const Tool tool{group[0]};
     std::string transaction = R"(transaction [{"do": "create", "path": "/web"})";
@@ -88,18 +88,18 @@ TEST(RegistryTool, removes_a_node_with_all_below_it) {
     EXPECT_EQ(tool({"tree"}), "/\n");
 }
 
-TEST(RegistryTool, tells_a_terminal_nothing) {
+TEST(RegistryTool, escapes_terminal_control_characters) {
     GroupOfMembers group(1);
     EXPECT_EQ(group[0].ask("create /red \x1b[31mred")["ok"], true);
     EXPECT_EQ(Tool{group[0]}({"tree"}), "/\n/red  \\x1b[31mred\n");
 }
 
-TEST(RegistryTool, takes_a_whole_registry_elsewhere) {
+TEST(RegistryTool, export_and_import_copy_all_persistent_nodes) {
     GroupOfMembers group(1);
     GroupOfMembers empty(1);
     const Tool from{group[0]};
     const Tool to{empty[0]};
-    // More than one answer holds.
+    // Create more nodes than fit in one response.
     std::string transaction = "transaction [";
     for (int i = 0; i < 1000; ++i) {
         transaction += std::string(i == 0 ? "" : ", ") +
@@ -129,12 +129,12 @@ TEST(RegistryTool, watches_a_node) {
     EXPECT_EQ(watcher.await_event("node")["left"], Json::array({"one"}));
 }
 
-TEST(RegistryTool, is_not_needed_to_see_what_changes) {
+TEST(RegistryTool, quorate_watch_also_reports_node_changes) {
     GroupOfMembers group(1);
     EXPECT_EQ(group[0].ask("create /web one")["ok"], true);
     Process watcher({"watch", "--json", "--connect", group[0].endpoint});
     EXPECT_FALSE(watcher.await_event("watching").is_null());
-    // What changes before its first look at the nodes is how it found them.
+    // Repeat the write, because changes before the watcher's first poll are not reported.
     Json changed;
     for (int i = 0; changed.is_null() && i < 20; ++i) {
         EXPECT_EQ(group[0].ask("set /web two")["ok"], true);

@@ -1,4 +1,4 @@
-// Another timing for a group that runs, through the log.
+// The retime command changes a running group's timing through the log.
 #include <gtest/gtest.h>
 
 #include "durable_members.h"
@@ -16,7 +16,7 @@ bool goes_by_slower_timing(const Json& status) {
                                                           {"peer_timeout_ms", 4000}};
 }
 
-TEST(Retime, reaches_all_members_and_disturbs_nobody) {
+TEST(Retime, reaches_all_members_without_disruption) {
     GroupOfMembers group(3, calm_timing());
     Watch watch(group);
     ASSERT_EQ(watch.ask(group.follower(), slower_timing)["ok"], true);
@@ -37,7 +37,7 @@ TEST(Retime, makes_a_group_evict_by_the_new_timing) {
     EXPECT_EQ(group.leader().process.await_event("member_left")["id"], group.follower().id);
 }
 
-TEST(Retime, lets_in_who_starts_with_another_timing_from_then_on) {
+TEST(Retime, lets_members_with_another_timing_join_afterwards) {
     GroupOfMembers group(3, calm_timing());
     group.follower().process.kill();
     const Arguments usual{"--size", "3", "--seed", group.leader().endpoint};
@@ -49,7 +49,7 @@ TEST(Retime, lets_in_who_starts_with_another_timing_from_then_on) {
     EXPECT_TRUE(goes_by_slower_timing(late.status()));
 }
 
-TEST(Retime, says_what_is_wrong_with_a_timing) {
+TEST(Retime, rejects_an_invalid_timing_with_a_reason) {
     GroupOfMembers group(1);
     for (const auto& [line, words] : std::map<std::string, std::string>{
              {"retime", "four increasing times"},
@@ -66,7 +66,7 @@ TEST(Retime, says_what_is_wrong_with_a_timing) {
     EXPECT_EQ(group[0].status()["timing"]["election_min_ms"], 150);
 }
 
-TEST_F(Durable, a_group_comes_back_with_the_timing_that_it_was_changed_to) {
+TEST_F(Durable, retime_survives_a_group_restart) {
     start_whole_group(calm_timing());
     ASSERT_EQ(members_[0]->ask(slower_timing)["ok"], true);
     kill_all();

@@ -1,5 +1,5 @@
-// examples/rolling_restart.sh, as docs/how-to/operation.md shows it, on a group that is written to
-// all the while.
+// Runs examples/rolling_restart.sh, as shown in docs/how-to/operation.md, on a group under
+// continuous writes.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -14,7 +14,8 @@
 namespace quorate::blackbox {
 namespace {
 
-/// Writes ordered messages to the group as fast as it takes them. It has no seat, and stays.
+/// Sends ordered messages as fast as the group accepts them, through an observer that is never
+/// restarted.
 class Writer {
 public:
     explicit Writer(Member& member) : member_(member), thread_([this] { write(); }) {}
@@ -23,7 +24,7 @@ public:
         stopped_ = true;
         if (thread_.joinable()) thread_.join();
     }
-    /// After stop().
+    /// Checks that each acknowledged message arrived once and in order. Call stop() first.
     void expect_nothing_lost() const {
         EXPECT_EQ(resets_, 0) << "the group has forgotten what it had agreed on";
         EXPECT_GT(taken_.size(), 100u);
@@ -45,7 +46,7 @@ private:
             int answered = 0;
             const bool all_answered = listen_until([&](const Json& json) {
                 if (json["event"] != "reply") return false;
-                // The leader may have gone before it could say what became of a message.
+                // A message can fail if the leader stops before it reports the outcome.
                 const auto number = static_cast<int>(json["seq"].get<std::uint64_t>() - before) - 1;
                 if (json["ok"] == true) taken_.push_back(next + number);
                 return ++answered == batch;
@@ -53,7 +54,7 @@ private:
             EXPECT_TRUE(all_answered);
             if (!all_answered) return;
         }
-        // A message may come behind the reply that it was taken.
+        // A message may be delivered after its acknowledgement.
         const auto last = [&](const Json&) { return heard_.back() >= taken_.back(); };
         if (heard_.back() < taken_.back()) listen_until(last);
     }
@@ -70,14 +71,15 @@ private:
     }
 
     Member& member_;
-    std::vector<int> taken_;  ///< by the group, as it said
+    std::vector<int> taken_;  ///< the acknowledged messages
     std::vector<int> heard_;
     int resets_ = 0;
     std::atomic<bool> stopped_ = false;
     std::thread thread_;
 };
 
-/// Runs the script on `endpoints`; it asks for a restart by a line, and waits for an answer.
+/// Returns the script's command for `endpoints`. For each restart, it prints the endpoint and waits
+/// for a line on stdin.
 Process::Program rolling_restart(const Arguments& endpoints, const std::string& patience = "60") {
     const std::string quorate = std::filesystem::path(QUORATE_EXECUTABLE).parent_path();
     const std::string command = "PATH=" + quorate + ":$PATH PATIENCE_S=" + patience +
@@ -87,7 +89,7 @@ Process::Program rolling_restart(const Arguments& endpoints, const std::string& 
     return {.path = "/bin/sh", .arguments = arguments};
 }
 
-/// Every other member is killed instead of asked to leave.
+/// The restarts alternate between SIGTERM and SIGKILL.
 TEST(RollingRestart, of_twenty_members_under_load_loses_no_ordered_message) {
     GroupOfMembers group(3);
     Arguments endpoints;
@@ -127,7 +129,7 @@ TEST(RollingRestart, of_twenty_members_under_load_loses_no_ordered_message) {
     RecordProperty("messages", static_cast<int>(writer.taken()));
 }
 
-TEST(RollingRestart, leaves_a_group_alone_that_can_spare_nobody) {
+TEST(RollingRestart, refuses_a_group_that_tolerates_no_failure) {
     GroupOfMembers group(2);
     Process script(rolling_restart({group[0].endpoint}, "1"));
     EXPECT_EQ(script.await_exit(), 1);

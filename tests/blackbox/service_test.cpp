@@ -1,5 +1,5 @@
-// A member as a service: what it tells the manager that started it. The test plays the manager's
-// part, with a socket of its own.
+// The sd_notify messages of a member that runs as a service. The test receives them in place of
+// systemd.
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -41,14 +41,15 @@ public:
         return {.path = "/usr/bin/env", .arguments = std::move(environment)};
     }
 
-    /// Waits until it is told `part`. Everything that it was told goes into told().
+    /// Waits for a notification that contains `part`, and appends all notifications to told().
+    /// Returns false on timeout.
     bool await(const std::string& part) {
         pollfd fd{socket_, POLLIN, 0};
         while (poll(&fd, 1, static_cast<int>(patience.count())) > 0) {
             char bytes[4096];
             const ssize_t size = recv(socket_, bytes, sizeof bytes, MSG_TRUNC);
             if (size < 0) return false;
-            if (static_cast<std::size_t>(size) > sizeof bytes) continue;  // as systemd has it
+            if (static_cast<std::size_t>(size) > sizeof bytes) continue;  // systemd drops it too
             const std::string state(bytes, static_cast<std::size_t>(size));
             told_ += state;
             if (state.find(part) != std::string::npos) return true;
@@ -69,7 +70,7 @@ std::string own_address() {
     return "@quorate-test-" + std::to_string(getpid());
 }
 
-TEST(Service, is_ready_when_the_member_is_in_and_says_who_leads) {
+TEST(Service, is_ready_after_joining_and_reports_the_leader) {
     const Keys folder;
     ManagerOfTheTest manager(folder.file("notify"));
     Process service(manager.start(member_arguments("service", {"--size", "2"})));
@@ -86,7 +87,7 @@ TEST(Service, is_ready_when_the_member_is_in_and_says_who_leads) {
         << manager.told();
 }
 
-TEST(Service, of_several_groups_is_ready_when_it_is_in_all_of_them) {
+TEST(Service, is_ready_only_after_joining_all_its_groups) {
     const Keys folder;
     const std::string config = folder.file("relay-7.conf");
     std::ofstream(config) << "name = relay-7\nbeacon = off\njson = true\n[test.A]\nsize = 1\n"
@@ -108,7 +109,7 @@ TEST(Service, of_several_groups_is_ready_when_it_is_in_all_of_them) {
     EXPECT_TRUE(manager.await("READY=1\n")) << manager.told();
 }
 
-TEST(Service, of_many_groups_is_ready_and_its_status_line_ends_with_a_whole_character) {
+TEST(Service, truncates_a_long_status_at_a_character_boundary) {
     const Keys folder;
     const std::string config = folder.file("relay-7.conf");
     std::string name;
@@ -128,7 +129,7 @@ TEST(Service, of_many_groups_is_ready_and_its_status_line_ends_with_a_whole_char
     EXPECT_TRUE(manager.was_told("READY=1\n") || manager.await("READY=1\n"));
 }
 
-TEST(Service, says_that_it_stops) {
+TEST(Service, sends_stopping_on_leave_and_on_sigterm) {
     for (const bool told : {false, true}) {
         ManagerOfTheTest manager(own_address());
         Process service(manager.start(member_arguments("service", {"--size", "1"})));
@@ -140,14 +141,14 @@ TEST(Service, says_that_it_stops) {
     }
 }
 
-TEST(Service, gives_signs_of_life_to_a_manager_that_wants_them) {
+TEST(Service, sends_watchdog_keepalives_if_enabled) {
     ManagerOfTheTest manager(own_address());
     Process service(
         manager.start(member_arguments("service", {"--size", "1"}), {"WATCHDOG_USEC=400000"}));
     for (int i = 0; i < 3; ++i) EXPECT_TRUE(manager.await("WATCHDOG=1\n")) << manager.told();
 }
 
-TEST(Service, gives_no_signs_of_life_that_are_another_process_s) {
+TEST(Service, sends_no_keepalives_if_watchdog_pid_is_another_process) {
     ManagerOfTheTest manager(own_address());
     Process service(manager.start(member_arguments("service", {"--size", "1"}),
                                   {"WATCHDOG_USEC=1000", "WATCHDOG_PID=1"}));
@@ -157,7 +158,7 @@ TEST(Service, gives_no_signs_of_life_that_are_another_process_s) {
     EXPECT_FALSE(manager.was_told("WATCHDOG=1")) << manager.told();
 }
 
-TEST(Service, whose_manager_is_gone_says_so_and_goes_on) {
+TEST(Service, reports_a_missing_notify_socket_and_keeps_running) {
     Process service(Process::Program{
         .path = "/usr/bin/env",
         .arguments = {"NOTIFY_SOCKET=/nonexistent/notify", QUORATE_EXECUTABLE, "member", "--group",
@@ -166,7 +167,7 @@ TEST(Service, whose_manager_is_gone_says_so_and_goes_on) {
     EXPECT_TRUE(service.await_error("/nonexistent/notify"));
 }
 
-/// The command of the unit file that is installed, with another path for its configuration.
+/// Returns the arguments of the unit file's ExecStart, with `config` as the configuration file.
 Arguments command_of_the_unit(const std::string& config) {
     std::ifstream unit(QUORATE_UNIT);
     for (std::string line; std::getline(unit, line);) {
@@ -181,7 +182,7 @@ Arguments command_of_the_unit(const std::string& config) {
     return {};
 }
 
-TEST(Service, runs_by_the_unit_file_without_an_input) {
+TEST(Service, runs_the_unit_files_command_with_stdin_closed) {
     const Keys folder;
     const std::string config = folder.file("relay-7.conf");
     std::ofstream(config) << "group = test.A\nname = relay-7\nsize = 1\nbeacon = off\n";

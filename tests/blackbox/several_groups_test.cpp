@@ -1,4 +1,4 @@
-// One process in several groups, as its configuration file says, also when that is read again.
+// One process joins the groups in its configuration file, and follows the file on a reload.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -13,7 +13,7 @@ namespace {
 
 class SeveralGroups : public testing::Test {
 protected:
-    /// Writes the file anew, whole.
+    /// Creates or overwrites the configuration file of `name`, and returns its path.
     std::string save(const std::string& name, const std::string& sections) const {
         const std::string file = folder_.file(name + ".conf");
         std::ofstream(file) << "name = " << name << "\njson = true\nbeacon = off\n" << sections;
@@ -27,7 +27,8 @@ protected:
         process.write_line(command);
         return process.await_event("reply");
     }
-    /// That event of so many groups, by group, in whichever order they tell it.
+    /// Waits for `event` from `groups` different groups in any order, and returns the events by
+    /// group.
     static std::map<std::string, Json> one_of_each(Process& process, const std::string& event,
                                                    std::size_t groups) {
         std::map<std::string, Json> told;
@@ -49,7 +50,7 @@ protected:
     const Keys folder_;
 };
 
-TEST_F(SeveralGroups, are_those_of_the_file_and_commands_say_which) {
+TEST_F(SeveralGroups, are_joined_from_the_file_and_addressed_by_a_command_prefix) {
     Process left({"member", "--config", save("left", "size = 2\n[feeder.A]\n[plant.A]\n")});
     auto at = endpoints_of(left, 2);
     Process right({"member", "--config",
@@ -80,7 +81,7 @@ TEST_F(SeveralGroups, are_those_of_the_file_and_commands_say_which) {
     EXPECT_EQ(right.await_exit(), 0);
 }
 
-TEST_F(SeveralGroups, share_the_port_of_the_file_also_when_it_is_read_again) {
+TEST_F(SeveralGroups, share_one_port_across_a_reload) {
     const std::string left_port = endpoint_at(free_port(SOCK_STREAM));
     const std::string above = "size = 2\nlisten = " + left_port + "\n";
     Process left({"member", "--config", save("left", above + "[feeder.A]\n[plant.A]\n")});
@@ -101,7 +102,7 @@ TEST_F(SeveralGroups, share_the_port_of_the_file_also_when_it_is_read_again) {
     }
 }
 
-TEST_F(SeveralGroups, stay_where_the_file_only_follows_a_retime) {
+TEST_F(SeveralGroups, are_not_rejoined_if_a_reload_only_matches_a_retime) {
     Process relay({"member", "--config", save("relay", "size = 1\n[same.A]\n[other.A]\n")});
     one_of_each(relay, "leader_elected", 2);
     ASSERT_EQ(ask(relay, "@same.A retime 250 1000 2000 5000")["ok"], true);
@@ -112,7 +113,7 @@ TEST_F(SeveralGroups, stay_where_the_file_only_follows_a_retime) {
     EXPECT_EQ(ask(relay, "@same.A status")["id"], before["id"]);
 }
 
-TEST_F(SeveralGroups, may_refuse_a_member_each_for_itself) {
+TEST_F(SeveralGroups, refusal_by_one_group_does_not_affect_the_others) {
     Process left({"member", "--config", save("left", "size = 1\n[feeder.A]\n[plant.A]\n")});
     auto at = endpoints_of(left, 2);
     Process right({"member", "--config",
@@ -125,7 +126,7 @@ TEST_F(SeveralGroups, may_refuse_a_member_each_for_itself) {
     EXPECT_EQ(right.await_exit(), 77);
 }
 
-TEST_F(SeveralGroups, change_with_the_file_when_it_is_read_again) {
+TEST_F(SeveralGroups, reload_joins_leaves_or_restarts_only_changed_groups) {
     const std::string file = save("relay", "size = 1\n[same.A]\n[gone.A]\n[other.A]\n");
     Process relay({"member", "--config", file, "--hold"});
     one_of_each(relay, "started", 3);
@@ -134,7 +135,7 @@ TEST_F(SeveralGroups, change_with_the_file_when_it_is_read_again) {
     relay.send_signal(SIGUSR1);
     const std::map<std::string, std::string> wanted{
         {"gone.A", "left"}, {"new.A", "started"}, {"other.A", "started"}};
-    std::map<std::string, std::string> last;  // that was told of each group's coming and going
+    std::map<std::string, std::string> last;  // each group's latest "started" or "left" event
     relay.await([&](const Json& json) {
         if (json["event"] == "started" || json["event"] == "left") {
             last[json["group"]] = json["event"];
@@ -152,7 +153,7 @@ TEST_F(SeveralGroups, change_with_the_file_when_it_is_read_again) {
     EXPECT_EQ(relay.await_exit(), 0);
 }
 
-TEST_F(SeveralGroups, are_one_if_the_command_line_chooses_it) {
+TEST_F(SeveralGroups, group_option_selects_one_section) {
     const std::string file = save("relay", "size = 1\n[feeder.A]\n[plant.A]\n");
     Process relay({"member", "--config", file, "--group", "plant.A"});
     EXPECT_EQ(relay.await_event("started")["group"], "plant.A");
@@ -162,7 +163,7 @@ TEST_F(SeveralGroups, are_one_if_the_command_line_chooses_it) {
     EXPECT_NE(none.errors.find("--group"), std::string::npos) << none.errors;
 }
 
-TEST_F(SeveralGroups, are_each_looked_at_by_the_doctor) {
+TEST_F(SeveralGroups, doctor_checks_each_group) {
     const std::string file =
         save("relay", "[feeder.A]\n[plant.A]\nlisten = tcp://192.0.2.1:5600\n");
     Process doctor({"doctor", "--config", file});

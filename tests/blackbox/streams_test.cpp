@@ -1,4 +1,4 @@
-// A member on a shell's terminal, and one whose output can't be written: it stays in its group.
+// A member's standard streams: terminals, job control, and output that cannot be written.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -16,7 +16,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The command line of a member of a group of two, that is found at `port`.
+/// Returns the shell command for a member of a group of two that listens on `port`.
 std::string first_of_two(std::uint16_t port, const std::string& more = "") {
     return std::string(QUORATE_EXECUTABLE) +
            " member --group test.A --name first --size 2 --beacon off --json --listen " +
@@ -31,7 +31,7 @@ Process::Program shell(const std::string& script) {
     return {.path = "/bin/sh", .arguments = {"-c", script}};
 }
 
-TEST(Terminal, a_member_says_what_it_waits_for_and_what_to_type) {
+TEST(Terminal, member_prints_startup_hints) {
     Terminal terminal(QUORATE_EXECUTABLE " member --group test.A --size 5 --beacon off");
     ASSERT_TRUE(terminal.shows("started"));
     ASSERT_TRUE(terminal.shows("Waiting for other members: test.A needs 3 of its 5 members"));
@@ -40,7 +40,7 @@ TEST(Terminal, a_member_says_what_it_waits_for_and_what_to_type) {
     EXPECT_TRUE(terminal.shows("request-vote"));
 }
 
-TEST(Terminal, a_member_in_the_background_is_not_stopped_by_a_key) {
+TEST(Terminal, background_member_is_not_stopped_by_typed_input) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Terminal terminal(first_of_two(port) + " & sleep 60");
     ASSERT_TRUE(terminal.shows("\"started\""));
@@ -50,7 +50,7 @@ TEST(Terminal, a_member_in_the_background_is_not_stopped_by_a_key) {
     EXPECT_TRUE(terminal.shows("\"leader_elected\""));
 }
 
-TEST(Terminal, a_member_that_comes_to_the_foreground_takes_commands) {
+TEST(Terminal, member_reads_commands_after_moving_to_the_foreground) {
     Terminal terminal(first_of_two(free_port(SOCK_STREAM)) + " & read line; fg");
     ASSERT_TRUE(terminal.shows("\"started\""));
     terminal.type("for the shell\n");
@@ -61,30 +61,30 @@ TEST(Terminal, a_member_that_comes_to_the_foreground_takes_commands) {
     EXPECT_TRUE(terminal.shows("\"left\""));
 }
 
-TEST(Terminal, whoever_closes_it_makes_its_members_leave) {
+TEST(Terminal, hangup_makes_the_member_leave) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Terminal terminal("exec " + first_of_two(port, "--hold"));
     Member second("second", second_of_two(port));
-    // By the votes of both: so both are in.
+    // An election needs both votes, so both members have joined.
     EXPECT_FALSE(second.process.await_event("leader_elected").is_null());
     terminal.hang_up();
     EXPECT_EQ(second.process.await_event("member_left").value("reason", ""), "left");
 }
 
-TEST(Terminal, that_nobody_reads_does_not_hold_up_the_end) {
+TEST(Terminal, unread_output_does_not_block_leaving) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     const std::string flood = "yes status | head -n 100000 | ";
     Terminal terminal(flood + first_of_two(port) + " & read line; kill %1; wait");
     Member second("second", second_of_two(port));
     EXPECT_FALSE(second.process.await_event("joined").is_null());
-    // What it says fills the terminal, and nobody looks.
+    // Let the unread output fill the terminal's buffer.
     EXPECT_EQ(second.process.await_exit(milliseconds(1000)), std::nullopt);
     terminal.type("\n");
     EXPECT_EQ(second.process.await_event("member_left").value("reason", ""), "left");
 }
 
 TEST(Input, of_more_commands_than_may_be_outstanding_is_carried_out_to_the_last) {
-    constexpr int lines = 10'000;  // as from a file: nobody waits for replies
+    constexpr int lines = 10'000;  // written without waiting for replies, as from a file
     GroupOfMembers group(1);
     Member& member = group.leader();
     std::string commands;
@@ -98,7 +98,7 @@ TEST(Input, of_more_commands_than_may_be_outstanding_is_carried_out_to_the_last)
     file.join();
 }
 
-TEST(Output, on_a_full_disk_is_told_and_the_member_stays) {
+TEST(Output, full_disk_is_reported_and_the_member_stays) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Process first(shell("exec " + first_of_two(port) + " > /dev/full"));
     Member second("second", second_of_two(port));
@@ -112,7 +112,7 @@ TEST(Output, on_a_full_disk_is_told_and_the_member_stays) {
     EXPECT_EQ(second.process.await_event("member_left").value("reason", ""), "left");
 }
 
-TEST(Output, that_nobody_reads_any_more_does_not_end_the_member) {
+TEST(Output, broken_pipe_is_reported_and_the_member_stays) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Process first(shell("exec " + first_of_two(port)));
     EXPECT_FALSE(first.await_event("started").is_null());
@@ -132,9 +132,9 @@ std::string content_of(const std::string& file) {
     return content.str();
 }
 
-TEST(Output, has_whole_lines_and_tells_the_gap_where_the_disk_was_full_for_a_while) {
+TEST(Output, keeps_lines_complete_and_counts_events_lost_to_a_full_disk) {
     const std::string file = testing::TempDir() + "quorate-full-" + std::to_string(getpid());
-    // A file that may not grow beyond 50 KiB, a hundred replies; made empty, it takes lines again.
+    // Limit the file to 50 KiB, about a hundred replies. Truncating it makes it writable again.
     Process member(
         shell("ulimit -f 100; exec " + first_of_two(free_port(SOCK_STREAM)) + " >> " + file));
     std::uint64_t commands = 200;
@@ -164,7 +164,7 @@ TEST(Output, has_whole_lines_and_tells_the_gap_where_the_disk_was_full_for_a_whi
     std::filesystem::remove(file);
 }
 
-TEST(Member, started_by_nohup_does_not_leave_with_the_terminal) {
+TEST(Member, ignores_sighup_under_nohup) {
     Process member(shell("trap '' HUP; exec " + first_of_two(free_port(SOCK_STREAM))));
     EXPECT_FALSE(member.await_event("started").is_null());
     member.send_signal(SIGHUP);

@@ -1,4 +1,4 @@
-// `sync`: a member that is behind is answered once it has caught up.
+// On a lagging member, `sync` replies only after the member has caught up.
 #include <string>
 
 #include "watch.h"
@@ -11,7 +11,7 @@ std::uint64_t index_of(const Json& reply) {
     return reply.value("index", std::uint64_t{0});
 }
 
-TEST(Sync, is_answered_when_all_that_was_decided_before_has_come) {
+TEST(Sync, replies_after_all_earlier_commits_are_delivered) {
     GroupOfMembers group(3, {"--profile", "wan", "--peer-timeout-ms", "20000"});
     Member& leader = group.leader();
     Member& follower = group.follower();
@@ -22,7 +22,7 @@ TEST(Sync, is_answered_when_all_that_was_decided_before_has_come) {
     }
     follower.write_command("sync");
     follower.process.send_signal(SIGCONT);
-    // All of them come before the answer.
+    // All 20 messages must precede the reply.
     int heard = 0;
     const Json reply = follower.process.await([&](const Json& json) {
         if (json["event"] == "message") ++heard;
@@ -33,7 +33,7 @@ TEST(Sync, is_answered_when_all_that_was_decided_before_has_come) {
     EXPECT_GE(index_of(leader.ask("sync")), last);
 }
 
-TEST(Sync, is_refused_where_nobody_can_tell) {
+TEST(Sync, fails_without_a_quorum) {
     Member alone("alone", {"--size", "3"});
     const Json reply = alone.ask("sync");
     EXPECT_EQ(reply["ok"], false);

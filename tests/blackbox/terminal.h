@@ -1,4 +1,4 @@
-// A terminal with a shell on it, as somebody sits at who starts members by hand.
+// A shell on a pseudo-terminal, for tests of interactive use.
 #pragma once
 
 #include <fcntl.h>
@@ -18,10 +18,10 @@ namespace quorate::blackbox {
 
 class Terminal {
 public:
-    /// With job control, so that what ends with & is a job of its own.
+    /// Runs `script` with job control, so that & starts a background job.
     explicit Terminal(const std::string& script) {
-        // LeakSanitizer stops its process by SIGSTOP, which the SIGCONT of a terminal that hangs up
-        // takes back: both would wait for ever, and keep a processor busy.
+        // Disable LeakSanitizer. It stops the process with SIGSTOP, and the SIGCONT of a hangup
+        // would cancel that stop and leave it spinning forever.
         const std::string all = "export ASAN_OPTIONS=detect_leaks=0; set -m; stty -echo; " + script;
         shell_ = forkpty(&fd_, nullptr, nullptr, nullptr);
         if (shell_ == 0) {
@@ -42,7 +42,7 @@ public:
     void type(const std::string& keys) {
         EXPECT_EQ(::write(fd_, keys.data(), keys.size()), static_cast<ssize_t>(keys.size()));
     }
-    /// Waits until the terminal shows `text`; what came before it is forgotten.
+    /// Waits for `text`, and discards the output up to its end. Returns false on timeout or hangup.
     bool shows(const std::string& text, Duration limit = patience) {
         const auto deadline = std::chrono::steady_clock::now() + limit;
         while (shown_.find(text) == std::string::npos) {
@@ -59,7 +59,7 @@ public:
         shown_.erase(0, shown_.find(text) + text.size());
         return true;
     }
-    /// As when its window is closed.
+    /// Hangs up, as when the terminal's window is closed.
     void hang_up() {
         if (fd_ >= 0) close(fd_);
         fd_ = -1;

@@ -5,7 +5,7 @@
 namespace quorate::sim::core {
 namespace {
 
-TEST(WriteQueue, ASyncCoversWhatWaitedWhenItBegan) {
+TEST(WriteQueue, SyncCoversOnlyWritesQueuedBeforeIt) {
     WriteQueue<int> queue;
     queue.add(1);
     queue.add(2);
@@ -20,7 +20,7 @@ TEST(WriteQueue, ASyncCoversWhatWaitedWhenItBegan) {
     EXPECT_TRUE(queue.empty());
 }
 
-TEST(WriteQueue, WhatNoSyncHasConfirmedIsCutOff) {
+TEST(WriteQueue, CrashRemovesAllUnsyncedWrites) {
     WriteQueue<int> queue;
     queue.add(1);
     queue.begin_sync();

@@ -1,4 +1,4 @@
-// What a component asks for before its member is in waits for that, whatever it is.
+// Requests that a component makes before its member has joined wait for the join.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 class Newcomer : SmallWorld {
 public:
     explicit Newcomer(bool durable = false) : SmallWorld(group_of(3, durable)) {
-        world_.dismiss_referee();  // it knows only what a workload says
+        world_.dismiss_referee();  // it can only check requests from a Workload
         world_.on_event = [this](Process& process, const Event& event) {
             const auto* done = std::get_if<RequestDone>(&event);
             if (done == nullptr || process.life != life_) return;
@@ -21,7 +21,8 @@ public:
     void start(Node machines) {
         for (Node node = 0; node < machines; ++node) world_.start(node);
     }
-    /// Once it is given the group's past, and follows the leader: the group has not let it in yet.
+    /// Starts the member, and submits `requests` once it follows the leader but is not yet in the
+    /// roster.
     void ask_on_the_way_in(Node node, std::vector<io::Command> requests) {
         world_.on_turned = [this, node, requests](Process& process) {
             const raft::Raft* raft = process.loop->raft();
@@ -38,12 +39,12 @@ public:
             world_.submit(*world_.process(node), std::move(request));
         }
     }
-    /// All of a durable group end, and `machines` of them come back.
+    /// Kills all members, and restarts `machines` of them.
     void start_again(Node machines) {
         for (Node node = 0; node < world_.machines(); ++node) world_.kill(node);
         start(machines);
     }
-    /// Together with whatever comes to it then; no turn is taken for it.
+    /// Adds `request` to the inputs of the member's next loop iteration, without triggering one.
     void ask_in_next_turn(Node node, io::Command request) {
         Process& process = *world_.process(node);
         std::visit([&](auto& each) { each.request = ++process.last_request; }, request);
@@ -53,14 +54,14 @@ public:
         const Process* process = world_.process(node);
         return process != nullptr && process->loop->raft() && process->loop->raft()->leader();
     }
-    /// Calls `then` after each turn of that member.
+    /// Calls `then` after each loop iteration of `node`.
     void after_turns(Node node, std::function<void()> then) {
         world_.on_turned = [node, then](Process& process) {
             if (process.node == node) then();
         };
     }
     using SmallWorld::run_for;
-    /// By request; `internal` stands for success.
+    /// Returns each request's outcome. ErrorCode::internal represents success.
     const std::map<RequestId, ErrorCode>& answers() const { return answers_; }
 
 private:
@@ -78,7 +79,7 @@ std::vector<io::Command> requests() {
             io::AskForSize{0, 3}};
 }
 
-TEST(EarlyRequests, wait_until_the_group_has_let_their_member_in) {
+TEST(EarlyRequests, succeed_once_the_member_is_admitted) {
     Newcomer here;
     here.start(2);
     here.run_for(5s);
@@ -90,7 +91,7 @@ TEST(EarlyRequests, wait_until_the_group_has_let_their_member_in) {
     }
 }
 
-TEST(EarlyRequests, are_refused_in_time_where_nobody_lets_their_member_in) {
+TEST(EarlyRequests, fail_with_no_quorum_if_the_member_is_never_admitted) {
     Newcomer here;
     here.start(1);
     here.ask(0, requests());
@@ -101,7 +102,7 @@ TEST(EarlyRequests, are_refused_in_time_where_nobody_lets_their_member_in) {
     }
 }
 
-TEST(EarlyRequests, are_refused_where_too_few_have_come_back) {
+TEST(EarlyRequests, fail_with_no_quorum_if_only_a_minority_restarts) {
     Newcomer here(true);
     here.start(3);
     here.run_for(5s);
@@ -109,15 +110,16 @@ TEST(EarlyRequests, are_refused_where_too_few_have_come_back) {
     here.run_for(2s);
     here.ask(0, requests());
     here.run_for(10ms);
-    // A change of the registry waits by itself, and is refused likewise.
+    // Registry writes wait in a separate queue, and must fail too.
     ASSERT_EQ(here.answers().size(), requests().size());
     for (const auto& [request, code] : here.answers()) {
         EXPECT_EQ(code, ErrorCode::no_quorum) << "request " << request;
     }
 }
 
-/// The turns that it takes a member that comes back to hear its leader. With `change_in`, a change
-/// of the registry is asked for in that one, behind a message that waits since the first.
+/// Restarts the group with an ordered message pending, and returns the loop iteration in which
+/// member 2 learns of its leader. If `change_in` is nonzero, submits a registry write in that
+/// iteration.
 int turns_until_led(Newcomer& here, int change_in = 0) {
     here.start(3);
     here.run_for(5s);
@@ -136,7 +138,7 @@ int turns_until_led(Newcomer& here, int change_in = 0) {
     return led_in;
 }
 
-TEST(EarlyRequests, are_not_overtaken_by_a_change_of_the_registry) {
+TEST(EarlyRequests, are_not_overtaken_by_a_registry_write) {
     Newcomer before(true);
     const int turn = turns_until_led(before);
     Newcomer here(true);

@@ -1,5 +1,5 @@
-// A durable group of one that grows, and members that are started before there is a place for them.
-// Each story is played with several seeds, and the referee looks on.
+// Growing a durable group, with members that start before it has capacity for them. Each test runs
+// with several seeds while the referee checks the invariants.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -43,7 +43,7 @@ private:
     }
 };
 
-TEST(GroupOfOne, grows_to_two_once_the_second_is_there) {
+TEST(GroupOfOne, grows_to_two_only_after_the_second_member_starts) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         GrowingGroup group(seed, 1, 2);
@@ -61,7 +61,7 @@ TEST(GroupOfOne, grows_to_two_once_the_second_is_there) {
     }
 }
 
-TEST(GroupOfOne, grows_to_three_whoever_is_killed_on_the_way) {
+TEST(GroupOfOne, grows_to_three_despite_a_crash_of_any_member) {
     for (std::uint64_t seed = 1; seed <= 24; ++seed) {
         SCOPED_TRACE(seed);
         GrowingGroup group(seed, 1, 3);
@@ -86,7 +86,7 @@ TEST(GroupOfOne, grows_to_three_whoever_is_killed_on_the_way) {
     }
 }
 
-TEST(MemberWithoutAPlace, waits_for_one_and_so_does_whose_place_it_takes) {
+TEST(MemberWithoutAPlace, waits_until_an_eviction_or_a_resize_frees_capacity) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         GrowingGroup group(seed, 3, 4);

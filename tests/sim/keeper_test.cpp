@@ -1,4 +1,5 @@
-// A simulated component that keeps nodes does notice what is wrong with them.
+// Keeper, the simulated component that maintains a lock and a presence, detects faults in their
+// nodes.
 #include "tests/sim/world/keeper.h"
 
 #include <gtest/gtest.h>
@@ -29,7 +30,7 @@ protected:
     std::uint64_t at_ = 0;
 };
 
-TEST_F(KeeperTest, a_second_node_in_the_queue_is_caught) {
+TEST_F(KeeperTest, detects_two_own_nodes_in_the_lock_queue) {
     Keeper keeper(world_, process());
     const std::string queue = LocksHeld::queue;
     show(queue + "/one", own_session);
@@ -39,7 +40,7 @@ TEST_F(KeeperTest, a_second_node_in_the_queue_is_caught) {
     EXPECT_THROW(keeper.follow(), RuleBroken);
 }
 
-TEST_F(KeeperTest, what_it_wants_is_missing_until_it_is_there) {
+TEST_F(KeeperTest, reports_a_missing_presence) {
     Keeper keeper(world_, process());
     EXPECT_EQ(keeper.what_is_missing(), "its presence is not there");
 }

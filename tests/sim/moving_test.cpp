@@ -1,4 +1,5 @@
-// Machines get other addresses while their members run. The referee looks on: one lease at a time.
+// Machines change their addresses while their members run. The referee checks that leases never
+// overlap.
 #include <gtest/gtest.h>
 
 #include "tests/sim/rules/sender_order.h"
@@ -29,7 +30,7 @@ public:
     World& world() { return world_; }
     Node follower() { return world_.leader() == 1u ? 2 : 1; }
 
-    /// Each has all in its roster, under the ids that they had, and where they are now.
+    /// Checks that every roster lists all members with their original ids and current endpoints.
     void expect_all_together() {
         for (const Process* each : world_.processes()) {
             const GroupStatus status = each->loop->status();
@@ -68,7 +69,7 @@ class Moving : public testing::TestWithParam<Sort> {};
 INSTANTIATE_TEST_SUITE_P(Groups, Moving,
                          testing::Values(Sort::in_memory, Sort::durable, Sort::leaderless));
 
-TEST_P(Moving, each_member_in_turn_and_nobody_is_missed) {
+TEST_P(Moving, one_member_at_a_time_causes_no_eviction) {
     MovingWorld group(GetParam(), false);
     for (const Node node : {1u, 2u, MovingWorld::observer, 0u}) {
         group.world().renumber(node, 50 + node, false);
@@ -79,7 +80,7 @@ TEST_P(Moving, each_member_in_turn_and_nobody_is_missed) {
     EXPECT_EQ(group.departures, 0);
 }
 
-TEST_P(Moving, all_at_once_and_they_meet_by_the_beacon) {
+TEST_P(Moving, all_members_at_once_reconnects_through_the_beacon) {
     MovingWorld group(GetParam(), true);
     for (Node node = 0; node < 4; ++node) group.world().renumber(node, 50 + node, false);
     group.run_for(1s);
@@ -87,14 +88,14 @@ TEST_P(Moving, all_at_once_and_they_meet_by_the_beacon) {
     EXPECT_EQ(group.departures, 0);
 }
 
-TEST_P(Moving, all_but_one_at_once_and_they_meet_through_that_one) {
+TEST_P(Moving, all_but_one_member_reconnects_through_that_member) {
     MovingWorld group(GetParam(), false);
     for (Node node = 1; node < 4; ++node) group.world().renumber(node, 50 + node, false);
     group.run_for(2s);
     group.expect_all_together();
 }
 
-TEST_P(Moving, two_that_swap_their_addresses) {
+TEST_P(Moving, two_members_can_swap_addresses) {
     MovingWorld group(GetParam(), false);
     group.world().renumber(group.follower(), MovingWorld::observer + 1, true);
     group.world().renumber(MovingWorld::observer, group.follower() + 1, true);
@@ -102,8 +103,9 @@ TEST_P(Moving, two_that_swap_their_addresses) {
     group.expect_all_together();
 }
 
-// It is cut off meanwhile, so the others know of the refusal first.
-TEST_P(Moving, a_leader_whose_former_address_refuses_is_held_dead_and_comes_back) {
+// The leader is partitioned during the move, so the others see the refusal before they learn its
+// new address.
+TEST_P(Moving, leader_is_evicted_and_rejoins_if_its_old_address_refuses_connections) {
     MovingWorld group(GetParam(), true);
     World& world = group.world();
     const Node moved = world.leader().value_or(0);
@@ -116,14 +118,14 @@ TEST_P(Moving, a_leader_whose_former_address_refuses_is_held_dead_and_comes_back
     group.expect_all_together();
 }
 
-TEST_P(Moving, nothing_is_sent_to_the_former_address_for_long) {
+TEST_P(Moving, peers_stop_sending_to_the_old_address) {
     MovingWorld group(GetParam(), true);
     World& world = group.world();
     const Node moved = group.follower();
     const std::uint32_t former = world.host(moved);
     world.renumber(moved, 50, false);
     group.run_for(3s);
-    // Whoever gets that address would get it all, and drop it.
+    // Give the old address to the observer, which counts misdirected frames as drops.
     world.renumber(MovingWorld::observer, former, false);
     group.run_for(1s);
     const Process& heir = *world.process(MovingWorld::observer);

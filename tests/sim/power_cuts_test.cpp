@@ -1,5 +1,5 @@
-// A short run of a durable group, again and again: each time something befalls the disk of one
-// member at the next change that it makes to its files.
+// Repeats a short run of a durable group, and injects a disk fault at a later file operation each
+// time.
 #include <gtest/gtest.h>
 
 #include "tests/runs.h"
@@ -28,14 +28,15 @@ public:
             start_later(node);
         };
     }
-    /// Throws RuleBroken.
+    /// Runs the group until it has settled. Throws RuleBroken if an invariant is violated.
     void run() {
         for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
         world_.scheduler().run_until(600ms);
         workload_.calm_down();
         settling_.run();
     }
-    /// In the middle of a turn, of a start, or of a sync.
+    /// Injects `trouble` at file operation number `change`, which may be inside a loop iteration, a
+    /// startup or a sync.
     void strike_at(std::uint64_t change, Trouble trouble) {
         CutFolder& folder = world_.folder(watched);
         const auto strikes = [this, trouble] {
@@ -46,7 +47,7 @@ public:
         cuts ? folder.cut_at(change, strikes) : folder.call_at(change, strikes);
     }
     bool has_struck() const { return has_struck_; }
-    /// By themselves.
+    /// Returns the number of members that exited without being killed.
     int members_ended() const { return members_ended_; }
     std::uint64_t changes() { return world_.folder(watched).changes(); }
 
@@ -78,7 +79,7 @@ private:
     void with_disk(void (*happens)(SimDisk&)) {
         const Process* process = world_.process(watched);
         if (process != nullptr && process->disk) return happens(*process->disk);
-        // It is just being opened.
+        // The disk is still being opened, so retry.
         world_.scheduler().after(0ns, [this, happens] { with_disk(happens); });
     }
     static Profile profile_of_all() {
@@ -102,14 +103,15 @@ struct Changes {
     std::uint64_t step = 1;
 };
 
-/// How many members ended by themselves in all runs.
+/// Runs once for each selected file operation. Returns the total number of members that exited
+/// without being killed.
 int strike_at(Changes which, Trouble trouble) {
     ShortRun whole;
     whole.run();
     const std::uint64_t changes = whole.changes();
     EXPECT_GT(changes, 100u);
     int ended = 0;
-    // Writes and syncs mostly take turns, so the step is odd.
+    // Writes and syncs mostly alternate, so only an odd step covers both.
     const std::uint64_t step = which.step * (tests::runs(8) < 8 ? 7 : 1);
     for (std::uint64_t change = which.first; change < changes; change += step) {
         ShortRun run;
@@ -125,24 +127,24 @@ int strike_at(Changes which, Trouble trouble) {
     return ended;
 }
 
-TEST(PowerCuts, of_one_machine_at_each_change_keep_all_rules) {
+TEST(PowerCuts, of_one_machine_at_any_file_operation_violate_no_invariant) {
     EXPECT_EQ(strike_at({}, Trouble::power_cut), 0);
 }
 
-TEST(PowerCuts, of_all_machines_at_each_change_keep_all_rules) {
+TEST(PowerCuts, of_all_machines_at_any_file_operation_violate_no_invariant) {
     EXPECT_EQ(strike_at({}, Trouble::power_cut_of_all), 0);
 }
 
-// Each change has one of these.
-TEST(DiskTroubles, a_sync_that_fails_ends_its_member_alone) {
+// Each of the next three tests covers a different third of the file operations.
+TEST(DiskTroubles, failed_sync_stops_the_member_and_violates_no_invariant) {
     EXPECT_GT(strike_at({0, 3}, Trouble::failed_sync), 0);
 }
 
-TEST(DiskTroubles, syncs_that_take_long_end_nobody) {
+TEST(DiskTroubles, slow_syncs_stop_no_member) {
     EXPECT_EQ(strike_at({1, 3}, Trouble::slow_syncs), 0);
 }
 
-TEST(DiskTroubles, a_full_disk_ends_nobody) {
+TEST(DiskTroubles, full_disk_stops_no_member) {
     EXPECT_EQ(strike_at({2, 3}, Trouble::no_room), 0);
 }
 

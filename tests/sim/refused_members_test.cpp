@@ -1,5 +1,5 @@
-// Who ends a durable member: its group, when its directory is out of date, and nobody who only
-// sends frames in the names of others.
+// A durable member exits if its group finds its data directory outdated, but never because of
+// forged frames.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 class RefusedMembers : public testing::Test, protected SmallWorld {
 protected:
     RefusedMembers() : SmallWorld(group_of(3, true)) {
-        world_.dismiss_referee();  // it trusts what is said in the group's name
+        world_.dismiss_referee();  // it assumes that no frame is forged
         for (Node node = 0; node < 3; ++node) world_.start(node);
         run_for(5s);
     }
@@ -29,7 +29,7 @@ protected:
                                   to_run};
         world_.network().inject(receiver->life, wire::encode({header, wire::RaftFrame{message}}));
     }
-    /// As of a leader that lacks what `to` knows to be committed.
+    /// Sends `to` a forged Append that conflicts with its committed entries.
     void contradict(Node to, Node in_the_name_of, raft::Term term) {
         raft::Append append;
         append.term = term;
@@ -43,7 +43,7 @@ protected:
     static constexpr std::uint64_t run_of_others = 1;
 };
 
-TEST_F(RefusedMembers, are_none_where_somebody_plays_a_leader_to_everybody) {
+TEST_F(RefusedMembers, forged_appends_to_all_members_stop_none) {
     for (int i = 0; i < 50; ++i) {
         for (Node node = 0; node < 3; ++node) contradict(node, (node + 1) % 3, 1000);
         run_for(100ms);
@@ -56,7 +56,7 @@ TEST_F(RefusedMembers, are_none_where_somebody_plays_a_leader_to_everybody) {
     EXPECT_TRUE(world_.leader()) << "the group goes on";
 }
 
-TEST_F(RefusedMembers, are_none_that_were_stopped_after_one_forged_frame) {
+TEST_F(RefusedMembers, member_paused_after_one_forged_append_keeps_running) {
     const Node leader = world_.leader().value();
     const Node follower = (leader + 1) % 3;
     contradict(follower, leader, world_.process(leader)->loop->raft()->term() + 1);
@@ -69,7 +69,7 @@ TEST_F(RefusedMembers, are_none_that_were_stopped_after_one_forged_frame) {
     EXPECT_NE(world_.process(follower), nullptr);
 }
 
-TEST_F(RefusedMembers, are_outdated_copies_however_much_they_are_told) {
+TEST_F(RefusedMembers, outdated_copy_exits_despite_a_flood_of_appends) {
     const CutFolder::Copy copy = world_.folder(2).copy();
     for (int starts = 0; starts < 2; ++starts) {
         world_.kill(2);
@@ -79,7 +79,7 @@ TEST_F(RefusedMembers, are_outdated_copies_however_much_they_are_told) {
     world_.kill(2);
     world_.folder(2).put_back(copy);
     world_.start(2);
-    // Faster than any greeting is answered.
+    // Send Appends at an interval shorter than a Hello's round trip.
     raft::Append told;
     told.term = 1;
     for (int i = 0; i < 20'000 && world_.process(2) != nullptr; ++i) {
@@ -89,12 +89,12 @@ TEST_F(RefusedMembers, are_outdated_copies_however_much_they_are_told) {
     EXPECT_EQ(world_.process(2), nullptr);
 }
 
-TEST_F(RefusedMembers, are_outdated_copies_in_which_the_one_that_knows_better_was_evicted) {
+TEST_F(RefusedMembers, outdated_copy_is_refused_by_a_peer_that_it_records_as_evicted) {
     const MemberId evicted = world_.process(0)->loop->id();
     world_.pause(0);
     run_for(5s);
     ASSERT_EQ(world_.process(2)->loop->machine()->find_member(evicted), nullptr);
-    // A clean end writes down what was applied.
+    // A clean stop stores the applied index.
     world_.submit(*world_.process(2), io::LeaveGroup{0, true});
     run_for(3s);
     const CutFolder::Copy copy = world_.folder(2).copy();

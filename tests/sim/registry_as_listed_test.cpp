@@ -1,4 +1,4 @@
-// The plain list behind a registry does catch what differs from it.
+// RegistryAsListed detects deviations from its reference model.
 #include "tests/sim/rules/registry_as_listed.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ const IncarnationId incarnation{1, 1};
 const MemberId asker{1, 1};
 constexpr Life life = 1;
 
-/// A member that applies what is committed, and the rule that looks on.
+/// A member's state machine and the checker that observes it.
 class RegistryAsListedTest : public testing::Test {
 protected:
     static consensus::Command create(const std::string& path, const std::string& data) {
@@ -23,7 +23,7 @@ protected:
             .request = request,
             .parts = {registry::Create{.path = path, .data = Payload(data)}}};
     }
-    /// The rule sees the one, and the member does the other.
+    /// Passes `seen` to the checker, but applies `done` to the state machine.
     void commit(const consensus::Command& seen, const consensus::Command& done) {
         const raft::Entry entry{.term = 1,
                                 .index = ++index_,
@@ -41,16 +41,16 @@ protected:
     std::uint64_t index_ = 0;
 };
 
-TEST_F(RegistryAsListedTest, another_registry_than_the_changes_make_is_caught) {
+TEST_F(RegistryAsListedTest, detects_a_registry_that_differs_from_the_model) {
     commit(create("/a", "1"));
     commit(create("/b", "22"));
     commit(create("/c", "333"), create("/c", "444"));
     EXPECT_THROW(commit(create("/d", "4444")), RuleBroken);
 }
 
-TEST_F(RegistryAsListedTest, an_answer_that_is_not_what_became_of_the_change_is_caught) {
+TEST_F(RegistryAsListedTest, detects_a_wrongly_reported_outcome) {
     commit(create("/a", "1"));
-    commit(create("/a", "22"));  // there is one
+    commit(create("/a", "22"));  // fails with node_exists
     const auto tell = [&](std::uint64_t at, RequestDone done) {
         done.request = 7;
         done.index = at;

@@ -1,5 +1,5 @@
-// The checkers of registries, locks and views do catch: each is shown a history that breaks its
-// rule, beside one that keeps it.
+// Tests the invariant checkers for registries, locks and views, each with a valid and an invalid
+// history.
 #include <gtest/gtest.h>
 
 #include "consensus/commands.h"
@@ -24,7 +24,7 @@ constexpr Life bob = 2;
 constexpr std::uint64_t session_of_ann = 11;
 constexpr std::uint64_t session_of_bob = 12;
 
-/// A registry that changes one by one.
+/// Applies changes to a registry, and returns the tree after each.
 class Changes {
 public:
     explicit Changes(std::uint64_t before = 0) : at_(before) {}
@@ -52,7 +52,7 @@ private:
     std::uint64_t at_;
 };
 
-TEST(LocksHeld, two_that_hold_it_are_caught) {
+TEST(LocksHeld, detects_two_simultaneous_holders) {
     Changes changes;
     const registry::Tree alone = changes.queue("ann", session_of_ann);
     const registry::Tree both = changes.queue("bob", session_of_bob);
@@ -64,7 +64,7 @@ TEST(LocksHeld, two_that_hold_it_are_caught) {
     EXPECT_NO_THROW(rule.looked(bob, first_life, without_ann, session_of_bob, 9s, 6s));
 }
 
-TEST(LocksHeld, who_gave_it_up_or_is_gone_holds_it_no_longer) {
+TEST(LocksHeld, accepts_a_new_holder_after_release_or_death) {
     Changes changes;
     const registry::Tree alone = changes.queue("ann", session_of_ann);
     changes.queue("bob", session_of_bob);
@@ -78,7 +78,7 @@ TEST(LocksHeld, who_gave_it_up_or_is_gone_holds_it_no_longer) {
     EXPECT_NO_THROW(rule.looked(3, second_life, Changes(9).queue("cem", 13), 13, 5s, 2s));
 }
 
-TEST(LocksHeld, a_token_that_falls_is_caught) {
+TEST(LocksHeld, detects_a_decreasing_token) {
     const registry::Tree early = Changes().queue("ann", session_of_ann);
     const registry::Tree late = Changes(5).queue("bob", session_of_bob);
     LocksHeld rule(true);
@@ -87,7 +87,7 @@ TEST(LocksHeld, a_token_that_falls_is_caught) {
     EXPECT_THROW(rule.looked(ann, first_life, early, session_of_ann, 6s, 5s), RuleBroken);
 }
 
-TEST(LocksHeld, with_one_too_many_each_incarnation_is_judged_alone) {
+TEST(LocksHeld, can_check_each_incarnation_separately) {
     const registry::Tree early = Changes().queue("ann", session_of_ann);
     const registry::Tree late = Changes(5).queue("bob", session_of_bob);
     LocksHeld rule(false);
@@ -95,7 +95,7 @@ TEST(LocksHeld, with_one_too_many_each_incarnation_is_judged_alone) {
     EXPECT_NO_THROW(rule.looked(ann, second_life, early, session_of_ann, 5s, 1s));
 }
 
-TEST(WrittenByHolder, what_another_has_written_is_caught) {
+TEST(WrittenByHolder, detects_a_write_with_a_former_holders_token) {
     Changes changes;
     changes.queue("ann", session_of_ann);
     const std::string token = std::to_string(changes.at());
@@ -113,7 +113,7 @@ TEST(WrittenByHolder, what_another_has_written_is_caught) {
     EXPECT_THROW(expect_written_by_holder("ann", alone, changes.at()), RuleBroken);
 }
 
-TEST(ReadsGoForward, an_older_registry_is_caught_in_its_incarnation) {
+TEST(ReadsGoForward, detects_a_read_that_goes_back_within_an_incarnation) {
     ReadsGoForward rule;
     rule.shown(ann, first_life, 0);
     rule.shown(ann, first_life, 7);
@@ -128,7 +128,7 @@ TEST(ReadsGoForward, an_older_registry_is_caught_in_its_incarnation) {
     EXPECT_NO_THROW(rule.shown(ann, second_life, 1));
 }
 
-TEST(EphemeralsOwned, a_node_that_outlives_its_member_is_caught) {
+TEST(EphemeralsOwned, detects_a_node_without_a_live_session) {
     const MemberId member{1, 1};
     consensus::StateMachine machine{consensus::Founding{
         first_life, 1, {.size = 1}, {{member, "relay", "tcp://10.0.0.1:1", Role::member}}}};
@@ -145,7 +145,8 @@ TEST(EphemeralsOwned, a_node_that_outlives_its_member_is_caught) {
     EXPECT_THROW(expect_owners("ann", machine), RuleBroken);
 }
 
-/// What `told` makes of a view that knows "/a/1" with "old" in it.
+/// Applies the differences `told` to a view that holds "/a/1" = "old". Throws RuleBroken unless the
+/// result matches `after`.
 void follow(const registry::Differences& told, const registry::Tree& after) {
     Changes changes;
     const registry::Tree before = changes.make("/a/1", 0, Lifetime::persistent, "old");
@@ -156,7 +157,7 @@ void follow(const registry::Differences& told, const registry::Tree& after) {
     view.told(told, after.find("/a")->children);
 }
 
-TEST(ViewsFollowed, a_difference_that_is_not_told_is_caught) {
+TEST(ViewsFollowed, detects_missing_and_spurious_differences) {
     Changes changes;
     const registry::Tree same = changes.make("/a/1", 0, Lifetime::persistent, "old");
     const registry::Tree written = changes.apply(registry::Set{"/a/1", Payload("new")});

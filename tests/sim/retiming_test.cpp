@@ -1,5 +1,5 @@
-// A group whose timing is changed. Members start with the timing that it had at first. Each story
-// is played with several seeds, and the referee looks on.
+// Changing a group's timing. Members always start with the original timing. Each test runs with
+// several seeds while the referee checks the invariants.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -26,7 +26,7 @@ public:
     using SmallWorld::run_for;
     World& world() { return world_; }
 
-    /// 1 and 2: the followers.
+    /// Returns the first or the second follower, for `number` 1 or 2.
     Node beside_leader(Node number) const { return (leader + number) % 3; }
     void retime(const Timing& timing) {
         world_.submit(*world_.process(beside_leader(1)), io::AskForTiming{0, timing});
@@ -54,7 +54,8 @@ private:
                               bool durable) {
         Profile profile = group_of(3, durable);
         profile.anchors = 3;
-        // Such a lease counts to the latest end that was shown, also under a faster timing.
+        // With keeps_lease, a lease lasts until its latest published expiry, even under a faster
+        // timing.
         profile.member.keeps_lease = seed % 3 == 0;
         profile.spec.timing = first;
         profile.other_timing = other;
@@ -85,7 +86,7 @@ TEST(RetimedGroups, keep_their_leader_its_lease_and_all_members) {
     }
 }
 
-TEST(RetimedGroups, let_no_holder_of_a_lock_doubt_it) {
+TEST(RetimedGroups, keep_the_sessions_of_lock_holders_valid) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         const Timing slower = seed % 2 == 0 ? Timing::wan() : Timing::riaps();
@@ -110,8 +111,9 @@ TEST(RetimedGroups, let_no_holder_of_a_lock_doubt_it) {
     }
 }
 
-TEST(RetimedGroups, end_no_lock_while_its_holder_may_go_by_the_former_timing) {
-    for (const std::uint64_t seed : {1, 2, 4, 5}) {  // whose leaders hand on at once
+TEST(RetimedGroups, keep_a_lock_until_its_lease_under_the_old_timing_expires) {
+    // Seeds without keeps_lease, so leadership transfers are immediate.
+    for (const std::uint64_t seed : {1, 2, 4, 5}) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::wan(), Timing::lan());
         World& world = group.world();
@@ -119,7 +121,7 @@ TEST(RetimedGroups, end_no_lock_while_its_holder_may_go_by_the_former_timing) {
         const registry::Create lock{.path = "/holder", .lifetime = registry::Lifetime::lock};
         world.submit(*world.process(node), io::SendTransaction{0, {lock}});
         group.run_for(2s);
-        // It lives, hears nothing of the change, and is taken for dead.
+        // The holder stays alive, misses the retime and is declared dead.
         world.refuse(node, 5s);
         world.pause(node);
         group.retime(Timing::lan());
@@ -146,7 +148,7 @@ TEST(RetimedGroups, end_no_lock_while_its_holder_may_go_by_the_former_timing) {
     }
 }
 
-TEST(RetimedGroups, replace_a_silent_leader_by_the_new_timing_once_it_is_answered) {
+TEST(RetimedGroups, fail_over_with_the_new_timing_once_the_retime_completes) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::wan(), Timing::lan());
@@ -161,7 +163,7 @@ TEST(RetimedGroups, replace_a_silent_leader_by_the_new_timing_once_it_is_answere
     }
 }
 
-TEST(RetimedGroups, never_have_two_leases_whenever_the_leader_stops) {
+TEST(RetimedGroups, never_overlap_leases_if_the_leader_pauses_during_a_retime) {
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         SCOPED_TRACE(seed);
         const bool slower = seed % 2 == 0;
@@ -176,7 +178,7 @@ TEST(RetimedGroups, never_have_two_leases_whenever_the_leader_stops) {
     }
 }
 
-TEST(RetimedGroups, let_in_who_starts_with_the_former_timing) {
+TEST(RetimedGroups, admit_members_configured_with_the_old_timing) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         const bool slower = seed % 2 == 0;
@@ -207,7 +209,7 @@ TEST(RetimedGroups, take_the_timing_into_the_next_incarnation) {
     }
 }
 
-TEST(RetimedGroups, take_back_who_knows_a_timing_that_the_others_have_lost) {
+TEST(RetimedGroups, readmit_a_member_whose_retime_the_new_incarnation_has_lost) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::wan(), Timing::lan());
@@ -223,7 +225,7 @@ TEST(RetimedGroups, take_back_who_knows_a_timing_that_the_others_have_lost) {
     }
 }
 
-TEST(RetimedGroups, that_are_durable_wait_out_the_lease_that_they_backed_before_a_start) {
+TEST(RetimedGroups, honour_lease_grants_across_a_durable_restart) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::lan(), Timing::wan(), true);

@@ -1,4 +1,4 @@
-// A simulated disk that is full, slow, or fails: what the loop is told, and what is left.
+// The notifications and the surviving data of a simulated disk that is full, slow or failing.
 #include "testing/sim/sim_disk.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ protected:
             scheduler_, folder_, owner, ++seed_, std::move(found->log_state),
             [this](io::Written written) { told_.push_back(std::move(written)); });
     }
-    /// The first one, without which there is nothing to come back to.
+    /// Writes the founding snapshot, which recovery requires.
     void found() {
         auto beginning = std::make_shared<raft::Snapshot>();
         beginning->configuration.voters = {owner};
@@ -52,7 +52,7 @@ protected:
     std::vector<io::Written> told_;
 };
 
-TEST_F(SimDiskTest, a_full_one_says_so_once_and_writes_when_there_is_room) {
+TEST_F(SimDiskTest, full_disk_is_reported_once_and_resumes_when_space_is_freed) {
     disk_->fill();
     write(1);
     write(2);
@@ -67,7 +67,7 @@ TEST_F(SimDiskTest, a_full_one_says_so_once_and_writes_when_there_is_room) {
     EXPECT_EQ(told_.back().number, 2u);
 }
 
-TEST_F(SimDiskTest, a_slow_one_ends_no_sync_before_its_time) {
+TEST_F(SimDiskTest, slow_disk_delays_the_sync) {
     disk_->hold_for(5s);
     write(1);
     wait(4900ms);
@@ -77,7 +77,7 @@ TEST_F(SimDiskTest, a_slow_one_ends_no_sync_before_its_time) {
     EXPECT_EQ(told_.back().number, 1u);
 }
 
-TEST_F(SimDiskTest, one_that_fails_keeps_what_was_synced_and_takes_no_more) {
+TEST_F(SimDiskTest, failed_disk_keeps_synced_data_and_ignores_later_writes) {
     found();
     wait(10s);
     disk_->fail_next_sync();

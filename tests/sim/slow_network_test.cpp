@@ -8,11 +8,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// 200 kB a second: a message of 200 kB takes three times as long as anybody waits for its leader.
+/// A network of 200 kB/s, on which a 200 kB message takes about three election timeouts.
 class SlowNetwork : SmallWorld {
 public:
     SlowNetwork() : SmallWorld(group_of(3)) {
-        world_.dismiss_referee();  // it knows only what a workload says
+        world_.dismiss_referee();  // it can only check requests from a Workload
         world_.on_event = [this](Process&, const Event& event) {
             if (std::holds_alternative<LeaderElected>(event)) ++elected_;
             if (std::holds_alternative<Seats>(event)) ++told_of_seats_;
@@ -56,7 +56,7 @@ io::Command to_all(Payload data) {
     return io::SendToGroup{0, std::move(data)};
 }
 
-TEST(LongMessages, of_the_leader_cost_it_no_lead) {
+TEST(LongMessages, from_the_leader_cause_no_election) {
     SlowNetwork here;
     here.say(here.leader(), ordered);
     EXPECT_EQ(here.committed(), 5);
@@ -64,7 +64,7 @@ TEST(LongMessages, of_the_leader_cost_it_no_lead) {
     EXPECT_EQ(here.elected(), 0);
 }
 
-TEST(LongMessages, of_a_follower_cost_nobody_the_lead) {
+TEST(LongMessages, from_a_follower_cause_no_election) {
     SlowNetwork here;
     const Node follower = (here.leader() + 1) % 3;
     here.say(follower, ordered);
@@ -73,8 +73,8 @@ TEST(LongMessages, of_a_follower_cost_nobody_the_lead) {
     EXPECT_EQ(here.elected(), 0);
 }
 
-/// Signs of life pass long messages, and what those say of the group is old when they arrive.
-TEST(LongMessages, tell_nothing_of_the_group_that_has_changed) {
+/// Heartbeats overtake long Appends, whose voter counts are therefore stale on arrival.
+TEST(LongMessages, cause_no_stale_seats_events) {
     SlowNetwork here;
     const Node leader = here.leader();
     here.say_at_once(leader, ordered);

@@ -1,5 +1,4 @@
-// A simulated group for one story of a test. Its members do what the test says, and nothing else:
-// there is no workload.
+// A simulated group without a workload: its members handle only the test's requests.
 //
 //   class Crowd : SmallWorld {
 //   public:
@@ -15,7 +14,7 @@ protected:
     explicit SmallWorld(const Profile& profile, std::uint64_t seed = 1)
         : profile_(profile), seed_(seed) {}
 
-    /// As many machines as members.
+    /// Returns a profile with one machine per member.
     static Profile group_of(std::uint32_t members, bool durable = false) {
         Profile profile;
         profile.spec.size = profile.machines = members;

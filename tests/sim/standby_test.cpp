@@ -1,5 +1,5 @@
-// Controllers of which one may act: who has the lease when one hangs, resigns or leaves, and what
-// becomes of their set point. Each story is played with many seeds.
+// Active and standby controllers: the lease moves when its holder hangs, resigns or leaves, and the
+// set point survives. Each test runs with many seeds.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -13,7 +13,7 @@ class Controllers : SmallWorld {
 public:
     Controllers(std::uint64_t seed, std::uint32_t size, const MemberOptions& member = {})
         : SmallWorld(profile_of(size, member), seed) {
-        world_.dismiss_referee();  // it knows only what a workload says
+        world_.dismiss_referee();  // it can only check requests from a Workload
         world_.on_event = [this](Process&, const Event& event) {
             resets += std::holds_alternative<GroupReset>(event) ? 1 : 0;
         };
@@ -28,7 +28,7 @@ public:
         world_.submit(*world_.process(node), std::move(command));
     }
     void hang(Node node, bool hangs = true) { world_.set_reading(*world_.process(node), !hangs); }
-    /// Member 0 is wanted most, member 2 least.
+    /// Gives member 0 the highest priority and member 2 the lowest.
     void rank() {
         ask(0, io::SetPriority{0, 2});
         ask(1, io::SetPriority{0, 1});
@@ -66,7 +66,7 @@ void with_many_seeds(const std::function<void(std::uint64_t)>& story) {
     }
 }
 
-TEST(HungComponent, loses_the_lease_until_it_shows_life) {
+TEST(HungComponent, loses_the_lease_until_it_responds_again) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3, {.component_timeout = 100ms});
         plant.rank();
@@ -84,7 +84,7 @@ TEST(HungComponent, loses_the_lease_until_it_shows_life) {
     });
 }
 
-TEST(HungComponent, everywhere_costs_the_group_no_data) {
+TEST(HungComponent, on_every_member_loses_no_data) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3, {.component_timeout = 100ms});
         plant.rank();
@@ -101,7 +101,7 @@ TEST(HungComponent, everywhere_costs_the_group_no_data) {
     });
 }
 
-TEST(ThirdMember, brings_the_standby_up_to_date_and_hands_on_at_once) {
+TEST(ThirdMember, catches_up_the_standby_and_transfers_leadership_to_it) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3);
         plant.rank();
@@ -117,7 +117,7 @@ TEST(ThirdMember, brings_the_standby_up_to_date_and_hands_on_at_once) {
     });
 }
 
-TEST(LeavingLeader, hands_on_to_the_most_wanted) {
+TEST(LeavingLeader, transfers_leadership_to_the_highest_priority) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3);
         plant.rank();
@@ -130,7 +130,7 @@ TEST(LeavingLeader, hands_on_to_the_most_wanted) {
     });
 }
 
-TEST(KeptLease, holds_a_successor_off_until_it_ends_or_its_holder_resigns) {
+TEST(KeptLease, blocks_the_successor_until_it_expires_or_its_holder_resigns) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3, {.keeps_lease = true});
         plant.rank();
@@ -172,7 +172,7 @@ TEST(KeptLease, IsRenewedUntilResignWithWaitsForResign) {
     });
 }
 
-TEST(CleanLeaves, cost_no_data_while_a_member_stays) {
+TEST(CleanLeaves, lose_no_data_while_one_member_remains) {
     with_many_seeds([](std::uint64_t seed) {
         const auto size = static_cast<Node>(2 + seed % 4);
         const Node stay = seed % 3 == 0 ? size / 2 : 1;
@@ -197,7 +197,7 @@ TEST(CleanLeaves, cost_no_data_while_a_member_stays) {
     });
 }
 
-TEST(CleanLeaves, let_a_pair_restart_in_turn) {
+TEST(CleanLeaves, preserve_data_in_a_rolling_restart_of_a_pair) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 2);
         plant.create(0, "/setpoint");

@@ -1,4 +1,4 @@
-// The checkers of what components are told of requests and of each other do catch.
+// Tests the invariant checkers for request outcomes and membership events.
 #include <gtest/gtest.h>
 
 #include "tests/sim/rules/answers_match.h"
@@ -27,21 +27,21 @@ RequestDone failed(RequestId request) {
     return answer;
 }
 
-TEST(SyncsTrue, an_answer_before_all_is_applied_is_caught_whatever_it_says) {
+TEST(SyncsTrue, detects_a_sync_that_completes_before_its_entries_are_applied) {
     SyncsTrue rule;
     rule.committed(incarnation, 7);
     for (RequestId request = 1; request <= 4; ++request) rule.asked(life, request, incarnation);
-    rule.committed(incarnation, 9);  // after the question
+    rule.committed(incarnation, 9);  // after the requests, so not required
     EXPECT_NO_THROW(rule.answered(life, done(1), incarnation, 7));
     EXPECT_THROW(rule.answered(life, done(2), incarnation, 6), RuleBroken);
     RequestDone boasts = done(3);
     boasts.index = 9;
     EXPECT_THROW(rule.answered(life, boasts, incarnation, 6), RuleBroken);
     EXPECT_NO_THROW(rule.answered(life, failed(4), incarnation, 0));
-    EXPECT_NO_THROW(rule.answered(life, done(5), incarnation, 0));  // no sync
+    EXPECT_NO_THROW(rule.answered(life, done(5), incarnation, 0));  // not a sync
 }
 
-TEST(SyncsTrue, another_incarnation_says_nothing_of_the_one_that_was_asked_in) {
+TEST(SyncsTrue, ignores_a_sync_from_an_earlier_incarnation) {
     SyncsTrue rule;
     const IncarnationId next{8, 8};
     rule.committed(incarnation, 7);
@@ -49,7 +49,7 @@ TEST(SyncsTrue, another_incarnation_says_nothing_of_the_one_that_was_asked_in) {
     EXPECT_NO_THROW(rule.answered(life, done(1), next, 2));
 }
 
-TEST(AnswersMatch, an_answer_to_another_question_is_caught) {
+TEST(AnswersMatch, detects_an_answer_to_the_wrong_question) {
     AnswersMatch rule;
     const auto ask = [&](RequestId request, const char* question) {
         io::Ask asked;
@@ -69,23 +69,23 @@ TEST(AnswersMatch, an_answer_to_another_question_is_caught) {
     EXPECT_EQ(rule.answered(life, answer(1, "how warm")), bob);
     EXPECT_THROW(rule.answered(life, answer(2, "how much")), RuleBroken);
     EXPECT_EQ(rule.answered(life, failed(3)), std::nullopt);
-    EXPECT_EQ(rule.answered(life, answer(4, "anything")), std::nullopt);  // no question
+    EXPECT_EQ(rule.answered(life, answer(4, "anything")), std::nullopt);  // not a question
 }
 
-TEST(CompanyTold, who_is_not_told_of_in_turn_is_caught) {
+TEST(CompanyTold, detects_duplicate_or_spurious_join_and_leave_events) {
     CompanyTold rule;
     rule.begins(life);
     rule.joined(life, bob, true);
     EXPECT_THROW(rule.joined(life, bob, true), RuleBroken);
-    EXPECT_THROW(rule.joined(life, cem, false), RuleBroken);  // there never was one
+    EXPECT_THROW(rule.joined(life, cem, false), RuleBroken);  // cem never existed
     rule.left(life, bob);
     EXPECT_THROW(rule.left(life, bob), RuleBroken);
     EXPECT_NO_THROW(rule.joined(life, bob, true));
     rule.ends(life);
-    EXPECT_NO_THROW(rule.left(life, cem));  // it may have missed something
+    EXPECT_NO_THROW(rule.left(life, cem));  // not checked after ends()
 }
 
-TEST(CompanyTold, a_message_of_a_stranger_is_caught) {
+TEST(CompanyTold, detects_a_message_from_an_unannounced_member) {
     CompanyTold rule;
     rule.begins(life);
     rule.joined(life, bob, true);

@@ -1,4 +1,4 @@
-// A view of a simulated component does notice what it isn't told.
+// ToldView detects missing and spurious change notifications.
 #include "tests/sim/rules/told_view.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 class ToldViewTest : public testing::Test {
 protected:
-    /// `told` is given what the library tells of "/a".
+    /// Passes the library's notifications for "/a" to `told`.
     void watch(std::function<void(const Change&)> told) {
         view_ = library_.handle().watch_tree("/a", std::move(told));
     }
@@ -38,7 +38,7 @@ protected:
     View view_;
 };
 
-TEST_F(ToldViewTest, what_is_told_comes_to_what_is_there) {
+TEST_F(ToldViewTest, accepts_only_the_tree_that_matches_the_notifications) {
     ToldView children("/a", ToldView::Of::children);
     ToldView all("/a", ToldView::Of::whole_tree);
     children.begin(library_.handle());
@@ -59,7 +59,7 @@ TEST_F(ToldViewTest, what_is_told_comes_to_what_is_there) {
     EXPECT_THROW(children.expect(before), RuleBroken);
 }
 
-TEST_F(ToldViewTest, what_is_left_out_is_missed) {
+TEST_F(ToldViewTest, detects_an_unreported_child) {
     ToldView all("/a", ToldView::Of::whole_tree);
     watch([&](Change change) {
         change.joined.clear();
@@ -68,7 +68,7 @@ TEST_F(ToldViewTest, what_is_left_out_is_missed) {
     EXPECT_THROW(all.expect(make("/a/1")), RuleBroken);
 }
 
-TEST_F(ToldViewTest, what_was_never_there_does_not_go) {
+TEST_F(ToldViewTest, detects_the_removal_of_an_unknown_child) {
     ToldView all("/a", ToldView::Of::whole_tree);
     watch([&](Change change) {
         change.left = {"2"};
@@ -77,7 +77,7 @@ TEST_F(ToldViewTest, what_was_never_there_does_not_go) {
     make("/a/1");
 }
 
-TEST_F(ToldViewTest, what_is_unknown_does_not_change) {
+TEST_F(ToldViewTest, detects_a_change_to_an_unknown_child) {
     ToldView all("/a", ToldView::Of::whole_tree);
     watch([&](Change change) {
         change.changed = std::move(change.joined);

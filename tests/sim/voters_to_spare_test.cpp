@@ -1,4 +1,4 @@
-// VotersToSpare does catch: each history that breaks the rule stands beside one that keeps it.
+// Tests the VotersToSpare checker with valid and invalid histories.
 #include "tests/sim/rules/voters_to_spare.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ const MemberId voter_2{2, 2};
 const MemberId voter_3{3, 3};
 const MemberId voter_4{4, 4};
 
-/// Founded by voter_1, voter_2 and voter_3; `changes` stand in its log.
+/// Returns a replica of a group founded by voters 1 to 3, with `changes` in its log.
 raft::Raft replica(MemberId self, const std::vector<raft::Configuration>& changes = {}) {
     auto base = std::make_shared<raft::Snapshot>();
     base->configuration = {{voter_1, voter_2, voter_3}, {}, {}, {}, 3};
@@ -48,9 +48,9 @@ TEST(VotersToSpare, one_of_three_may_die_and_one_of_two_may_not) {
     EXPECT_THROW(VotersToSpare::look("B", b, false, 1, {{voter_1, &a}, {voter_2, &b}}), RuleBroken);
 }
 
-/// Dan has taken voter_3's seat over. As long as voter_1 alone knows, nobody could go on without
-/// her.
-TEST(VotersToSpare, a_seat_that_the_rest_does_not_know_of_is_caught) {
+/// voter_4 has replaced voter_3. While only voter_1 has the final configuration, the others have no
+/// quorum without it.
+TEST(VotersToSpare, detects_a_configuration_that_only_the_leader_has) {
     const raft::Configuration both{
         {voter_1, voter_2, voter_4}, {voter_1, voter_2, voter_3}, {}, {}, 3, 3};
     const raft::Configuration after{{voter_1, voter_2, voter_4}, {}, {}, {}, 3};

@@ -9,7 +9,7 @@ import org.apache.curator.framework.recipes.locks.StandardLockInternalsDriver;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 
 public class CuratorLock {
-    /** As docs/how-to/zookeeper.md shows it: by itself Curator waits for its own names alone. */
+    /** By default, Curator orders only its own lock nodes correctly; see docs/how-to/zookeeper.md. */
     static class ByNumber extends StandardLockInternalsDriver {
         @Override
         public String fixForSorting(String name, String lockName) {

@@ -1,4 +1,4 @@
-// Addresses that are made up, and adverts of them.
+// address() completes partial addresses, and advertise() publishes them.
 #include "members.h"
 #include "quorate/recipes/adverts.h"
 
@@ -15,7 +15,7 @@ GroupSpec without_leader() {
     return spec;
 }
 
-TEST(Address, is_made_whole_from_a_part) {
+TEST(Address, fills_in_a_missing_host_or_port) {
     for (const char* whole : {"10.0.0.7:80", "pi-7:80", "[::1]:80"}) {
         EXPECT_EQ(*address(whole), whole);
     }
@@ -29,7 +29,7 @@ TEST(Address, is_made_whole_from_a_part) {
     EXPECT_EQ(host_of(*address("::1")), "[::1]");
 }
 
-TEST(Address, has_a_port_that_is_free) {
+TEST(Address, chooses_a_free_port) {
     const std::string found = *address("127.0.0.1");
     Member member("here", spec_of(1), {},
                   [&](CoordinatorOptions& options) { options.listen = "tcp://" + found; });
@@ -37,7 +37,7 @@ TEST(Address, has_a_port_that_is_free) {
     EXPECT_EQ(member.endpoint, "tcp://" + found);
 }
 
-TEST(Address, says_what_can_be_none) {
+TEST(Address, rejects_invalid_input) {
     for (const char* part : {"70000", ":", "pi-7:http", "pi 7", "203.0.113.*"}) {
         const auto none = address(part);
         ASSERT_FALSE(none) << part << ": " << *none;
@@ -45,7 +45,7 @@ TEST(Address, says_what_can_be_none) {
     }
 }
 
-TEST(Adverts, may_be_refused_where_there_is_one) {
+TEST(Adverts, fail_if_exists_rejects_a_duplicate_name) {
     Member light("light", without_leader());
     ASSERT_TRUE(await({&light}, [&] { return !light.endpoint.empty() && light.joined; }));
     Member lamp("lamp", without_leader(), {light.endpoint});
@@ -61,7 +61,7 @@ TEST(Adverts, may_be_refused_where_there_is_one) {
     EXPECT_TRUE(await({&light, &lamp}, [&] { return discover_all(light.group).size() == 2; }));
 }
 
-TEST(Adverts, may_make_their_address_up) {
+TEST(Adverts, generate_an_address_if_none_is_given) {
     Member light("light", without_leader());
     ASSERT_TRUE(await({&light}, [&] { return !light.endpoint.empty() && light.joined; }));
     const auto made_up = advertise(light.group, "light");

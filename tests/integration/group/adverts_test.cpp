@@ -1,4 +1,4 @@
-// What members show beside their names, and what they tell those who subscribed.
+// Adverts, member properties and publish/subscribe.
 #include "quorate/recipes/adverts.h"
 
 #include <string>
@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Adverts, are_waited_for) {
+TEST(Adverts, discover_waits_for_an_advert) {
     GroupSpec spec = spec_of(1);
     spec.kind = Kind::default_kind;
     Member light("light", spec);
@@ -28,7 +28,7 @@ TEST(Adverts, are_waited_for) {
     EXPECT_TRUE(discover_group(lamp.group, "cell", ".").empty());
 }
 
-TEST(Properties, are_agreed_on_in_a_coordinated_group) {
+TEST(Properties, are_replicated_in_a_coordinated_group) {
     Room room(3);
     Member& member = room.follower();
     std::vector<MemberChanged> told;
@@ -40,7 +40,7 @@ TEST(Properties, are_agreed_on_in_a_coordinated_group) {
     EXPECT_EQ(member.group.set_property("", "x").error().code, ErrorCode::bad_argument);
 }
 
-TEST(News, reach_those_who_subscribed) {
+TEST(News, are_delivered_only_for_subscribed_topics) {
     Room room(3);
     std::vector<News> heard;
     Group& reader = room[1].group;

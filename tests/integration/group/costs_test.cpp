@@ -1,5 +1,4 @@
-// What a group costs its process in threads and descriptors, and what becomes of one for which
-// there are none left.
+// The threads and descriptors that a group uses, and the errors when the process runs out of them.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -29,7 +28,7 @@ public:
         }
     }
 
-    /// One more group, in which everybody has said something to everybody.
+    /// Joins one more group, and waits until all its members have exchanged a message.
     void join_another() {
         const std::string instance = std::to_string(++groups_);
         std::size_t heard = 0;
@@ -71,12 +70,12 @@ struct Cost {
 };
 
 #ifdef __SANITIZE_THREAD__
-constexpr bool threads_are_the_librarys = false;  // the sanitizer has one of its own
+constexpr bool threads_are_the_librarys = false;  // the sanitizer adds a thread
 #else
 constexpr bool threads_are_the_librarys = true;
 #endif
 
-/// What a component pays once, and for each of its groups.
+/// Checks that a component uses at most `once`, plus `each_group` for each of its groups.
 void expect_costs(const Security& security, const Cost& once, const Cost& each_group) {
     const std::size_t threads = threads_of_this_process().size();
     const std::size_t descriptors = descriptors_of_this_process().size();
@@ -96,12 +95,12 @@ void expect_costs(const Security& security, const Cost& once, const Cost& each_g
     }
 }
 
-TEST(Costs, of_groups_in_clear) {
+TEST(Costs, plaintext_groups_stay_within_their_threads_and_descriptors) {
     if (!threads_are_the_librarys) GTEST_SKIP() << "the sanitizer's thread would count";
     expect_costs({}, {.threads = 2, .descriptors = 6}, {.threads = 1, .descriptors = 11});
 }
 
-TEST(Costs, of_groups_with_keys) {
+TEST(Costs, encrypted_groups_stay_within_their_threads_and_descriptors) {
     if (!threads_are_the_librarys) GTEST_SKIP() << "the sanitizer's thread would count";
     const TemporaryKeys keys;
     expect_costs(keys.security(), {.threads = 3, .descriptors = 7},
@@ -116,7 +115,7 @@ bool reaper_is_idle() {
     });
 }
 
-TEST(Costs, of_a_durable_members_disk) {
+TEST(Costs, durability_adds_one_thread_and_three_descriptors) {
     const TemporaryFolder folder;
     const CoordinatorOptions component{.component = "alone", .beacon = ""};
     Coordinator coordinator{component};
@@ -135,21 +134,22 @@ TEST(Costs, of_a_durable_members_disk) {
         return Cost{threads_of_this_process().size() - threads,
                     descriptors_of_this_process().size() - descriptors};
     };
-    // A sanitizer takes the first for the time to start a thread of its own.
+    // Discard the first measurement, during which a sanitizer starts its own thread.
     (void)cost_of("first", "");
     // The socket that starts libzmq is closed asynchronously, and must not count for a later group.
     ASSERT_TRUE(eventually(reaper_is_idle));
     const Cost without = cost_of("A", "");
     const std::size_t before = descriptors_of_this_process().size();
     EXPECT_EQ(cost_of("B", folder.path() / "data").threads, without.threads + 1);
-    // The disk's thread has one more while it writes a state, or prepares a file.
+    // The disk's thread briefly holds another descriptor while it writes a snapshot or preallocates
+    // a file.
     EXPECT_TRUE(eventually(
         [&] { return descriptors_of_this_process().size() - before == without.descriptors + 3; }));
 }
 
-/// The error that names the limit, however few or many descriptors there are; and what was joined
-/// before goes on.
-TEST(Costs, a_group_for_which_there_are_no_descriptors_is_refused_with_the_limits_name) {
+/// The error names the limit wherever the join runs out of descriptors, and a group that was joined
+/// earlier keeps working.
+TEST(Costs, join_without_free_descriptors_fails_and_names_the_limit) {
 #ifdef __SANITIZE_ADDRESS__
     GTEST_SKIP() << "the sanitizer takes descriptors itself, and an object for broken without one";
 #endif
@@ -170,7 +170,7 @@ TEST(Costs, a_group_for_which_there_are_no_descriptors_is_refused_with_the_limit
     EXPECT_TRUE(await({&first}, [&] { return first.group.am_leader(); }));
 }
 
-TEST(Costs, a_group_for_which_there_is_no_thread_is_refused_with_the_limits_name) {
+TEST(Costs, join_without_a_free_thread_fails_and_names_the_limit) {
     Coordinator coordinator{{.component = "alone", .beacon = ""}};
     {
         const NoThreadsLeft none;

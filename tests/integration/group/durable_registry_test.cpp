@@ -1,5 +1,5 @@
-// A large registry that changes while a disk writes one state of it after the other: the states
-// share most of their parts, and only the group's thread may count who refers to those.
+// A large registry changes while the disk writes snapshots of it. The snapshots share most of their
+// nodes, whose reference counts only the group's thread may modify.
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -9,7 +9,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(DurableRegistry, changes_while_its_states_are_written) {
+TEST(DurableRegistry, accepts_writes_while_snapshots_are_written) {
     constexpr int nodes = 4000;
     constexpr int changes = 1000;
     const TemporaryFolder folder;
@@ -17,7 +17,7 @@ TEST(DurableRegistry, changes_while_its_states_are_written) {
     Coordinator coordinator(component);
     MemberOptions options = component.member();
     options.data_dir = folder.path() / "data";
-    options.kept_entries = 100;  // a state every 20
+    options.kept_entries = 100;  // a snapshot every 20 entries
     GroupSpec spec = spec_of(1);
     spec.durable = true;
     Group& group = *coordinator.join_group("room", "A", spec, options);
@@ -34,7 +34,7 @@ TEST(DurableRegistry, changes_while_its_states_are_written) {
         const std::string path = "/" + std::to_string(asked * 37 % nodes);
         const auto count = [&](const RequestDone& outcome) { done += outcome.error ? 0 : 1; };
         ASSERT_TRUE(group.registry().set(path, std::to_string(++asked), any_version, count));
-        // Some are always on their way.
+        // Keep about 30 writes outstanding.
         ASSERT_TRUE(eventually([&] {
             coordinator.dispatch(std::chrono::milliseconds(1));
             return done + 30 >= asked;

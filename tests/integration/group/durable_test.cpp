@@ -1,4 +1,4 @@
-// A member whose log is kept on a disk: what stands on a write waits until that is done.
+// A durable member defers everything that depends on a disk write until that write completes.
 #include <gtest/gtest.h>
 
 #include "lone_loop.h"
@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Notes what is to be written, and says that it is done when the test does.
+/// Records the writes. The test decides when they complete.
 struct HeldDisk final : io::LogStore {
     std::vector<std::uint64_t> under_way;
     raft::Index last_entry = 0;
@@ -62,7 +62,7 @@ TEST_F(Durable, ADiskThatFailsEndsTheMember) {
     EXPECT_TRUE(std::holds_alternative<Left>(component.heard.back()));
 }
 
-TEST_F(Durable, ADiskThatGetsFullIsToldAndTheMemberWaits) {
+TEST_F(Durable, AFullDiskIsReportedAndTheMemberWaits) {
     run(2s);
     inputs.written = {{.full = true}};
     run(20ms);

@@ -1,6 +1,5 @@
-// On what the registry's tests run: one suite for a group, for Apache's server and for `quorate
-// serve`. These tests are compiled twice: here, and for an ensemble (tests/integration/ensemble).
-// In tests/api, the group runs on the test kit.
+// Selects the backend of the registry tests. The same sources are compiled for a real group (here),
+// for a ZooKeeper ensemble (tests/integration/ensemble) and for the test kit (tests/api).
 #pragma once
 
 #ifdef QUORATE_TESTS_ON_AN_ENSEMBLE
@@ -8,10 +7,10 @@
 #include "tests/integration/ensemble/members.h"
 
 namespace quorate::testing {
-/// Who says that she is Ann, and as whom access lists know her: "ann:ann", by its digest.
+/// Ann's credentials, and her identity in access lists: the digest of "ann:ann".
 inline const std::string ann = "digest:ann:ann";
 inline const std::string listed_ann = "digest:ann:NBxn6wU5X1dBYfxVeNvNbrkF8EE=";
-/// How many things a test does: there each one takes several round trips.
+/// Selects an iteration count by backend. On an ensemble, each operation takes several round trips.
 constexpr int by_engine(int /*on_a_group*/, int on_an_ensemble) {
     return on_an_ensemble;
 }

@@ -1,4 +1,4 @@
-// What `quorate doctor` says of a machine that refuses something.
+// The findings of `quorate doctor` on a machine that denies a resource.
 #include "group/component/doctor.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace quorate::group {
 namespace {
 
-TEST(Examination, SaysThatThereIsNoThread) {
+TEST(Examination, ReportsThatNoThreadCanBeCreated) {
     for (const ThreadOptions& wanted : {ThreadOptions{}, ThreadOptions{.cpus = {0}}}) {
         const quorate::testing::NoThreadsLeft none;
         const Finding finding = examine_scheduling({.group = wanted});

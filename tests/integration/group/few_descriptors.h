@@ -1,4 +1,4 @@
-// A process that may have so many descriptors more than are open, while this lives.
+// Limits the process to `more` additional descriptors while the object exists.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ public:
     explicit FewDescriptors(int more) {
         EXPECT_EQ(getrlimit(RLIMIT_NOFILE, &before_), 0);
         rlimit few = before_;
-        few.rlim_cur = 0;  // the limit is one of numbers, of which some are taken
+        few.rlim_cur = 0;  // the limit bounds descriptor numbers, so skip those in use
         for (const std::set<int> open = descriptors_of_this_process(); more > 0; ++few.rlim_cur) {
             more -= open.contains(static_cast<int>(few.rlim_cur)) ? 0 : 1;
         }

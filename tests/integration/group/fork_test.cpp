@@ -1,5 +1,5 @@
-// A child made by fork() has the memory of its parent and none of its threads: what the parent's
-// groups are to it, and that it gets away from them.
+// A child of fork() has its parent's objects but none of its threads. It must be able to call and
+// destroy those objects without hanging or affecting the parent.
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <signal.h>
@@ -20,8 +20,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Runs `act` in a child, which exits after it as programs do. What it returned, and ", exited" if
-/// the child did: one that hangs is killed.
+/// Runs `act` in a child that then calls exit(). Returns the result of `act` followed by ",
+/// exited", or by ", did not exit" if the child hung or crashed.
 std::string in_a_child(const std::function<std::string()>& act) {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) return "no pipe";
@@ -61,14 +61,14 @@ protected:
         EXPECT_TRUE(
             await({member_.get()}, [&] { return member_->joined && member_->group.am_leader(); }));
     }
-    /// The parent's group goes on: a lease is short.
+    /// Checks that the parent's worker still runs, without which its lease would expire.
     ~Fork() override {
         EXPECT_TRUE(await({member_.get()}, [&] { return member_->group.am_leader(); }));
     }
     std::unique_ptr<Member> member_ = std::make_unique<Member>("parent", spec_of(1));
 };
 
-TEST_F(Fork, a_child_ends_the_parents_objects_and_exits) {
+TEST_F(Fork, child_destroys_inherited_objects_and_exits) {
     auto metrics = MetricsServer::start("127.0.0.1:0", {&member_->group});
     ASSERT_TRUE(metrics);
     auto inspector = Inspector::open({.endpoint = member_->endpoint});
@@ -84,7 +84,7 @@ TEST_F(Fork, a_child_ends_the_parents_objects_and_exits) {
               "ended all, exited");
 }
 
-TEST_F(Fork, requests_of_a_child_fail_with_a_sentence) {
+TEST_F(Fork, child_requests_fail_with_an_error_that_mentions_fork) {
     const Request before = member_->group.send("before");
     EXPECT_EQ(
         in_a_child([&] {
@@ -102,7 +102,7 @@ TEST_F(Fork, requests_of_a_child_fail_with_a_sentence) {
         "left says why left left left left left left, exited");
 }
 
-TEST_F(Fork, what_a_child_does_with_a_registry_is_nothing_to_the_parent) {
+TEST_F(Fork, child_registry_calls_do_not_affect_the_parent) {
     Registry& registry = member_->group.registry();
     EXPECT_EQ(in_a_child([&] {
                   const View view = registry.watch("/", [](const quorate::Change&) {});
@@ -120,7 +120,7 @@ TEST_F(Fork, what_a_child_does_with_a_registry_is_nothing_to_the_parent) {
     EXPECT_TRUE(await({member_.get()}, [&] { return !is_woken(); }));
 }
 
-TEST_F(Fork, a_child_is_no_member_and_hears_nothing) {
+TEST_F(Fork, child_is_not_a_member_and_receives_no_events) {
     EXPECT_EQ(in_a_child([&] {
                   const Group& group = member_->group;
                   const bool nobody = !group.am_leader() && !group.leader() && !group.id() &&
@@ -145,7 +145,7 @@ TEST_F(Fork, a_child_may_join_with_a_coordinator_of_its_own) {
               "leads, exited");
 }
 
-/// What a child becomes by exec() has none of it.
+/// Every descriptor that the library opens has FD_CLOEXEC.
 TEST(Exec, inherits_no_descriptor) {
     const std::set<int> hosts_own = descriptors_of_this_process();
     Room room(3);

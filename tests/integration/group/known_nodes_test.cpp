@@ -1,4 +1,4 @@
-// What `quorate watch` tells of a group's nodes, from one look to the next.
+// KnownNodes finds the node changes that `quorate watch` reports between two polls.
 #include "apps/query/known_nodes.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 namespace quorate::apps {
 namespace {
 
-TEST(KnownNodes, TellLaterOfWhatHasChangedWhenNobodyAnswered) {
+TEST(KnownNodes, ReportAChangeAfterAFailedPoll) {
     quorate::testing::Member member("here", quorate::testing::spec_of(1));
     ASSERT_TRUE(quorate::testing::await(
         {&member}, [&] { return !member.endpoint.empty() && member.group.am_leader(); }));

@@ -1,4 +1,4 @@
-// Leases: whose they are, for how long, and that they need nobody to stay.
+// Registry leases belong to a named holder, and outlive the member that took them.
 #include "quorate/recipes/lease.h"
 
 #include "members.h"
@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 constexpr const char* work = "/leases/cleanup";
 
-/// What became of asking for it.
+/// Requests the lease, and waits for the result.
 Result<Lease> take_lease(Room& room, Member& member, const LeaseOptions& options,
                          const std::string& path = work) {
     std::optional<Result<Lease>> told;
@@ -22,7 +22,7 @@ Result<Lease> take_lease(Room& room, Member& member, const LeaseOptions& options
     return *told;
 }
 
-TEST(Lease, is_one_holders_alone_and_stays_without_its_component) {
+TEST(Lease, is_exclusive_and_outlives_its_member) {
     Room room(3);
     Member& gone = room.follower();
     Member& other = room.leader();

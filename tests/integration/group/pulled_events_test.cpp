@@ -1,4 +1,4 @@
-// What asks for a handler where a component pulls its events.
+// Callback-based features in a component that pulls its events.
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(PulledEvents, are_none_by_which_a_lock_could_be_awaited) {
+TEST(PulledEvents, make_lock_within_fail) {
     Room room(2);
     const auto first = lock_within(room[0].coordinator, room[0].group.registry(), "/disk", 15s);
     ASSERT_TRUE(first);
@@ -19,7 +19,7 @@ TEST(PulledEvents, are_none_by_which_a_lock_could_be_awaited) {
     EXPECT_EQ(none.error().code, ErrorCode::bad_argument);
 }
 
-TEST(PulledEvents, come_beside_what_locks_and_presences_tell) {
+TEST(PulledEvents, do_not_suppress_lock_and_presence_callbacks) {
     Room room(1);
     Member& member = room[0];
     member.group.pull_events();

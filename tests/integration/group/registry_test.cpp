@@ -1,4 +1,4 @@
-// Members that share named data.
+// The registry API: reads, writes, transactions, views and access lists.
 #include "quorate/registry.h"
 
 #include <poll.h>
@@ -19,7 +19,7 @@ std::vector<std::string> names(const Node& node) {
     return names;
 }
 
-/// What a component's view of a node told it, as it understood it.
+/// Reconstructs a node's state from the changes that a view reports.
 struct Watcher {
     Watcher(Member& member, const std::string& path)
         : view(member.group.registry().watch(path, [this](const quorate::Change& change) {
@@ -39,7 +39,7 @@ struct Watcher {
     View view;
 };
 
-TEST(Registry, is_one_for_all) {
+TEST(Registry, is_shared_by_all_members) {
     Room room(3);
     Member& leader = room.leader();
     Member& other = room.follower();
@@ -60,7 +60,7 @@ TEST(Registry, is_one_for_all) {
     EXPECT_EQ(refused.error().code, ErrorCode::bad_version);
 }
 
-TEST(Registry, does_all_of_a_transaction_or_nothing) {
+TEST(Registry, applies_a_transaction_atomically) {
     Room room(3);
     Member& member = room.follower();
     Registry& registry = member.group.registry();
@@ -78,7 +78,7 @@ TEST(Registry, does_all_of_a_transaction_or_nothing) {
     EXPECT_EQ(names(registry.find("/")), std::vector<std::string>{"a"});
 }
 
-TEST(Registry, refuses_at_once_what_is_no_transaction) {
+TEST(Registry, rejects_invalid_requests_immediately) {
     Room room(1);
     Registry& registry = room.leader().group.registry();
     EXPECT_EQ(registry.commit({}).error().code, ErrorCode::bad_argument);
@@ -105,7 +105,7 @@ TEST(Registry, refuses_at_once_what_is_no_transaction) {
     EXPECT_EQ(registry.remove("/a").error().code, ErrorCode::bad_argument);
 }
 
-TEST(Registry, tells_a_view_how_it_is_and_how_it_changes) {
+TEST(Registry, view_reports_the_initial_state_and_later_changes) {
     Room room(3);
     Member& server = room.follower();
     Watcher web(room.leader(), "/web");
@@ -136,7 +136,7 @@ TEST(Registry, tells_a_view_how_it_is_and_how_it_changes) {
     EXPECT_EQ(web.told, told + 1) << "a view that has ended is told nothing";
 }
 
-TEST(Registry, tells_a_view_of_a_whole_tree_what_changed_however_far_below) {
+TEST(Registry, tree_view_reports_changes_at_any_depth) {
     Room room(3);
     Registry& registry = room.follower().group.registry();
     std::vector<std::string> told;
@@ -165,7 +165,7 @@ TEST(Registry, tells_a_view_of_a_whole_tree_what_changed_however_far_below) {
     EXPECT_EQ(host, "");
 }
 
-TEST(Registry, loses_what_went_with_a_member_when_it_leaves) {
+TEST(Registry, removes_ephemeral_nodes_when_their_member_leaves) {
     Room room(3);
     Member& server = room.follower();
     ASSERT_TRUE(
@@ -176,7 +176,7 @@ TEST(Registry, loses_what_went_with_a_member_when_it_leaves) {
     EXPECT_TRUE(room.await([&] { return !here.exists; }));
 }
 
-TEST(Registry, lets_nodes_go_by_themselves) {
+TEST(Registry, removes_expired_nodes_and_emptied_containers) {
     Room room(3);
     Registry& registry = room.follower().group.registry();
     Group& group = room.follower().group;
@@ -189,7 +189,7 @@ TEST(Registry, lets_nodes_go_by_themselves) {
     EXPECT_TRUE(room.await([&] { return !registry.find("/jobs"); }));
 }
 
-TEST(Registry, lets_no_node_go_by_itself_in_two_ways) {
+TEST(Registry, rejects_conflicting_lifetime_options) {
     Room room(1);
     Group& group = room[0].group;
     Registry& registry = group.registry();
@@ -208,7 +208,7 @@ TEST(Registry, lets_no_node_go_by_itself_in_two_ways) {
     EXPECT_TRUE(room.await([&] { return !registry.find("/a"); })) << "however short its time is";
 }
 
-TEST(Registry, lets_change_whom_an_access_list_names) {
+TEST(Registry, enforces_access_lists_on_writes) {
     Room room(2);
     Group& chief = room[0].group;
     Group& bob = room[1].group;
@@ -224,7 +224,7 @@ TEST(Registry, lets_change_whom_an_access_list_names) {
     EXPECT_TRUE(bob.await(bob.registry().set("/plan", "3")));
 }
 
-TEST(Registry, shows_of_a_node_all_that_its_versions_count) {
+TEST(Registry, exposes_a_nodes_version_counters_and_access_list) {
     Room room(1);
     Group& group = room[0].group;
     Registry& registry = group.registry();
@@ -269,7 +269,7 @@ TEST(Registry, is_read_without_an_allocation) {
     EXPECT_EQ(read, 3u);
 }
 
-TEST(Registry, wakes_nobody_for_what_nobody_watches) {
+TEST(Registry, does_not_wake_a_component_without_node_watches) {
     Room room(2);
     Member& reader = room[0];
     Group& writer = room[1].group;
@@ -293,7 +293,7 @@ TEST(Registry, wakes_nobody_for_what_nobody_watches) {
     ASSERT_TRUE(room.await([&] { return reader.group.registry().find("/").version() == 3; }));
 }
 
-TEST(Registry, wakes_a_component_for_what_it_watches_alone) {
+TEST(Registry, wakes_a_component_only_for_watched_paths) {
     Room room(2);
     Member& reader = room[0];
     Group& writer = room[1].group;
@@ -325,7 +325,7 @@ TEST(Registry, wakes_a_component_for_what_it_watches_alone) {
         ASSERT_TRUE(writer.await(writer.registry().create(path, "", {.make_parents = true})));
         count_if_woken(1);
     }
-    last.acquire();  // who queues behind it is none of its business
+    last.acquire();  // a later contender must not wake the waiter
     const auto queue_there = [&] { return writer.registry().find("/disk").children().size(); };
     ASSERT_TRUE(await({&room[1]}, [&] { return queue_there() == 3; }));
     count_if_woken(100);
@@ -341,7 +341,7 @@ TEST(Registry, wakes_a_component_for_what_it_watches_alone) {
     EXPECT_TRUE(room.await([&] { return waiter.held(); }));
 }
 
-TEST(Registry, is_read_while_it_changes) {
+TEST(Registry, reads_are_consistent_during_concurrent_writes) {
     Room room(3);
     Member& writer = room.follower();
     Member& reader = room.leader();

@@ -1,5 +1,4 @@
-// A component that starts again asks for what was said before, further back than the state on its
-// disk.
+// A restarted component replays ordered messages, including those from before its latest snapshot.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -11,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The only member of a durable group, one start after the other.
+/// Restarts the only member of a durable group. Each Life is one run.
 class Replayed : public ::testing::Test {
 protected:
     ~Replayed() override { std::filesystem::remove_all(directory_); }
@@ -22,7 +21,7 @@ protected:
             : coordinator({.component = "anna", .beacon = ""}) {
             MemberOptions options = CoordinatorOptions{.component = "anna", .beacon = ""}.member();
             options.data_dir = directory;
-            options.kept_entries = 100;  // a state every 20
+            options.kept_entries = 100;  // a snapshot every 20 entries
             options.replay_from = replay_from;
             options.mailbox_events = mailbox_events;
             GroupSpec spec{.size = 1};
@@ -53,7 +52,7 @@ protected:
         std::filesystem::temp_directory_path() / ("quorate-replay-" + std::to_string(getpid()));
 };
 
-TEST_F(Replayed, FromBeforeTheStateOnDiskAsFarAsEntriesAreKept) {
+TEST_F(Replayed, MessagesReachBackPastTheSnapshotUpToKeptEntries) {
     std::vector<Message> said;
     {
         Life first(directory_, std::nullopt);
@@ -81,7 +80,7 @@ TEST_F(Replayed, FromBeforeTheStateOnDiskAsFarAsEntriesAreKept) {
     EXPECT_LE(third.from, said[said.size() - 100].index);
 }
 
-TEST_F(Replayed, WholeThroughTheSmallestMailboxAndBeforeWhatIsNew) {
+TEST_F(Replayed, MessagesPassASmallMailboxWithoutLossAndPrecedeNewOnes) {
     {
         Life first(directory_, std::nullopt);
         ASSERT_TRUE(first.await([&] { return first.led; }));
@@ -91,7 +90,7 @@ TEST_F(Replayed, WholeThroughTheSmallestMailboxAndBeforeWhatIsNew) {
         }
     }
     Life second(directory_, 1, 16);
-    // Accepted as soon as it leads, which is before its component has heard all.
+    // The member accepts this as soon as it leads, which is before the replay has been delivered.
     const auto said = [&] { return second.group->await(second.group->send_ordered("81")).ok(); };
     ASSERT_TRUE(second.await(said));
     ASSERT_TRUE(second.await([&] { return second.heard.size() >= 81; }));

@@ -1,4 +1,4 @@
-// How many seats are taken, and how many members may fail: told by everybody alike.
+// The Seats event reports the number of voters, and how many of them may fail.
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -6,7 +6,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(SeatsTold, one_or_two_members_can_spare_nobody) {
+TEST(SeatsTold, group_of_two_tolerates_no_failure) {
     Room room(2);
     std::vector<Seats> told;
     room[0].group.on_seats([&](const Seats& seats) { told.push_back(seats); });

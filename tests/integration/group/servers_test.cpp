@@ -1,4 +1,4 @@
-// What servers say of themselves, and links to what others say.
+// Server registration, node properties and links.
 #include "quorate/recipes/servers.h"
 
 #include <unistd.h>
@@ -9,7 +9,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Servers, without_a_host_have_this_machines) {
+TEST(Servers, default_to_this_machines_address) {
     Room room(1);
     Registry& registry = room[0].group.registry();
     const Presence me = register_server(registry, "/web", ":8080");
@@ -18,7 +18,7 @@ TEST(Servers, without_a_host_have_this_machines) {
     EXPECT_EQ(properties_of(registry.find(me.path()))["pid"], std::to_string(getpid()));
 }
 
-TEST(Servers, say_what_is_added_before_they_are_there) {
+TEST(Servers, registration_hook_adds_properties_before_the_node_is_created) {
     Room room(1);
     Registry& registry = room[0].group.registry();
     std::string registered;
@@ -41,7 +41,7 @@ TEST(Servers, say_what_is_added_before_they_are_there) {
     EXPECT_EQ(properties_of(registry.find(plain.path())).count("rack"), 0u);
 }
 
-TEST(Links, lead_to_nodes_and_to_their_properties) {
+TEST(Links, resolve_to_nodes_and_properties) {
     Room room(1);
     Group& group = room[0].group;
     Registry& registry = group.registry();

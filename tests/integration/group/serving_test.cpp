@@ -1,10 +1,10 @@
-// What Coordinator::serve_registry() takes of its options.
+// The options of Coordinator::serve_registry().
 #include "members.h"
 
 namespace quorate::testing {
 namespace {
 
-TEST(ServedRegistry, names_an_option_that_is_unusable) {
+TEST(ServedRegistry, names_an_invalid_option) {
     Room room(1);
     const auto problem_with = [&](ServeOptions options) -> std::string {
         options.host = "127.0.0.1";
@@ -26,7 +26,7 @@ TEST(ServedRegistry, names_an_option_that_is_unusable) {
         "");
 }
 
-TEST(ServedRegistry, serves_in_a_group_of_short_messages_and_says_so) {
+TEST(ServedRegistry, reports_serving_despite_a_small_message_limit) {
     std::vector<ServeStatus> told;
     Room room(1, [](CoordinatorOptions& options) { options.message_bytes = 1000; });
     ServeOptions options{.host = "127.0.0.1", .port = 0};

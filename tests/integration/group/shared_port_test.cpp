@@ -60,7 +60,8 @@ protected:
         ASSERT_TRUE(north_.coordinator.leave_group(group));
         ASSERT_TRUE(until([&] { return north_.left[type] > before; }));
     }
-    /// The group that answers at north's port to who names none.
+    /// Queries north's port without a group name. Returns the name of the group that responds, or
+    /// the error message.
     std::string answering(Duration patience = std::chrono::seconds(15)) {
         auto inspector = Inspector::open(
             {.endpoint = north_.options.listen, .timeout = patience, .security = security_});
@@ -77,7 +78,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(, OnePort, ::testing::Bool(),
                          [](const auto& keys) { return keys.param ? "with_keys" : "in_clear"; });
 
-TEST_P(OnePort, serves_three_groups_of_which_each_hears_its_own) {
+TEST_P(OnePort, routes_the_messages_of_three_groups_separately) {
     std::map<std::string, Group*> groups;
     for (const std::string type : {"feeder", "plant", "fleet"}) {
         north_.join(type, "the token of " + type);
@@ -95,7 +96,7 @@ TEST_P(OnePort, serves_three_groups_of_which_each_hears_its_own) {
     }
 }
 
-TEST_P(OnePort, gives_a_group_the_connection_that_came_before_it) {
+TEST_P(OnePort, serves_a_peer_that_connected_before_its_group_was_joined) {
     const Group& first = north_.join("feeder");
     const Group& early = south_.join("plant");
     ASSERT_TRUE(until([&] {
@@ -117,7 +118,7 @@ TEST_P(OnePort, stays_open_until_its_last_group_has_left) {
     EXPECT_TRUE(other.join_group("fleet", "A"));
 }
 
-TEST_P(OnePort, answers_for_its_first_group_where_none_is_named) {
+TEST_P(OnePort, routes_queries_without_a_group_name_to_the_first_group) {
     Group& first = north_.join("plant");
     north_.join("feeder");
     north_.join("fleet");

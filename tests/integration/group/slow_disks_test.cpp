@@ -1,5 +1,5 @@
-// Three members whose disks a test holds up: a slow disk costs its member's word on what is not
-// there yet, and nothing else.
+// Three members with disks that the test can stall. A stalled disk delays only the acknowledgement
+// of unwritten entries.
 #include <array>
 #include <memory>
 #include <utility>
@@ -15,7 +15,7 @@ std::string place_at(std::size_t place) {
     return "tcp://10.0.2." + std::to_string(place + 1) + ":5601";
 }
 
-/// Is done at once, or when it is let go.
+/// Completes writes immediately, unless `held` is set.
 struct HeldUpDisk final : io::LogStore {
     bool held = false;
     std::uint64_t begun = 0;
@@ -29,7 +29,7 @@ struct HeldUpDisk final : io::LogStore {
     }
 };
 
-/// What is sent arrives with the next step.
+/// Collects sent frames, which arrive in the next step.
 struct Wires final : io::Transport {
     explicit Wires(std::size_t place) : own(place_at(place)) {}
     const std::string own;
@@ -104,14 +104,14 @@ protected:
     std::array<std::unique_ptr<Place>, members> places;
 };
 
-TEST_F(SlowDisks, of_a_majority_cost_no_election) {
+TEST_F(SlowDisks, on_a_majority_delay_commits_but_cause_no_election) {
     ASSERT_TRUE(run_until([&] { return find_leader() != nullptr; }));
     Place& leader = *find_leader();
     const raft::Term term = leader.loop->raft()->term();
     for (auto& place : places) place->disk.held = place.get() != &leader;
     const raft::Index before = leader.loop->raft()->commit_index();
     for (int i = 0; i < 5'000; ++i) {
-        // More all the time, so that no heartbeat goes without an entry.
+        // Keep proposing, so that every Append carries an entry.
         if (i % 20 == 0) leader.inputs.commands = {io::SendOrdered{1u + i / 20u, Payload("more")}};
         step();
         ASSERT_EQ(find_leader(), &leader) << "after " << i << " ms";

@@ -1,5 +1,5 @@
-// A program that has closed its standard descriptors, as daemons do, prints all the same: nothing
-// of that may land in a connection or a file of the library's.
+// A daemon may close its standard descriptors and still print. That output must never reach one of
+// the library's connections or files.
 #include <gtest/gtest.h>
 
 #include <cstdio>
@@ -18,13 +18,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Whether somebody who reads or writes it reaches anything.
+/// Returns true if `fd` is open for I/O, which an O_PATH placeholder is not.
 bool is_open(int fd) {
     const int flags = fcntl(fd, F_GETFL);
     return flags != -1 && (flags & O_PATH) == 0;
 }
 
-/// A process that closes its standard descriptors before each thing that it does.
+/// Closes the standard descriptors before each operation, and checks that they stay closed.
 class Daemon {
 public:
     void does(const char* what, const std::function<bool()>& act) {
@@ -138,7 +138,7 @@ std::string newest_log(const std::filesystem::path& folder) {
     daemon.end();
 }
 
-TEST(StandardDescriptorsDeathTest, are_never_given_to_what_the_library_opens) {
+TEST(StandardDescriptorsDeathTest, are_never_reused_for_the_librarys_files_or_sockets) {
     GTEST_FLAG_SET(death_test_style, "threadsafe");
     EXPECT_EXIT(live_without_standard_descriptors(), ::testing::ExitedWithCode(0), "");
 }

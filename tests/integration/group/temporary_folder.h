@@ -1,4 +1,4 @@
-// A folder of a test's own, which is removed at the end.
+// A temporary folder that the destructor removes.
 #pragma once
 
 #include <cstdlib>

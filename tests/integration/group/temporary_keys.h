@@ -1,4 +1,4 @@
-// Keys for a group's members: all of them hold the same one, and it is let in.
+// One authorized key pair that all members of a group share.
 #pragma once
 
 #include <gtest/gtest.h>

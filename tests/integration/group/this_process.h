@@ -1,4 +1,4 @@
-// What the kernel says of this process: its threads, and the descriptors that it has open.
+// Reads this process's threads and open descriptors from /proc.
 #pragma once
 
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 
 namespace quorate::testing {
 
-/// The threads that run now, by number.
+/// Returns the ids of all current threads.
 inline std::set<int> threads_of_this_process() {
     std::set<int> all;
     for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
@@ -23,7 +23,7 @@ inline std::set<int> threads_of_this_process() {
     return all;
 }
 
-/// What /proc/self/task/THREAD/status says behind `field:`; empty if the thread has ended.
+/// Returns the value of `field` in /proc/self/task/THREAD/status, or "" if the thread has ended.
 inline std::string field_of_thread(int thread, const std::string& field) {
     std::ifstream status("/proc/self/task/" + std::to_string(thread) + "/status");
     for (std::string line; std::getline(status, line);) {
@@ -41,7 +41,7 @@ inline std::size_t threads_named(const std::string& name) {
     return count;
 }
 
-/// For what comes about by itself; false after thirty seconds.
+/// Polls `condition` until it is true. Returns false after 30 s.
 inline bool eventually(const std::function<bool()>& condition) {
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
     while (!condition()) {
@@ -56,7 +56,7 @@ inline std::set<int> descriptors_of_this_process() {
     for (const auto& fd : std::filesystem::directory_iterator("/proc/self/fd")) {
         listed.push_back(std::stoi(fd.path().filename()));
     }
-    std::set<int> open;  // without the one that the list was read through
+    std::set<int> open;  // excludes the directory iterator's own descriptor
     for (const int fd : listed) {
         if (fcntl(fd, F_GETFD) != -1) open.insert(fd);
     }

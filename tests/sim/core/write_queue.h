@@ -1,11 +1,11 @@
-// Writes on their way to a disk, in their order. A sync covers all that waits when it begins; what
-// comes meanwhile waits for the next one.
+// A queue of disk writes. A sync covers the writes that are queued when it begins; later ones wait
+// for the next sync.
 //
 //   queue.add(std::move(write));
-//   queue.begin_sync();                      // the disk is told to make all of them durable
-//   for (Write& done : queue.end_sync()) …   // they are: now what stands on them may leave
+//   queue.begin_sync();                      // starts to make the queued writes durable
+//   for (Write& done : queue.end_sync()) …   // messages that depend on these may now be sent
 //
-// The owner decides when to sync. Pure value.
+// The owner decides when to sync. The class performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +32,7 @@ public:
         covered_ = 0;
         return done;
     }
-    /// The machine has stopped: what no sync has confirmed.
+    /// Simulates a crash: removes and returns all unsynced writes.
     std::deque<Write> cut_off() {
         covered_ = 0;
         return std::exchange(waiting_, {});
@@ -40,7 +40,7 @@ public:
 
 private:
     std::deque<Write> waiting_;
-    std::size_t covered_ = 0;  ///< by the sync under way, from the first on
+    std::size_t covered_ = 0;  ///< the number of leading writes that the current sync covers
 };
 
 }  // namespace quorate::sim::core

@@ -1,4 +1,4 @@
-// Rule: nobody is in the roster of a group that goes by what it doesn't understand.
+// Invariant: every member in a roster supports the group's protocol level.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@ namespace quorate::sim {
 
 class LevelsUnderstood {
 public:
-    /// After a turn in which a member that understands `understood` has applied what is new.
-    /// Whether its group has moved on, as far as anybody has seen.
+    /// Checks a member that supports levels up to `understood`, after it has applied new entries.
+    /// Returns true if it is the first to show that the group's level has risen.
     bool look(const std::string& who, MemberId id, const consensus::StateMachine& machine,
               std::uint16_t understood) {
-        // One that was evicted may learn from the log that it is left behind.
+        // An evicted member may still apply the entry that raises the level.
         if (machine.level() > understood && machine.find_member(id) != nullptr) {
             broken("nobody is in a group that it doesn't understand",
                    who + " knows level " + std::to_string(understood) + ", and its group goes by " +

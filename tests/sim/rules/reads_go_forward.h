@@ -1,8 +1,6 @@
-// Rule: what a component reads of its registry never goes back: within an incarnation, the number
-// of the last change that its member shows only grows.
-//
-// Not from one to the next: who has stopped for long may know a later one than those who founded
-// anew without it, by a clock that was set back.
+// Invariant: registry reads are monotonic. Within an incarnation, the last change number that a
+// component sees never decreases. It may decrease across incarnations, if the others refounded the
+// group with a clock that was set back while this member was paused.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +14,8 @@ namespace quorate::sim {
 
 class ReadsGoForward {
 public:
-    /// After a turn. `changed_at`: the number of the last change; 0: there was none.
+    /// Checks a member after a loop iteration. `changed_at` is its last change number, or 0 if
+    /// there is none.
     void shown(Life life, IncarnationId incarnation, std::uint64_t changed_at) {
         std::uint64_t& before = seen_[life][incarnation];
         if (changed_at < before) {

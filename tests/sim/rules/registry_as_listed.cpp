@@ -16,10 +16,10 @@ constexpr const char* rule = "a registry is what a list would be";
 void RegistryAsListed::applies(const std::string& label, const consensus::StateMachine& machine,
                                const raft::Entry& entry) {
     Group& group = groups_[machine.founding().incarnation];
-    if (entry.index < group.next) return;  // another was first
+    if (entry.index < group.next) return;  // another member applied it first
     if (entry.index != group.next) {
-        // What is between stands in a state that this member was given. It is compared with those
-        // of others elsewhere (same_commands.h).
+        // This member received the skipped entries as a snapshot, so restart the model from its
+        // state. same_commands.h compares that state with the other members'.
         group.list = PlainRegistry(machine.registry().tree());
         group.sessions = machine.sessions();
     }
@@ -53,7 +53,7 @@ void RegistryAsListed::applies(const std::string& label, const consensus::StateM
     }
 }
 
-/// Those that the entry before has ended. Locks of a member that didn't say so itself stay.
+/// Ends the model's sessions that the previous entry ended. The locks of an evicted member remain.
 void RegistryAsListed::end_sessions(Group& group, const consensus::StateMachine& machine) {
     const std::uint64_t number = machine.change_number(group.next - 2);
     for (const auto& [member, session] : group.sessions) {
@@ -92,17 +92,17 @@ void RegistryAsListed::answered(Life life, const RequestDone& done) {
     const auto asked = open_[life].extract(done.request);
     if (asked.empty() || done.index == 0) return;
     const IncarnationId incarnation = asked.mapped();
-    if (!incarnation) return;  // it waited until the member was in one
+    if (!incarnation) return;  // the request was made before the member joined
     const Group& group = groups_[incarnation];
     const auto found = group.outcomes.find(done.index);
-    if (found == group.outcomes.end()) return;  // before what was given
+    if (found == group.outcomes.end()) return;  // the model skipped this entry
     const PlainRegistry::Outcome& expected = found->second;
     bool same = done.error.has_value() == expected.failed.has_value();
     if (same && done.error && !done.parts.empty()) {
         same = *expected.failed < done.parts.size() &&
                done.parts[*expected.failed].error->code == done.error->code;
     }
-    // One that was done before is told without its parts.
+    // The outcome of a deduplicated request has no parts.
     if (same && !done.error && !done.parts.empty()) {
         same = done.parts.size() == expected.parts.size();
         for (std::size_t i = 0; same && i < done.parts.size(); ++i) {

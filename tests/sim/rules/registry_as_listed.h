@@ -1,5 +1,5 @@
-// Rule: at every member the registry is what a plain list of nodes comes to by the same changes
-// (plain_registry.h); so is what components are told of their own changes.
+// Invariant: each member's registry, and the outcomes that components receive, match a reference
+// model (plain_registry.h) that applies the same changes.
 #pragma once
 
 #include <map>
@@ -15,15 +15,15 @@ namespace quorate::sim {
 
 class RegistryAsListed {
 public:
-    /// A member is about to apply an entry. `machine` is as the one before has left it.
+    /// Updates the model before a member applies `entry`. `machine` is the state before that entry.
     void applies(const std::string& label, const consensus::StateMachine& machine,
                  const raft::Entry& entry);
-    /// A component asked for a change, and is told what became of it.
-    /// `incarnation`: the one that its member is in.
+    /// Records a component's request, made while its member is in `incarnation`.
     void asked(Life life, RequestId request, IncarnationId incarnation) {
         open_[life][request] = incarnation;
     }
-    /// It may hear of it when its member has long been in another incarnation.
+    /// Checks the request's outcome, which may arrive after the member has entered another
+    /// incarnation.
     void answered(Life life, const RequestDone& done);
     void died(Life life);
 
@@ -31,7 +31,7 @@ private:
     struct Group {
         PlainRegistry list;
         std::map<MemberId, std::uint64_t> sessions;
-        std::uint64_t next = 0;  ///< index of the entry that is to be applied to the list
+        std::uint64_t next = 0;  ///< the index of the next entry to apply to the model
         std::map<std::uint64_t, PlainRegistry::Outcome> outcomes;  ///< by index
     };
 

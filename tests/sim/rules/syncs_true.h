@@ -1,4 +1,5 @@
-// Rule: who is answered a sync has applied all that anybody had committed when it asked.
+// Invariant: when a sync succeeds, the member has applied every entry that was committed before the
+// request.
 #pragma once
 
 #include <algorithm>
@@ -22,8 +23,9 @@ public:
     void asked(Life life, RequestId request, IncarnationId incarnation) {
         asked_[{life, request}] = {incarnation, committed_[incarnation]};
     }
-    /// `applied`: up to where its member has in the incarnation that it is in by now. An answer
-    /// may be read after the member entered another one, whose log says nothing of the first.
+    /// Checks a sync's outcome. `applied` is the member's applied index in its current
+    /// `incarnation`. A sync from an earlier incarnation is skipped, because the indexes are not
+    /// comparable.
     void answered(Life life, const RequestDone& done, IncarnationId incarnation,
                   raft::Index applied) {
         const auto node = asked_.extract({life, done.request});

@@ -1,7 +1,5 @@
-// A component's view of a node, by the library's own hand: Registry::watch(), or watch_tree().
-//
-// Rule: what it comes to by the changes that it is told is what the component reads, whenever all
-// were told.
+// Checks a real view from Registry::watch() or watch_tree(). Invariant: after a dispatch, the state
+// rebuilt from the reported changes equals the registry that the component reads.
 #pragma once
 
 #include <functional>
@@ -18,13 +16,13 @@ public:
     enum class Of { children, whole_tree };
 
     ToldView(std::string path, Of of) : path_(std::move(path)), of_(of) {}
-    ToldView(const ToldView&) = delete;  // its view knows it
+    ToldView(const ToldView&) = delete;  // the view's callback captures `this`
     ToldView& operator=(const ToldView&) = delete;
 
-    /// Ends the view, if there was one, and begins anew.
+    /// Starts a new view, replacing any previous one.
     void begin(Registry& registry);
     void told(const Change& change);
-    /// After a dispatch: `tree` is what the component reads.
+    /// Checks the rebuilt state against `tree`, the component's registry after a dispatch.
     void expect(const registry::Tree& tree) const;
 
 private:
@@ -34,7 +32,7 @@ private:
 
     const std::string path_;
     const Of of_;
-    Data known_;  ///< by names, or by paths from the node on; the node's own by an empty one
+    Data known_;  ///< data by relative path; "" is the watched node
     bool is_told_anything_ = false;
     View view_;
 };

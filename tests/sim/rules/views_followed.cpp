@@ -33,7 +33,7 @@ void ViewsFollowed::shown(Life life, const registry::Tree& tree) {
     static const registry::Children none;
     Component& component =
         views_.try_emplace(life, Component{FollowedView(paths[life % 3])}).first->second;
-    // Of quick changes, some are told as one.
+    // Skip every third change, so that some changes are coalesced.
     if (tree == component.told || ++component.changes % 3 == 0) return;
     const registry::Node* before = component.told.find(component.view.path());
     const registry::Node* after = tree.find(component.view.path());

@@ -1,5 +1,5 @@
-// Rule: what a component's view comes to by the differences that it is told is what the registry
-// holds. A view is of the children of one node.
+// Invariant: applying the reported differences to a view of a node's children yields the children
+// in the registry.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 
 namespace quorate::sim {
 
-/// The children of `path`, by what was told: names and data.
+/// The names and data of the children of `path`, rebuilt from differences.
 class FollowedView {
 public:
     explicit FollowedView(std::string path) : path_(std::move(path)) {}
 
     const std::string& path() const { return path_; }
-    /// `now`: the children as they are after these differences.
+    /// Applies `differences`, and checks that the result equals `now`.
     void told(const registry::Differences& differences, const registry::Children& now);
 
 private:
@@ -28,7 +28,7 @@ private:
 
 class ViewsFollowed {
 public:
-    /// After a turn: the tree that a component reads.
+    /// Checks the tree that a component reads after a loop iteration.
     void shown(Life life, const registry::Tree& tree);
     void died(Life life) { views_.erase(life); }
 

@@ -10,7 +10,7 @@ namespace quorate::sim {
 namespace {
 using Living = VotersToSpare::Living;
 
-/// The one whose log all others would vote for.
+/// Returns the replica with the most up-to-date log, or null if there are no voters.
 const raft::Raft* best_of(const std::vector<Living>& voters) {
     const auto how_recent = [](const Living& voter) {
         return std::pair(voter.raft->log().last_term(), voter.raft->log().last_index());
@@ -28,8 +28,8 @@ bool suffice(const std::vector<Living>& voters, const raft::Configuration& confi
     });
 }
 
-/// Whether the logs say who would lead after this member: all are known, nobody follows a later
-/// leader already, and no witness has the longest one.
+/// Returns true if the logs determine the next leader: all are known, no voter has a later term,
+/// and there are no witnesses.
 bool may_be_compared(const raft::Raft& leader, const std::vector<Living>& voters) {
     return leader.configuration().witnesses.empty() &&
            std::all_of(voters.begin(), voters.end(), [&](const Living& voter) {
@@ -41,7 +41,7 @@ bool may_be_compared(const raft::Raft& leader, const std::vector<Living>& voters
 void VotersToSpare::look(const std::string& who, const raft::Raft& own, bool leads,
                          std::uint32_t may_fail, const std::vector<Living>& voters) {
     const bool comparable = leads && may_be_compared(own, voters);
-    // Every choice of those who die; of fewer the rest is a quorum if it is one of more.
+    // Try every set of `may_fail` failures. This covers smaller sets too.
     std::vector<bool> dies(voters.size(), false);
     std::fill_n(dies.begin(), std::min<std::size_t>(may_fail, dies.size()), true);
     do {

@@ -1,5 +1,5 @@
-// Rule: where a member says that so many voters may die, any so many may: the rest is a quorum by
-// that member's configuration; and, where it leads, by that of whoever of the rest would be next.
+// Invariant: if a member reports may_fail = N, the survivors of any N voter failures are a quorum
+// in its configuration. If it leads, they are also a quorum in its successor's configuration.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ namespace quorate::sim {
 
 class VotersToSpare {
 public:
-    /// A voter that is really there.
+    /// A voter that counts as alive.
     struct Living {
         MemberId id;
-        /// Null: nobody knows its log any more. It has just died, which the leader can't know.
+        /// Null if the voter has just died, which the leader cannot know yet.
         const raft::Raft* raft = nullptr;
     };
-    /// `who` has the replica `own`, and has told its component `may_fail`.
+    /// Checks the value `may_fail` that member `who`, with the replica `own`, has reported.
     static void look(const std::string& who, const raft::Raft& own, bool leads,
                      std::uint32_t may_fail, const std::vector<Living>& voters);
 };

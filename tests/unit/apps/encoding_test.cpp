@@ -1,4 +1,4 @@
-// Texts as people save them.
+// TextLines reads text files in common encodings and line endings.
 #include "apps/common/encoding.h"
 
 #include <gtest/gtest.h>
@@ -19,14 +19,14 @@ Lines lines_of(const std::string& text, std::size_t longest = 100) {
     return all;
 }
 
-/// Of ASCII.
+/// Encodes ASCII text as UTF-16, without a byte order mark.
 std::string as_utf16(const std::string& text, bool little_endian) {
     std::string wide;
     for (const char c : text) wide += little_endian ? std::string{c, '\0'} : std::string{'\0', c};
     return wide;
 }
 
-TEST(TextLines, EndAsTheyDoAnywhere) {
+TEST(TextLines, SplitAtLfCrLfAndCrInEachEncoding) {
     const std::string text = "a\nb\r\n\r\nc\rd";
     const Lines lines = {"a", "b", "", "c", "d"};
     EXPECT_EQ(lines_of(text), lines);
@@ -41,14 +41,14 @@ TEST(TextLines, EndAsTheyDoAnywhere) {
     EXPECT_EQ(lines_of("\n\r"), (Lines{"", ""}));
 }
 
-TEST(TextLines, KeepTheirCharacters) {
+TEST(TextLines, PreserveNonAsciiCharacters) {
     EXPECT_EQ(lines_of("\xC3\xA9\n\xE9"), (Lines{"\xC3\xA9", "\xE9"}));
-    // U+010A and U+1F600: neither has a line's end in it.
+    // U+010A contains the byte of a line feed, and U+1F600 is a surrogate pair.
     EXPECT_EQ(lines_of(std::string("\xFF\xFE\x0A\x01\x3D\xD8\x00\xDE", 8)),
               Lines{"\xC4\x8A\xF0\x9F\x98\x80"});
 }
 
-TEST(TextLines, AreNoLongerThanTheirBound) {
+TEST(TextLines, AreSplitAtTheLengthLimit) {
     EXPECT_EQ(lines_of("abcde\nfg", 2), (Lines{"ab", "cd", "e", "fg"}));
 }
 

@@ -1,4 +1,4 @@
-// The steps by which a group becomes the ensemble that is wanted.
+// The resizes and role changes that move a group towards a target ensemble configuration.
 #include "apps/serve/ensemble_plan.h"
 
 #include <gtest/gtest.h>
@@ -21,7 +21,7 @@ GroupStatus group_with(std::uint32_t size, std::initializer_list<int> ids,
     return group;
 }
 
-TEST(EnsemblePlan, GrowsByOnePlaceWhileAllAreTaken) {
+TEST(EnsemblePlan, GrowsByOneWhenTheGroupIsFull) {
     const EnsembleConfig wanted = participants({1, 2, 3, 4, 5});
     EXPECT_EQ(next_size(wanted, group_with(3, {1, 2, 3})), 4U);
     EXPECT_EQ(next_size(wanted, group_with(4, {1, 2, 3})), 4U);
@@ -29,7 +29,7 @@ TEST(EnsemblePlan, GrowsByOnePlaceWhileAllAreTaken) {
     EXPECT_EQ(next_size(wanted, group_with(5, {1, 2, 3})), 5U) << "who is down keeps its place";
 }
 
-TEST(EnsemblePlan, LetsOneGoAtATime) {
+TEST(EnsemblePlan, RemovesOneParticipantAtATime) {
     const EnsembleConfig wanted = participants({1, 2});
     EXPECT_TRUE(changes_role(wanted, group_with(4, {1, 2, 3, 4}), 4, Role::member));
     EXPECT_FALSE(changes_role(wanted, group_with(4, {1, 2, 3, 4}), 3, Role::member));
@@ -40,7 +40,7 @@ TEST(EnsemblePlan, LetsOneGoAtATime) {
 }
 
 TEST(EnsemblePlan, KeepsAServerUntilItsSuccessorHasASeat) {
-    // If it went while the group grew, two would be left for four seats.
+    // If server 3 left while the group grew, only two voters would remain for four seats.
     const EnsembleConfig wanted = participants({1, 2, 4});
     EXPECT_EQ(next_size(wanted, group_with(3, {1, 2, 3})), 4U);
     EXPECT_FALSE(changes_role(wanted, group_with(3, {1, 2, 3}), 3, Role::member));
@@ -48,13 +48,13 @@ TEST(EnsemblePlan, KeepsAServerUntilItsSuccessorHasASeat) {
     EXPECT_TRUE(changes_role(wanted, group_with(4, {1, 2, 3, 4}), 3, Role::member));
 }
 
-TEST(EnsemblePlan, TakesFromAFileOnlyWhatHasChangedInIt) {
+TEST(EnsemblePlan, AppliesOnlyTheDifferenceBetweenTwoFileVersions) {
     const EnsembleConfig after = with_changes_of_file(
         participants({1, 2, 4, 5}), participants({1, 2, 3}), participants({1, 3, 6}));
     EXPECT_EQ(after.servers, participants({1, 4, 5, 6}).servers);
 }
 
-TEST(EnsemblePlan, ReplacesOneOfTwoByWayOfThree) {
+TEST(EnsemblePlan, GrowsToThreeToReplaceOneOfTwo) {
     const EnsembleConfig wanted = participants({1, 3});
     GroupStatus group = group_with(2, {1}, 0);
     group.members.push_back(

@@ -1,4 +1,4 @@
-// Events and replies as people read them.
+// The human-readable format of events and replies.
 #include "apps/common/event_output.h"
 
 #include <gtest/gtest.h>
@@ -8,13 +8,13 @@
 namespace quorate::apps {
 namespace {
 
-/// Without the time.
+/// Returns the formatted line without its timestamp.
 std::string read(const Json& described) {
     const std::string line = format_line(Style::readable, "test.A", described);
     return line.substr(line.find(' ') + 1);
 }
 
-TEST(ReadableLine, SaysWhatBecameOfEachPartOfATransaction) {
+TEST(ReadableLine, ListsTheOutcomeOfEachPartOfATransaction) {
     const Json results = Json::parse(
         R"([{"ok": true, "path": "/b", "version": 0}, {"ok": true, "version": 3},
             {"ok": false, "error": "bad_version"}])");
@@ -22,7 +22,7 @@ TEST(ReadableLine, SaysWhatBecameOfEachPartOfATransaction) {
               "reply  results ok /b, ok, bad_version\n");
 }
 
-TEST(DescribedEvent, SaysWhyInTheWordsOfTheCommandLine) {
+TEST(DescribedEvent, UsesCommandLineOptionNamesInReasons) {
     ActionMissed missed;
     missed.reason = "state MemberOptions::clock_error";
     EXPECT_EQ(describe_event(missed)->at("reason"), "state --clock-error-us");
@@ -35,7 +35,7 @@ TEST(ErrorWord, DistinguishesARefusalFromAnUnknownOutcome) {
     EXPECT_EQ(error_word(ErrorCode::lost), "unknown_outcome");
 }
 
-TEST(ReadableLine, TellsATerminalNothing) {
+TEST(ReadableLine, EscapesTerminalControlCharacters) {
     EXPECT_EQ(read({{"event", "message"}, {"data", "a\nb \x1b[2J \x7f \xc2\x9b \xc3\xa9"}}),
               "message  data a b \\x1b[2J \\x7f \\x9b \xc3\xa9\n");
     EXPECT_EQ(without_controls("\xc2"), "\xc2");

@@ -1,4 +1,4 @@
-// Whom a member warns that no other host reaches it.
+// The warning that a member's listen address is unreachable from other hosts.
 #include "apps/member/listen_advice.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ std::string advice_for(const std::string& listen, const std::string& endpoint,
         .value_or("");
 }
 
-TEST(ListenAdvice, IsGivenWhereAHostsNameStandsForTheLoopback) {
+TEST(ListenAdvice, IsGivenIfAHostNameResolvesToLoopback) {
     for (const char* endpoint : {"tcp://127.0.1.1:5600", "tcp://[::1]:5600"}) {
         const std::string advice = advice_for("tcp://relay-7:0", endpoint);
         EXPECT_NE(advice.find("--listen: relay-7 resolves to"), std::string::npos) << advice;
@@ -20,7 +20,7 @@ TEST(ListenAdvice, IsGivenWhereAHostsNameStandsForTheLoopback) {
     }
 }
 
-TEST(ListenAdvice, IsNotGivenWhereTheLoopbackIsMeantOrNotTold) {
+TEST(ListenAdvice, IsOmittedIfLoopbackIsIntendedOrNotAdvertised) {
     for (const char* listen :
          {"tcp://localhost:0", "tcp://127.0.0.1:0", "tcp://lo:0", "tcp://*:0", "tcp://0.0.0.0:0"}) {
         EXPECT_EQ(advice_for(listen, "tcp://127.0.0.1:5600"), "") << listen;

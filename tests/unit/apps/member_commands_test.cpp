@@ -1,4 +1,4 @@
-// Commands of `quorate member` about the registry, as they are typed.
+// Parsing the registry commands of `quorate member`.
 #include "apps/member/member_commands.h"
 
 #include <gtest/gtest.h>
@@ -6,14 +6,14 @@
 namespace quorate::apps {
 namespace {
 
-/// What is wrong with a line; empty: nothing.
+/// Returns the parse error for `line`, or "" if it is valid.
 std::string problem_in(const std::string& line) {
     const MemberCommand parsed = parse_command(line);
     const auto* bad = std::get_if<command::Bad>(&parsed);
     return bad == nullptr ? "" : bad->sentence;
 }
 
-TEST(RegistryCommands, NameAnOptionThatTheyDoNotHave) {
+TEST(RegistryCommands, RejectAnUnknownOptionByName) {
     EXPECT_EQ(problem_in("create --sequental /q"),
               "create has no option --sequental; did you mean --sequential?");
     EXPECT_EQ(problem_in("set --versoin 3 /q x"),
@@ -22,7 +22,7 @@ TEST(RegistryCommands, NameAnOptionThatTheyDoNotHave) {
     EXPECT_EQ(problem_in("create --parents --sequential /q --data"), "");
 }
 
-TEST(RegistryCommands, RemoveANodeOrAllBelowItToo) {
+TEST(RegistryCommands, RemoveTakesEitherVersionOrRecursive) {
     EXPECT_TRUE(std::holds_alternative<command::Remove>(parse_command("remove --version 3 /q")));
     EXPECT_TRUE(std::holds_alternative<command::RemoveAll>(parse_command("remove --recursive /q")));
     EXPECT_NE(problem_in("remove --recursive q"), "");

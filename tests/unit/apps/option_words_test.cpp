@@ -1,4 +1,4 @@
-// The library's sentences at the command line.
+// Rewriting the library's error messages for the command line.
 #include "apps/common/option_words.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace quorate::apps {
 namespace {
 
-TEST(OptionWords, AreThoseOfTheCommandLine) {
+TEST(OptionWords, TranslateFieldNamesToCommandLineOptions) {
     EXPECT_EQ(translate_option_names("choose another port with MemberOptions::listen"),
               "choose another port with --listen");
     EXPECT_EQ(translate_option_names("MemberOptions::beacon_interface, MemberOptions::beacon"),

@@ -1,4 +1,4 @@
-// Which reads wait for which changes, and for how long.
+// A read waits for the writes that precede it, up to a deadline.
 #include "apps/member/ordered_reads.h"
 
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@ namespace {
 void add(OrderedReads& reads, std::uint64_t seq, std::int64_t now_ms = 0) {
     reads.add({{"get", seq}, "/a"}, now_ms);
 }
-/// The numbers of those that wait no longer.
+/// Removes the reads that are ready, and returns their sequence numbers.
 std::vector<std::uint64_t> taken(OrderedReads& reads, std::int64_t now_ms = 0) {
     std::vector<std::uint64_t> all;
     while (const auto read = reads.take(now_ms)) all.push_back(read->name.seq);
@@ -17,7 +17,7 @@ std::vector<std::uint64_t> taken(OrderedReads& reads, std::int64_t now_ms = 0) {
 }
 using Numbers = std::vector<std::uint64_t>;
 
-TEST(OrderedReads, WaitForTheChangesBeforeThemAlone) {
+TEST(OrderedReads, WaitOnlyForEarlierWrites) {
     OrderedReads reads;
     add(reads, 1);
     reads.begin(2);
@@ -34,7 +34,7 @@ TEST(OrderedReads, WaitForTheChangesBeforeThemAlone) {
     EXPECT_EQ(taken(reads), Numbers{6});
 }
 
-TEST(OrderedReads, WaitForNoChangeForEver) {
+TEST(OrderedReads, StopWaitingAtTheDeadline) {
     OrderedReads reads;
     reads.begin(1);
     add(reads, 2, 1000);

@@ -1,4 +1,4 @@
-// What `quorate registry` refuses before it asks anybody.
+// Argument validation of `quorate registry`.
 #include <gtest/gtest.h>
 
 #include "apps/query/query_options.h"
@@ -6,7 +6,7 @@
 namespace quorate::apps {
 namespace {
 
-/// The sentence that refuses these arguments; empty: they are taken.
+/// Returns the usage error for `arguments`, or "" if they are valid.
 std::string refusal_of(Arguments arguments) {
     arguments.insert(arguments.end(), {"--connect", "tcp://127.0.0.1:1"});
     const auto parsed = parse_inspect_options("registry", arguments);
@@ -14,7 +14,7 @@ std::string refusal_of(Arguments arguments) {
     return bad == nullptr ? "" : bad->sentence;
 }
 
-TEST(RegistryOptions, AreRefusedWhereTheyWouldDoNothing) {
+TEST(RegistryOptions, AreRejectedIfTheyDoNotApplyToTheOperation) {
     EXPECT_EQ(refusal_of({"rm", "/x", "--dry-run"}),
               "--dry-run applies only to import, copy and rm --recursive, not to rm");
     EXPECT_EQ(refusal_of({"set", "/x", "b", "--dry-run"}),
@@ -35,7 +35,7 @@ TEST(RegistryOptions, AreRefusedWhereTheyWouldDoNothing) {
               "--interval-ms applies only to watch, not to get");
 }
 
-TEST(RegistryOptions, AreTakenWhereTheySaySomething) {
+TEST(RegistryOptions, AreAcceptedIfTheyApplyToTheOperation) {
     const std::vector<Arguments> all{{"set", "/x", "b", "--version", "5"},
                                      {"rm", "/x", "--version", "5"},
                                      {"rm", "/x", "--recursive", "--dry-run", "-o", "json"},
@@ -46,7 +46,7 @@ TEST(RegistryOptions, AreTakenWhereTheySaySomething) {
     for (const Arguments& arguments : all) EXPECT_EQ(refusal_of(arguments), "") << arguments[0];
 }
 
-TEST(RegistryOptions, OfCopyAreItsOwn) {
+TEST(RegistryOptions, CopyParsesAndValidatesItsOwnOptions) {
     const auto parse = [](Arguments arguments) {
         arguments.insert(arguments.begin(), {"copy", "old:1", "new:2"});
         return parse_inspect_options("registry", arguments);
@@ -72,7 +72,7 @@ TEST(RegistryOptions, OfCopyAreItsOwn) {
     EXPECT_TRUE(copy.trim);
 }
 
-TEST(RegistryOptions, GoWithAPathThatIsOne) {
+TEST(RegistryOptions, RequireAnAbsolutePath) {
     EXPECT_EQ(refusal_of({"get", "config"}), R"(invalid path "config": a path must begin with /)");
     EXPECT_EQ(refusal_of({"ls", ""}), R"(invalid path "": a path must begin with /)");
 }

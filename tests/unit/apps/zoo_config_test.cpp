@@ -1,4 +1,4 @@
-// What a zoo.cfg makes of a member.
+// Translating zoo.cfg into a member's options.
 #include "apps/serve/zoo_config.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ constexpr const char* servers =
     "server.1=10.0.0.1:2888:3888;2181\n"
     "server.2=10.0.0.2:2888:3888:observer;10.0.1.2:2182\n";
 
-TEST(ZooConfig, TellsClientsOfTheServersAsItNamesThem) {
+TEST(ZooConfig, PublishesTheConfiguredServersToClients) {
     const auto config = parse_zoo_config(servers, "1");
     ASSERT_TRUE(config) << config.error().message;
     EXPECT_EQ(config->serve.ensemble,
@@ -23,14 +23,14 @@ TEST(ZooConfig, TellsClientsOfTheServersAsItNamesThem) {
     EXPECT_EQ(config->member.seeds, std::vector<std::string>{"tcp://10.0.0.2:2888"});
 }
 
-TEST(ZooConfig, TellsClientsNoAddressesUnlessAllAreOfUse) {
+TEST(ZooConfig, OmitsAllClientAddressesIfOneIsAWildcard) {
     const auto config =
         parse_zoo_config("dataDir=/d\nserver.1=0.0.0.0:1:2;2181\nserver.2=b:1:2;2181\n", "1");
     EXPECT_EQ(config->serve.ensemble,
               "server.1=0.0.0.0:1:2:participant\nserver.2=b:1:2:participant\nversion=0");
 }
 
-TEST(ZooConfig, LeavesContainersForAMinuteOrAsItSays) {
+TEST(ZooConfig, ContainerGraceDefaultsToAMinuteAndIsConfigurable) {
     EXPECT_EQ(parse_zoo_config(servers, "1")->member.container_grace, 60s);
     const std::string settings = std::string(servers) + "znode.container.checkIntervalMs=100\n";
     EXPECT_EQ(parse_zoo_config(settings, "1")->member.container_grace, 100ms);
@@ -41,13 +41,13 @@ TEST(ZooConfig, RefusesAServerWithoutItsTwoPorts) {
     EXPECT_FALSE(parse_zoo_config("dataDir=/d\nserver.1=10.0.0.1:2888:x\n", "1"));
 }
 
-/// Why a file with these further lines is refused; empty: it isn't.
+/// Returns the error for a file with these additional lines, or "" if it is accepted.
 std::string refusal_of(const std::string& lines) {
     const auto config = parse_zoo_config(servers + lines, "1");
     return config ? std::string() : config.error().message;
 }
 
-TEST(ZooConfig, RefusesByNameWhatItCannotObey) {
+TEST(ZooConfig, RejectsUnsupportedSettingsByName) {
     const std::string tls = "secureClientPort=2281\nssl.keyStore.location=k.pem\n";
     for (const std::string line :
          {"sessionRequireClientSASLAuth=true",
@@ -78,7 +78,7 @@ TEST(ZooConfig, RefusesByNameWhatItCannotObey) {
     EXPECT_EQ(refusal_of("secureClientPort=2281"), "secureClientPort needs ssl.keyStore.location");
 }
 
-TEST(ZooConfig, TakesWhatIsSwitchedOffAndNamesWhatOnlyTunes) {
+TEST(ZooConfig, AcceptsDisabledFeaturesAndListsIgnoredSettings) {
     const auto config = parse_zoo_config(
         std::string(servers) + "sslQuorum=False\nssl.crl=true\nsnapCount=3\nskipACL=no", "1");
     ASSERT_TRUE(config) << config.error().message;
@@ -86,7 +86,7 @@ TEST(ZooConfig, TakesWhatIsSwitchedOffAndNamesWhatOnlyTunes) {
     EXPECT_FALSE(config->serve.skips_access_lists);
 }
 
-TEST(ZooConfig, ListensWhereItSays) {
+TEST(ZooConfig, UsesTheConfiguredListenAddresses) {
     const auto first = parse_zoo_config(std::string(servers) + "quorumListenOnAllIPs=true", "1");
     EXPECT_EQ(first->member.listen, "tcp://*:2888");
     EXPECT_EQ(first->member.advertise, "tcp://10.0.0.1:2888");
@@ -100,7 +100,7 @@ TEST(ZooConfig, ListensWhereItSays) {
     EXPECT_FALSE(one->serve.tls.alone);
 }
 
-TEST(ZooConfig, ReadsPropertiesAsJavaWritesThem) {
+TEST(ZooConfig, ParsesJavaPropertiesSyntax) {
     const auto config = parse_zoo_config(
         "\xEF\xBB\xBF"
         "dataDir = /d \r\n# a=\\\r\nserver.1=a\\:2888\\:3888\r\nclientPort 2190\r\n"

@@ -1,4 +1,5 @@
-// What the group's decisions mean to its registry: who may change it, and whose nodes go when.
+// Registry commands in the state machine: authorization, deduplication, and the removal of a
+// session's nodes.
 #include <gtest/gtest.h>
 
 #include "tests/unit/consensus/group_story.h"
@@ -8,11 +9,11 @@ namespace {
 
 using registry::Lifetime;
 
-/// A group in which members ask for changes by a sentence each.
+/// A group of three with helpers that apply single registry changes.
 struct Plant : GroupStory {
     Plant() : GroupStory(3) {}
 
-    /// Member 3 is of level 1.
+    /// Refounds the group with member 3 at protocol level 1.
     void found_with_an_old_member() {
         Founding founding = machine.founding();
         founding.roster[2].level = 1;
@@ -43,7 +44,7 @@ struct Plant : GroupStory {
     std::uint64_t request = 0;
 };
 
-TEST(RegistryChanges, TakeLongDataFromLevel2On) {
+TEST(RegistryChanges, AcceptLargeDataFromLevel2On) {
     Plant plant;
     plant.found_with_an_old_member();
     const auto is_taken = [&](std::size_t bytes) {
@@ -75,7 +76,7 @@ TEST(RegistryChanges, SetCountersFromLevel2On) {
     EXPECT_EQ(plant.machine.registry().tree().root().children_ever, 50u);
 }
 
-TEST(RegistryChanges, OfTheRootAloneAreInTheStateWhateverItsVersionsSay) {
+TEST(RegistryChanges, ToTheRootSurviveASnapshotEvenWithZeroVersions) {
     const auto root_after = [](registry::Part part, registry::SetStat stat) {
         Plant plant;
         plant.ask(1, std::move(part));
@@ -88,7 +89,7 @@ TEST(RegistryChanges, OfTheRootAloneAreInTheStateWhateverItsVersionsSay) {
     EXPECT_EQ(root_after(registry::Check{"/"}, {.path = "/", .changed_ms = 7}).changed_ms, 7);
 }
 
-TEST(RegistryChanges, AreTheRostersAlone) {
+TEST(RegistryChanges, FromOutsideTheRosterAreIgnored) {
     Plant plant;
     plant.leave(3);
     EXPECT_EQ(plant.create(3, "/a", Lifetime::persistent), nullptr);
@@ -97,7 +98,7 @@ TEST(RegistryChanges, AreTheRostersAlone) {
     EXPECT_TRUE(plant.has("/a"));
 }
 
-TEST(RegistryChanges, AreDoneOnceHoweverOftenTheyCome) {
+TEST(RegistryChanges, AreAppliedOnceIfRetried) {
     Plant plant;
     ChangeRegistry change{.from = member(1), .request = 5};
     change.parts.emplace_back(registry::Create{.path = "/n-", .numbered = true});
@@ -112,7 +113,7 @@ TEST(RegistryChanges, AreDoneOnceHoweverOftenTheyCome) {
     EXPECT_EQ(plant.machine.registry().tree().root().children.size(), 1u);
 }
 
-TEST(RegistryChanges, ThatWereRefusedAreNotDoneWhenTheyComeAgain) {
+TEST(RegistryChanges, StayRejectedIfRetried) {
     Plant plant;
     ChangeRegistry change{.from = member(1), .request = 5, .parts = {registry::Remove{"/none"}}};
     plant.apply(change);
@@ -125,7 +126,7 @@ TEST(RegistryChanges, ThatWereRefusedAreNotDoneWhenTheyComeAgain) {
     EXPECT_EQ(again->index, plant.index - 1);
 }
 
-TEST(RegistryChanges, NumbersGrowOverIncarnations) {
+TEST(RegistryChanges, ChangeNumbersIncreaseAcrossIncarnations) {
     GroupStory former(1);
     Founding next = founded_by(1);
     ++next.epoch;
@@ -139,7 +140,7 @@ TEST(RegistryChanges, NumbersGrowOverIncarnations) {
               later.registry().tree().find("/a")->created_at);
 }
 
-TEST(RegistryChanges, TakeTheLocksOfALostMemberOnlyWhenItKnows) {
+TEST(RegistryChanges, KeepAnEvictedMembersLocksUntilEndLocks) {
     Plant plant;
     plant.create(2, "/web/two", Lifetime::ephemeral);
     plant.create(2, "/disk/two", Lifetime::lock);
@@ -158,7 +159,7 @@ TEST(RegistryChanges, TakeTheLocksOfALostMemberOnlyWhenItKnows) {
     EXPECT_TRUE(plant.machine.orphaned_locks().empty());
 }
 
-TEST(RegistryChanges, TakeTheLocksOfAMemberThatLeavesAtOnce) {
+TEST(RegistryChanges, ReleaseALeavingMembersLocksImmediately) {
     Plant plant;
     plant.create(2, "/disk/two", Lifetime::lock);
     plant.leave(2, Departure::left);
@@ -166,7 +167,7 @@ TEST(RegistryChanges, TakeTheLocksOfAMemberThatLeavesAtOnce) {
     EXPECT_TRUE(plant.machine.orphaned_locks().empty());
 }
 
-TEST(RegistryChanges, MayEndTheLocksOfAFormerSession) {
+TEST(RegistryChanges, RemovingTheLastOrphanedLockForgetsItsSession) {
     Plant plant;
     plant.create(2, "/disk/two", Lifetime::lock);
     plant.leave(2, Departure::lost);
@@ -175,14 +176,14 @@ TEST(RegistryChanges, MayEndTheLocksOfAFormerSession) {
     EXPECT_TRUE(plant.machine.orphaned_locks().empty()) << "as whoever is given the state sees it";
 }
 
-TEST(RegistryChanges, LeaveTheLocksOfThoseWhoAreThere) {
+TEST(RegistryChanges, EndLocksIgnoresALiveSession) {
     Plant plant;
     plant.create(2, "/disk/two", Lifetime::lock);
     plant.apply(EndLocks{plant.session_of(2)});
     EXPECT_TRUE(plant.has("/disk/two"));
 }
 
-TEST(RegistryChanges, GiveWhoComesBackAnotherSession) {
+TEST(RegistryChanges, RejoiningMemberGetsANewSession) {
     Plant plant;
     const std::uint64_t former = plant.session_of(2);
     plant.create(2, "/disk/two", Lifetime::lock);

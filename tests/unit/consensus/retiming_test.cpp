@@ -1,4 +1,4 @@
-// A group's timing, and how that changes.
+// The Retime and FinishRetime commands in the state machine.
 #include <gtest/gtest.h>
 
 #include "tests/unit/consensus/group_story.h"
@@ -12,7 +12,7 @@ Effects retime(GroupStory& group, const Timing& timing, std::uint64_t request = 
     return group.apply(Retime{member(1), request, timing});
 }
 
-/// The answer to that request among the effects; null: none.
+/// Returns the outcome of `request` among `effects`, or null if there is none.
 const Retimed* answer_to(std::uint64_t request, const Effects& effects) {
     for (const Effect& effect : effects) {
         const auto* answer = std::get_if<Retimed>(&effect);
@@ -21,7 +21,7 @@ const Retimed* answer_to(std::uint64_t request, const Effects& effects) {
     return nullptr;
 }
 
-TEST(Retiming, ToASlowerOneIsDoneAtOnce) {
+TEST(Retiming, ToASlowerTimingCompletesImmediately) {
     GroupStory group(3);
     const Effects effects = retime(group, Timing::wan());
     ASSERT_TRUE(answer_to(1, effects));
@@ -31,7 +31,7 @@ TEST(Retiming, ToASlowerOneIsDoneAtOnce) {
     EXPECT_EQ(group.machine.founding().retimings, 1u);
 }
 
-TEST(Retiming, ToAFasterOneIsDoneWhenFormerLeasesHaveRunOut) {
+TEST(Retiming, ToAFasterTimingCompletesAfterOldLeasesExpire) {
     GroupStory group(3);
     EXPECT_TRUE(only<TimingChanged>(retime(group, Timing::rt()))) << "nobody is answered yet";
     const std::uint64_t since = group.index;
@@ -44,13 +44,13 @@ TEST(Retiming, ToAFasterOneIsDoneWhenFormerLeasesHaveRunOut) {
     EXPECT_EQ(group.machine.longest_lease(), 15ms);
 }
 
-TEST(Retiming, ToTheSameOneIsNone) {
+TEST(Retiming, ToTheSameTimingChangesNothing) {
     GroupStory group(3);
     EXPECT_TRUE(only<Retimed>(retime(group, Timing::lan())));
     EXPECT_EQ(group.machine.founding().retimings, 0u);
 }
 
-TEST(Retiming, AskedForAgainGoesOnWaiting) {
+TEST(Retiming, RepeatedRequestKeepsWaitingForOldLeases) {
     GroupStory group(3);
     retime(group, Timing::rt());
     const std::uint64_t since = group.index;
@@ -61,7 +61,7 @@ TEST(Retiming, AskedForAgainGoesOnWaiting) {
     EXPECT_TRUE(answer_to(2, group.apply(FinishRetime{since})));
 }
 
-TEST(Retiming, BehindAnotherRemembersTheLongestLease) {
+TEST(Retiming, SupersedingRequestKeepsTheLongestLease) {
     GroupStory group(3);
     retime(group, Timing::wan());
     retime(group, Timing::rt(), 2);
@@ -73,7 +73,7 @@ TEST(Retiming, BehindAnotherRemembersTheLongestLease) {
     EXPECT_EQ(group.machine.longest_lease(), 1s);
 }
 
-TEST(Retiming, IsRefusedBeyondRefoundAfter) {
+TEST(Retiming, IsRefusedIfTheTimingExceedsRefoundAfter) {
     GroupStory group(3);
     const Effects effects = retime(group, {1s, 5s, 20s, 30s});
     ASSERT_TRUE(only<Retimed>(effects));
@@ -81,7 +81,7 @@ TEST(Retiming, IsRefusedBeyondRefoundAfter) {
     EXPECT_EQ(group.machine.spec().timing, Timing::lan());
 }
 
-TEST(Retiming, IsRefusedBelowItsLevel) {
+TEST(Retiming, IsRefusedIfAMembersProtocolLevelIsTooLow) {
     GroupStory group(3);
     Founding founding = group.machine.founding();
     founding.roster.back().level = level_of_retiming - 1;

@@ -8,7 +8,7 @@
 namespace quorate::consensus {
 namespace {
 
-TEST(SeenRequests, TellWhereAMessageWasAppliedBefore) {
+TEST(SeenRequests, ReturnTheOriginalIndexOfADuplicate) {
     SeenRequests sessions;
     EXPECT_FALSE(sessions.apply(member(1), {5, 5}, 100));
     EXPECT_FALSE(sessions.apply(member(1), {6, 5}, 101));
@@ -17,7 +17,7 @@ TEST(SeenRequests, TellWhereAMessageWasAppliedBefore) {
     EXPECT_FALSE(sessions.apply(member(2), {5, 5}, 104)) << "another member counts for itself";
 }
 
-TEST(SeenRequests, TakeALateOneOnlyWhenItIsAskedForAgain) {
+TEST(SeenRequests, AcceptAnOutOfOrderRequestOnlyAsARetry) {
     SeenRequests sessions;
     EXPECT_FALSE(sessions.apply(member(1), {7, 5}, 100));
     EXPECT_EQ(sessions.apply(member(1), {5, 5}, 101), 0u) << "it went astray: out of turn";
@@ -25,7 +25,7 @@ TEST(SeenRequests, TakeALateOneOnlyWhenItIsAskedForAgain) {
     EXPECT_EQ(sessions.apply(member(1), {5, 5, true}, 103), 102u);
 }
 
-TEST(SeenRequests, KeepNothingOfWhatIsSettled) {
+TEST(SeenRequests, DiscardSettledRequests) {
     SeenRequests sessions;
     for (std::uint64_t serial = 1; serial <= 1000; ++serial) {
         EXPECT_FALSE(sessions.apply(member(1), {serial, serial}, serial));
@@ -34,7 +34,7 @@ TEST(SeenRequests, KeepNothingOfWhatIsSettled) {
     EXPECT_EQ(sessions.apply(member(1), {999, 1}, 2000), 0u) << "settled stays settled";
 }
 
-TEST(SeenRequests, AreBoundedWhateverANumberSays) {
+TEST(SeenRequests, AreBoundedPerMemberAndInTheNumberOfMembers) {
     SeenRequests sessions;
     EXPECT_FALSE(sessions.apply(member(1), {1, 0}, 1));
     EXPECT_FALSE(sessions.apply(member(1), {~std::uint64_t{0} - 1, 0}, 2));
@@ -48,7 +48,7 @@ TEST(SeenRequests, AreBoundedWhateverANumberSays) {
     EXPECT_TRUE(sessions.all().contains(member(19))) << "who is in goes on before who was";
 }
 
-TEST(StateMachineSeenRequests, ADoubledMessageIsToldOnceAndItsPlaceIsTheFirst) {
+TEST(StateMachineSeenRequests, ReportADuplicateMessageInsteadOfDeliveringIt) {
     GroupStory group(3);
     const OrderedMessage message{member(2), 77, 123, Payload("set point 0.8"), 77};
     ASSERT_EQ(group.apply(message).size(), 1u);

@@ -1,4 +1,4 @@
-// The state as bytes: who restores it goes on exactly as who never stopped.
+// A state machine restored from a snapshot behaves exactly like the original.
 #include <gtest/gtest.h>
 
 #include "tests/runs.h"
@@ -8,7 +8,7 @@
 namespace quorate::consensus {
 namespace {
 
-/// Any change of a few nodes: some are refused.
+/// Returns a random transaction on a few paths, which may fail when applied.
 ChangeRegistry random_change(base::Random& random, MemberId from) {
     ChangeRegistry change{from, 1 + random.below(1000)};
     change.now_ms = static_cast<std::int64_t>(random.below(1'000'000));
@@ -34,7 +34,7 @@ ChangeRegistry random_change(base::Random& random, MemberId from) {
     return change;
 }
 
-/// Any that members 1 to 3 might ask for on behalf of the clients that came first.
+/// Returns a random command from member 1, 2 or 3 on behalf of one of the first client sessions.
 Command random_client_command(base::Random& random) {
     const std::uint64_t link = 1 + random.below(20);
     const std::uint64_t first_epoch = 1'500'000'000;
@@ -52,7 +52,7 @@ Command random_client_command(base::Random& random) {
     return change;
 }
 
-/// Any command that members 1 to 9 might bring about.
+/// Returns a random command involving members 1 to 9.
 Command random_command(base::Random& random) {
     const auto someone = [&] { return 1 + random.below(9); };
     const auto some_poll = [&] { return poll(1 + random.below(40)); };
@@ -109,7 +109,7 @@ Command random_command(base::Random& random) {
     }
 }
 
-/// What an effect says, for comparing.
+/// Formats an effect as a string for comparison.
 struct LatestValue {
     std::string operator()(const RosterJoined& e) const { return "joined " + e.member.id.hex(); }
     std::string operator()(const RosterLeft& e) const { return "left " + e.member.id.hex(); }
@@ -170,7 +170,7 @@ StateMachine restored(const StateMachine& machine) {
     return std::move(*result);
 }
 
-TEST(Snapshot, OfAFoundingHoldsAllOfIt) {
+TEST(Snapshot, PreservesTheFoundingState) {
     const GroupSpec spec{.size = 5, .max_voters = 3, .refound_after = std::nullopt};
     const StateMachine machine(founded_by(4, spec));
     const StateMachine again = restored(machine);
@@ -202,7 +202,7 @@ TEST(Snapshot, HoldsOpenPollsWithTheirBallots) {
     EXPECT_FALSE(open->electorate.at(member(4)).gone);
 }
 
-TEST(Snapshot, HoldsResults) {
+TEST(Snapshot, HoldsPollResults) {
     GroupStory group(3);
     group.ask(Voting::majority);
     group.vote(1, true);
@@ -217,7 +217,7 @@ TEST(Snapshot, HoldsResults) {
     EXPECT_EQ(result->voters, group.machine.find_result(poll(1))->voters);
 }
 
-TEST(Snapshot, GoesOnAsTheOriginalDoes) {
+TEST(Snapshot, RestoredMachineBehavesLikeTheOriginal) {
     for (std::uint64_t seed = 1; seed <= tests::runs(300); ++seed) {
         base::Random random(seed);
         StateMachine original(founded_by(5, {.size = 6}));
@@ -249,7 +249,7 @@ TEST(Snapshot, IsTheSameAtEveryMember) {
     }
 }
 
-TEST(Snapshot, IsReadFromAnyAddress) {
+TEST(Snapshot, IsRestoredFromAnUnalignedBuffer) {
     GroupStory group(5);
     group.ask(Voting::majority);
     const std::string bytes = group.machine.serialize().str();
@@ -277,7 +277,7 @@ TEST(Snapshot, SurvivesGarbage) {
         (void)StateMachine::restore(Payload(random_bytes(random, 300)));
         auto again = StateMachine::restore(Payload(damaged(random, good)));
         if (!again) continue;
-        // Whatever was restored is a state that can go on.
+        // Any state that restores must also accept a command and serialize again.
         const std::uint64_t next = again->applied() + 1;
         if (next > 0) again->apply(next, encode(Leave{member(1), Departure::left}));
         ASSERT_TRUE(StateMachine::restore(again->serialize()));

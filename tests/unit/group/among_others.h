@@ -1,4 +1,5 @@
-// One member among others that the test plays: what it sends is noted, what it hears is made up.
+// A fixture for one member whose peers the test simulates. It records sent frames, and the test
+// supplies incoming ones.
 #pragma once
 
 #include <memory>
@@ -20,12 +21,12 @@ struct NotingTransport final : io::Transport {
     };
     std::vector<Sent> frames;
     std::vector<std::string> probed;
-    std::vector<std::string> linked;  ///< there is a link to each
+    std::vector<std::string> linked;  ///< the endpoints with an open link
     std::vector<std::string> closed;
     std::vector<std::string> knocked;
     std::string own = "tcp://10.0.0.1:5601";
     bool is_full = false;
-    std::size_t longest = 1 << 30;  ///< a longer frame finds no room
+    std::size_t longest = 1 << 30;  ///< send() rejects longer frames
     base::PublicKey own_key = {};
     bool lets_all_in = true;
 
@@ -51,7 +52,7 @@ struct NotingTransport final : io::Transport {
     }
 };
 
-/// Member 1; the others are known by their numbers.
+/// Member 1 of a group. The helpers identify its peers by number.
 struct AmongOthers : OneMember {
     explicit AmongOthers(std::uint32_t members) : OneMember(members) {
         context.options.group = "plant.a";
@@ -66,7 +67,7 @@ struct AmongOthers : OneMember {
         wire::Header header;
         Body body;
     };
-    /// What was sent of that kind since the last call.
+    /// Returns the sent frames of type Body, and clears all recorded frames.
     template <class Body>
     std::vector<Sent<Body>> sent() {
         std::vector<Sent<Body>> found;
@@ -90,7 +91,7 @@ struct AmongOthers : OneMember {
         const MemberRecord record = consensus::record(number, role);
         return {record.name, record.endpoint, record.role};
     }
-    /// Another one, which has just answered a Hello.
+    /// Registers peer `number` as if it had just replied to a Hello.
     const Peer& meet(std::uint64_t number, const wire::Standing& standing = {}) {
         const MemberId id = consensus::member(number);
         peers.introduce(id, introduction_of(number), context.now());
@@ -102,8 +103,8 @@ struct AmongOthers : OneMember {
         peers.mark_dead(consensus::member(number), false, context.now());
     }
 
-    /// Into the incarnation that members 1 to `members` have founded. With a seat for itself alone,
-    /// member 1 leads at once. The next `learners` follow it.
+    /// Enters the founded incarnation with the first `voters` members as voters and the next
+    /// `learners` as learners. As the only voter, member 1 leads at once.
     void enter(std::uint32_t voters = 1, std::uint32_t learners = 0) {
         known.machine = std::make_unique<consensus::StateMachine>(group.machine);
         auto snapshot = std::make_shared<raft::Snapshot>();
@@ -127,7 +128,7 @@ struct AmongOthers : OneMember {
         options.election_max = context.timing().election_max;
         return options;
     }
-    /// As the loop does: whatever Raft wants on disk is there at once.
+    /// Drains Raft's output, and reports every write as persisted immediately.
     void pump() {
         while (true) {
             const raft::Output output = known.raft->take_output(context.time, {});

@@ -1,5 +1,5 @@
-// What a part of a GroupLoop needs to be looked at alone: member 1 of a group, with clocks that a
-// test sets, a component that notes what it is told, and an alarm that notes what it is set to.
+// A fixture for testing one part of GroupLoop in isolation: member 1 of a group, with a manual
+// clock, and a mailbox and an alarm that record their calls.
 #pragma once
 
 #include <map>
@@ -57,7 +57,7 @@ struct OneMember {
         clock.time.raw += time;
         context.time = clock.time;
     }
-    /// What the component was told of that kind since the last call.
+    /// Returns the events of type E, and clears all recorded events.
     template <class E>
     std::vector<E> told() {
         std::vector<E> found;
@@ -69,7 +69,7 @@ struct OneMember {
     const consensus::Poll& open_poll(std::uint64_t number = 1) const {
         return *group.machine.find_poll(consensus::poll(number));
     }
-    /// Asks for an action at `at`, which all are to agree on.
+    /// Opens a consensus poll on an action scheduled for `at`.
     void ask_for_action(Nanos at, Nanos tolerance = std::chrono::milliseconds(1)) {
         consensus::OpenPoll open;
         open.poll = consensus::poll(1);

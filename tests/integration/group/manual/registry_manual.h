@@ -1,5 +1,5 @@
-// What the pieces of C++ in docs/how-to/registry.md take for granted: a group, and a component that
-// does something with what it is told.
+// Declares the names that the C++ snippets in docs/how-to/registry.md assume: a group and the
+// component's own functions.
 #pragma once
 
 #include <string>
@@ -28,19 +28,19 @@ void lead();
 void follow();
 void careful(bool yes);
 bool running();
-/// Behind each piece: as long as the test wants it.
+/// Dispatches until the test's condition holds. Called at the end of each snippet.
 void go_on();
 
 struct Piece {
     std::string text;
     void (*run)();
 };
-/// As they stand on the page.
+/// Returns the snippets in the order of the page.
 const std::vector<Piece>& pieces();
 
-// The first piece names the group anew.
+// The first snippet redeclares the group.
 #pragma GCC diagnostic ignored "-Wshadow"
-// Some pieces only show how a thing is made.
+// Some snippets only construct an object.
 #pragma GCC diagnostic ignored "-Wunused-variable"
-// Each function is the manual's, not declared anywhere.
+// The snippets' functions have no prior declaration.
 #pragma GCC diagnostic ignored "-Wmissing-declarations"

@@ -1,4 +1,5 @@
-// The pieces of C++ in docs/how-to/registry.md do what the page says of them, in a group of one.
+// Runs the C++ snippets of docs/how-to/registry.md in a group of one, and checks the documented
+// behaviour.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -12,7 +13,7 @@ quorate::Coordinator& own_coordinator() {
     return own;
 }
 
-/// What the pieces told their component, and when that is enough.
+/// The calls that the snippets made to the component, and the condition that ends go_on().
 std::vector<std::string> told;
 std::function<bool()> is_enough;
 bool was_enough = false;
@@ -66,7 +67,7 @@ bool was_told(const std::string& what) {
     return std::find(told.begin(), told.end(), what) != told.end();
 }
 
-/// Runs the one piece that has `text` until `enough`.
+/// Runs the only snippet that contains `text`, until `enough` returns true.
 void run(const std::string& text, const std::function<bool()>& enough) {
     told.clear();
     is_enough = enough;
@@ -83,7 +84,7 @@ void run(const std::string& text, const std::function<bool()>& enough) {
 void run_until_told(const std::string& text, const std::string& what) {
     run(text, [&] { return was_told(what); });
 }
-/// Anew, where another test has made it.
+/// Creates a node, replacing one that an earlier test has left.
 void make(const std::string& path, const std::string& data = "") {
     if (registry.find(path)) {
         EXPECT_TRUE(plant.await(registry.remove(path)));
@@ -92,7 +93,7 @@ void make(const std::string& path, const std::string& data = "") {
     EXPECT_TRUE(made) << made.error().message;
 }
 
-TEST(RegistryManual, TellsWhoIsThere) {
+TEST(RegistryManual, AnnouncesAndDiscoversServers) {
     run("registry.announce(\"/web", [] { return registry.find("/web/10.0.0.7:8080").exists(); });
     make("/web/other", "its data");
     run_until_told("registry.watch(\"/web\"", "use other its data");
@@ -104,7 +105,7 @@ TEST(RegistryManual, SharesAConfiguration) {
     run_until_told("quorate::update", "apply level=info\nthreads=2\n");
 }
 
-TEST(RegistryManual, TakesTurnsAndElects) {
+TEST(RegistryManual, AcquiresALockAndElectsALeader) {
     run_until_told("quorate::Lock disk", "write");
     run_until_told("lead();", "lead");
     quorate::Lock chief(registry, "/chief", {.name = "web-7"});
@@ -113,7 +114,7 @@ TEST(RegistryManual, TakesTurnsAndElects) {
     run_until_told("quorate::contenders", "greet web-7");
 }
 
-TEST(RegistryManual, ChangesSeveralThingsTogether) {
+TEST(RegistryManual, CommitsATransaction) {
     make("/config");
     for (int i = 0; i < 3; ++i) EXPECT_TRUE(plant.await(registry.set("/config", "")));
     make("/c");
@@ -126,7 +127,7 @@ TEST(RegistryManual, OpensAGate) {
     run_until_told("registry.create(\"/go\")", "start");
 }
 
-TEST(RegistryManual, SaysHowFarToTrustWhatIsRead) {
+TEST(RegistryManual, ReportsTheSessionState) {
     run_until_told("registry.on_session", "carefree");
 }
 

@@ -1,4 +1,4 @@
-// What a machine shows of whether it counts the time that it is suspended.
+// The doctor's check of whether a machine's clock counts time spent in suspend.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A folder like /sys.
+/// A fake /sys.
 struct SysFolder {
     void has(const std::filesystem::path& file, const std::string& text) {
         create_directories((sys.path() / file).parent_path());
@@ -24,24 +24,24 @@ struct SysFolder {
     testing::TemporaryFolder sys;
 };
 
-TEST(Suspension, IsNoTroubleWhereThereIsNone) {
+TEST(Suspension, IsOkIfTheMachineCannotSuspend) {
     SysFolder machine;
     EXPECT_EQ(machine.verdict(), Verdict::ok);
     machine.has("power/state", "");
     EXPECT_EQ(machine.verdict(), Verdict::ok);
 }
 
-TEST(Suspension, IsWarnedOfWhereNoClockGoesOn) {
+TEST(Suspension, WarnsWithoutAUsableRealTimeClock) {
     SysFolder board;
     board.has("power/state", "freeze mem");
     EXPECT_EQ(board.verdict(), Verdict::warning);
-    board.has("class/rtc/rtc0/hctosys", "0");  // its battery is empty, or it is another one's
+    board.has("class/rtc/rtc0/hctosys", "0");  // the kernel did not set its time from this RTC
     EXPECT_EQ(board.verdict(), Verdict::warning);
     board.has("class/rtc/rtc1/hctosys", "1");
     EXPECT_EQ(board.verdict(), Verdict::ok);
 }
 
-TEST(Suspension, IsKnownFromAnEarlierOne) {
+TEST(Suspension, EvidenceFromAnEarlierSuspendOverridesTheRtcCheck) {
     SysFolder machine;
     machine.has("power/state", "freeze mem");
     machine.has("power/suspend_stats/success", "0");

@@ -1,4 +1,4 @@
-// Who is woken for a change of the registry: whoever watches what has changed, and nobody else.
+// A registry change wakes a component only if it affects a watched path.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -13,9 +13,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A worker and its component, with the registry between them and nothing else.
+/// The worker's and the component's sides of a registry, without a group.
 struct WatchedRegistry {
-    /// The worker's.
+    /// Creates or updates a node and publishes the tree, as the worker does.
     void set(const std::string& path, const std::string& data) {
         std::vector<registry::Part> parts;
         const bool is_there = changed.tree().find(path) != nullptr;
@@ -32,7 +32,7 @@ struct WatchedRegistry {
         published.set_news();
         flag.raise();
     }
-    /// The component's. False: nothing woke it.
+    /// Waits for a wake-up and dispatches, as the component does. Returns false on timeout.
     bool dispatch(base::Nanos patience) {
         pollfd ready{flag.get(), POLLIN, 0};
         if (wait_until({&ready, 1}, read_monotonic() + patience) != Woken::ready) return false;
@@ -53,7 +53,7 @@ struct WatchedRegistry {
                                  .is_defunct = [] { return false; }}};
 };
 
-TEST(WatchedPaths, AreAllThatAComponentIsWokenFor) {
+TEST(WatchedPaths, FilterWakeUpsUnlessThereAreTooMany) {
     WatchedRegistry both;
     int told = 0;
     std::vector<View> views;
@@ -66,7 +66,7 @@ TEST(WatchedPaths, AreAllThatAComponentIsWokenFor) {
     both.set("/a/b", "1");
     EXPECT_TRUE(both.dispatch(0ms));
     EXPECT_EQ(told, 2);
-    // Of more than the worker would look at it wakes the component for all.
+    // With too many watched paths to check, the worker wakes the component for every change.
     for (int i = 0; i < 64; ++i) {
         views.push_back(both.library.handle().watch("/" + std::to_string(i), [](const Change&) {}));
     }
@@ -82,12 +82,12 @@ TEST(WatchedPaths, AreAllThatAComponentIsWokenFor) {
     EXPECT_FALSE(both.dispatch(0ms));
 }
 
-TEST(WatchedPaths, WakeForWhatChangedBeforeTheWorkerKnewOfThem) {
+TEST(WatchedPaths, WakeForAChangeBeforeTheWorkerLearnsOfTheWatch) {
     WatchedRegistry both;
     std::string data;
     const View first = both.library.handle().watch(
         "/a", [&](const Change& now) { data = std::string(now.node.data()); });
-    // It is told behind the first one, and before the worker hears of either.
+    // This callback runs after the first view's, and before the worker learns of either watch.
     const View second =
         both.library.handle().watch("/b", [&](const Change&) { both.set("/a", "meanwhile"); });
     EXPECT_TRUE(both.dispatch(0ms));

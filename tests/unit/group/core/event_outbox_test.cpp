@@ -1,4 +1,4 @@
-// Events on their way to a component that doesn't keep up.
+// EventOutbox queues or drops events when the component's mailbox is full.
 #include "group/core/event_outbox.h"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 namespace quorate::group {
 namespace {
 
-/// Takes so many events until it is read.
+/// A mailbox that holds at most `room` events.
 struct SmallMailbox final : io::Mailbox {
     std::size_t room = 4;
     std::vector<Event> waiting;
@@ -35,7 +35,7 @@ Message numbered(std::uint64_t index) {
 }
 
 struct Outbox : ::testing::Test {
-    /// What comes to a component that reads until nothing more does, in short: "replay 7 8 lost-2".
+    /// Drains all events, and returns a summary such as "replay 7 8 lost-2".
     std::string read() {
         std::string all;
         for (outbox.flush(); !mailbox.waiting.empty(); outbox.flush()) {
@@ -77,7 +77,7 @@ TEST_F(Outbox, ExpectedVoteResultFollowsAReplayAndIsNotDropped) {
     EXPECT_EQ(read(), "replay 1 2 3 done 4 5 6 7 8 9 10 11 12 13 lost-1 result");
 }
 
-TEST_F(Outbox, DropsWhatHasNoRoomAndTellsHowMany) {
+TEST_F(Outbox, DropsMessagesOnOverflowAndReportsTheCount) {
     for (std::uint64_t i = 1; i <= 6; ++i) outbox.post(numbered(i));
     outbox.post(RequestDone{});
     EXPECT_EQ(outbox.untold(), 2u);
@@ -86,7 +86,7 @@ TEST_F(Outbox, DropsWhatHasNoRoomAndTellsHowMany) {
     EXPECT_EQ(outbox.lost(), 2u);
 }
 
-TEST_F(Outbox, KeepsAReplayThatIsLongerThanTheMailboxAndWhatIsNewComesBehindIt) {
+TEST_F(Outbox, DeliversALongReplayCompletelyBeforeNewEvents) {
     replay(1, 9);
     EXPECT_TRUE(outbox.replays());
     outbox.post(numbered(10));
@@ -97,7 +97,7 @@ TEST_F(Outbox, KeepsAReplayThatIsLongerThanTheMailboxAndWhatIsNewComesBehindIt) 
     EXPECT_EQ(outbox.lost(), 0u);
 }
 
-TEST_F(Outbox, LosesWhatIsNewWhereTheComponentNeverReads) {
+TEST_F(Outbox, DropsNewEventsIfAReplayIsNotRead) {
     replay(1, 9);
     for (std::uint64_t i = 10; i <= 30; ++i) outbox.post(numbered(i));
     EXPECT_EQ(read(), "replay 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 lost-7");
@@ -106,14 +106,14 @@ TEST_F(Outbox, LosesWhatIsNewWhereTheComponentNeverReads) {
     EXPECT_EQ(outbox.lost(), 7u);
 }
 
-TEST_F(Outbox, AnswersDontWaitForAReplay) {
+TEST_F(Outbox, RequestOutcomesOvertakeAReplay) {
     replay(1, 5);
     outbox.post(RequestDone{});
     mailbox.room = 5;
     EXPECT_EQ(read(), "replay 1 2 3 done 4 5");
 }
 
-TEST_F(Outbox, WhoLeavesIsToldHowMuchOfAReplayIsMissing) {
+TEST_F(Outbox, LeavingReportsTheRestOfAReplayAsLost) {
     replay(1, 9);
     outbox.post(Left{});
     EXPECT_EQ(outbox.untold(), 6u);
@@ -121,7 +121,7 @@ TEST_F(Outbox, WhoLeavesIsToldHowMuchOfAReplayIsMissing) {
     EXPECT_EQ(outbox.lost(), 6u);
 }
 
-TEST_F(Outbox, ThatADiskHasFailedIsNeverDropped) {
+TEST_F(Outbox, NeverDropsADiskFailure) {
     for (std::uint64_t i = 1; i <= 5; ++i) outbox.post(numbered(i));
     outbox.post(DiskChanged{DiskState::full, ""});
     outbox.post(DiskChanged{DiskState::failed, ""});

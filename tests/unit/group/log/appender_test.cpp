@@ -1,4 +1,4 @@
-// What a leader takes into the log, and as what.
+// The leader validates and timestamps proposals before it appends them.
 #include "group/log/appender.h"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ struct Appending : AmongOthers {
         polls.emplace(context, clocks, *known.machine, [](const consensus::Command&) {});
         appender.emplace(context, known, post, clocks, *polls);
     }
-    /// The last one in the log.
+    /// Returns the last command in the log.
     consensus::Command last() const {
         const raft::Log& log = known.raft->log();
         return *consensus::decode(log.at(log.last_index()).data);
@@ -29,7 +29,7 @@ struct Appending : AmongOthers {
     std::optional<Appender> appender;
 };
 
-TEST(Appender, TakesWhatAMemberSaysInItsOwnNameAlone) {
+TEST(Appender, DropsAProposalMadeInAnotherMembersName) {
     Appending here;
     const raft::Index before = here.length();
     const consensus::Command in_anothers_name = consensus::Resize{member(3), 7, 5};
@@ -40,7 +40,7 @@ TEST(Appender, TakesWhatAMemberSaysInItsOwnNameAlone) {
     EXPECT_EQ(here.length(), before + 1);
 }
 
-TEST(Appender, PutsItsOwnTimeOnAChangeOfTheRegistryWhoeverAsked) {
+TEST(Appender, StampsRegistryChangesWithTheLeadersTime) {
     Appending here;
     const consensus::ChangeRegistry change{
         .from = member(2), .request = 1, .now_ms = 7, .parts = {registry::Create{.path = "/a"}}};
@@ -50,7 +50,7 @@ TEST(Appender, PutsItsOwnTimeOnAChangeOfTheRegistryWhoeverAsked) {
     EXPECT_NE(appended.now_ms, 7);
 }
 
-TEST(Appender, TakesNothingThatAnOlderMemberCanNotRead) {
+TEST(Appender, RejectsACommandThatAnOlderMemberCannotDecode) {
     Appending here;
     const consensus::ChangeRegistry change{
         .from = member(2), .parts = {registry::SetStat{"/"}}, .visit = 1};
@@ -66,7 +66,7 @@ TEST(Appender, TakesNothingThatAnOlderMemberCanNotRead) {
     EXPECT_EQ(here.sent<wire::ProposalReply>().size(), 1u);
 }
 
-TEST(Appender, LetsVotesWaitForEachOtherButCountsThoseOfALeaverFirst) {
+TEST(Appender, DoesNotAppendOrEncodeAVoteImmediately) {
     Appending here;
     const raft::Index before = here.length();
     consensus::Command vote = consensus::CastVote{consensus::poll(1), member(2), true};
@@ -76,10 +76,10 @@ TEST(Appender, LetsVotesWaitForEachOtherButCountsThoseOfALeaverFirst) {
     EXPECT_EQ(bytes.size(), 0u) << "nothing was encoded for it";
 }
 
-TEST(Appender, OfADurableGroupTakesNothingButMembersUntilAnythingIsDecided) {
+TEST(Appender, DefersCommandsUntilADurableGroupsFirstCommit) {
     Appending here;
     here.context.options.spec.durable = true;
-    here.enter(3);  // where nobody has won an election yet
+    here.enter(3);  // no leader has been elected yet
     here.polls.emplace(here.context, here.clocks, *here.known.machine,
                        [](const consensus::Command&) {});
     Appender appender(here.context, here.known, here.post, here.clocks, *here.polls);

@@ -1,4 +1,4 @@
-// What a component is told of its disk.
+// The DiskChanged events that a component receives.
 #include "group/log/replica.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@ struct WithDisk : OneMember {
     DiskWatch disk{context};
 };
 
-TEST(DiskWatch, TellsOnceThatTheDiskIsFullAndThatItHasRoomAgain) {
+TEST(DiskWatch, ReportsAFullDiskAndItsRecoveryOnceEach) {
     WithDisk here;
     EXPECT_TRUE(here.disk.take({.number = 1}));
     EXPECT_TRUE(here.told<DiskChanged>().empty());

@@ -1,4 +1,4 @@
-// A follower's way to its leader.
+// A follower batches proposals and forwards them to its leader.
 #include "group/log/appender.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ struct Forwarding : AmongOthers {
     Forwarder forwarder{known, post, [this](std::uint64_t request) { stuck.push_back(request); }};
 };
 
-TEST(Forwarder, SendsAllOfATurnInOneFrame) {
+TEST(Forwarder, BatchesProposalsIntoOneFramePerFlush) {
     Forwarding here;
     for (const std::uint64_t request : {7, 8, 9}) here.forwarder.add(request, Payload("x"));
     EXPECT_TRUE(here.forwarder.send_if_long());
@@ -39,7 +39,7 @@ TEST(Forwarder, SendsAllOfATurnInOneFrame) {
     EXPECT_TRUE(here.sent<wire::Proposals>().empty());
 }
 
-TEST(Forwarder, BeginsAnotherFrameBehindALongOne) {
+TEST(Forwarder, StartsANewFrameAfterTheBatchSizeIsExceeded) {
     Forwarding here;
     const Payload half(std::string(std::size_t{40} << 10, 'x'));
     for (const std::uint64_t request : {7, 8, 9}) here.forwarder.add(request, half);
@@ -50,7 +50,7 @@ TEST(Forwarder, BeginsAnotherFrameBehindALongOne) {
     EXPECT_EQ(frames[1].body.each.size(), 1u);
 }
 
-TEST(Forwarder, LetsNothingOvertakeWhatIsStuck) {
+TEST(Forwarder, LaterProposalsDoNotOvertakeAnUnsentOne) {
     Forwarding here;
     here.transport.longest = 1000;
     here.forwarder.add(7, Payload(std::string(std::size_t{70} << 10, 'x')));
@@ -59,7 +59,7 @@ TEST(Forwarder, LetsNothingOvertakeWhatIsStuck) {
     EXPECT_EQ(here.stuck, (std::vector<std::uint64_t>{7, 8}));
 }
 
-TEST(Forwarder, TellsWhatIsStuck) {
+TEST(Forwarder, ReportsAndDiscardsProposalsThatCannotBeSent) {
     Forwarding here;
     here.transport.is_full = true;
     for (const std::uint64_t request : {7, 8}) here.forwarder.add(request, Payload("x"));

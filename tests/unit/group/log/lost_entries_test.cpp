@@ -1,4 +1,4 @@
-// A member that started again and lacks what it had acknowledged isn't the one it says it is.
+// The leader detects a restarted member that has lost entries which it had acknowledged.
 #include "group/log/lost_entries.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ struct WithFollower {
         from.run = 4;
         reply.term = leader.raft.term();
     }
-    /// Member 2 has it all.
+    /// Makes member 2 acknowledge the whole log.
     void acknowledge() {
         reply.accepted = true;
         reply.match = leader.raft.log().last_index();
@@ -32,7 +32,7 @@ struct WithFollower {
     LostEntries lost;
 };
 
-TEST(LostEntries, AreShownByALaterStartThatRefusesWhatAnEarlierOneHad) {
+TEST(LostEntries, AreDetectedIfARestartedMemberLacksAcknowledgedEntries) {
     WithFollower here;
     here.acknowledge();
     EXPECT_FALSE(here.shown()) << "an answer from before the acknowledgement came late";
@@ -42,7 +42,7 @@ TEST(LostEntries, AreShownByALaterStartThatRefusesWhatAnEarlierOneHad) {
     EXPECT_FALSE(here.shown()) << "it has what it had";
 }
 
-TEST(LostEntries, AreNotShownByWhoNeverHadThemOrIsAskedForMore) {
+TEST(LostEntries, AreNotInferredFromOtherRejections) {
     WithFollower here;
     here.from.run = 5;
     EXPECT_FALSE(here.shown()) << "no earlier start has acknowledged anything";

@@ -1,4 +1,4 @@
-// Every request of a component ends once, whichever way its command takes into the log.
+// Each request completes exactly once, whether its command is appended locally or forwarded.
 #include "group/log/proposer.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ using consensus::member;
 using namespace std::chrono_literals;
 
 struct Member : AmongOthers {
-    /// With a seat for each of its `voters`; one alone leads.
+    /// Enters a group with `voters` voters. As the only voter, this member leads.
     explicit Member(std::uint32_t voters) : AmongOthers(3) {
         enter(voters);
         watch.entered();
@@ -47,7 +47,7 @@ struct Member : AmongOthers {
     Proposer proposer{context, known, watch};
 };
 
-TEST(Proposer, ALeaderAppendsAndTheLogAnswers) {
+TEST(Proposer, LeaderAppendsAndCompletesTheRequestOnceApplied) {
     Member here(1);
     const raft::Index before = here.known.raft->log().last_index();
     here.proposer.ask(7, here.resize(7));
@@ -60,7 +60,7 @@ TEST(Proposer, ALeaderAppendsAndTheLogAnswers) {
     EXPECT_EQ(here.only_error(), std::nullopt);
 }
 
-TEST(Proposer, AFollowerHandsAllOfATurnToItsLeaderInOneFrame) {
+TEST(Proposer, FollowerForwardsABatchAndReportsARefusal) {
     Member here(3);
     here.follow();
     here.proposer.ask(7, here.resize(7));
@@ -77,7 +77,7 @@ TEST(Proposer, AFollowerHandsAllOfATurnToItsLeaderInOneFrame) {
     EXPECT_EQ(here.only_error(), ErrorCode::would_block);
 }
 
-TEST(Proposer, WhatDoesNotFitOnTheLinkIsRefused) {
+TEST(Proposer, FailsWithWouldBlockIfTheSendQueueIsFull) {
     Member here(3);
     here.follow();
     here.transport.is_full = true;
@@ -87,7 +87,7 @@ TEST(Proposer, WhatDoesNotFitOnTheLinkIsRefused) {
     EXPECT_EQ(here.only_error(), ErrorCode::would_block);
 }
 
-TEST(Proposer, WhatNobodyAnswersIsOfUnknownOutcome) {
+TEST(Proposer, ReportsAnUnknownOutcomeAfterATimeout) {
     Member here(3);
     here.follow();
     here.proposer.ask(7, here.resize(7));
@@ -100,7 +100,7 @@ io::SendTransaction creation_of(const std::string& path, RequestId request) {
     return {request, {registry::Create{.path = path, .data = Payload("x")}}};
 }
 
-TEST(Proposer, AChangeOfTheRegistryWaitsForTheNextLeader) {
+TEST(Proposer, RegistryChangeWaitsForTheNextLeader) {
     Member here(3);
     for (const RequestId request : {7, 8}) {
         io::SendTransaction change = creation_of("/" + std::to_string(request), request);
@@ -118,13 +118,13 @@ TEST(Proposer, AChangeOfTheRegistryWaitsForTheNextLeader) {
     for (const wire::Proposal& each : frames[0].body.each) {
         const auto command = consensus::decode(each.command);
         ASSERT_TRUE(command.ok());
-        // The first one is open until its outcome is told: no member may forget it before.
+        // Request 7 is still open, so the members must keep its deduplication record.
         EXPECT_EQ(std::get<consensus::ChangeRegistry>(*command).settled_below, 7u);
     }
     EXPECT_EQ(frames[0].body.each[0].request, 7u);
 }
 
-TEST(Proposer, AChangeWaitsForItsMemberToBeLetIn) {
+TEST(Proposer, RegistryChangeWaitsUntilTheMemberHasJoined) {
     Member here(3);
     here.follow();
     here.context.joined = false;
@@ -137,7 +137,7 @@ TEST(Proposer, AChangeWaitsForItsMemberToBeLetIn) {
     EXPECT_EQ(here.sent<wire::Proposals>().size(), 1u);
 }
 
-TEST(Proposer, AChangeThatALeaderRefusesHoldsBackTheNextUntilSomebodyElseLeads) {
+TEST(Proposer, NoLeaderRefusalDefersLaterChangesUntilTheNextTerm) {
     Member here(3);
     here.follow();
     io::SendTransaction first = creation_of("/a", 7);
@@ -159,7 +159,7 @@ TEST(Proposer, AChangeThatALeaderRefusesHoldsBackTheNextUntilSomebodyElseLeads) 
     EXPECT_EQ(here.sent<wire::Proposals>().size(), 1u);
 }
 
-TEST(Proposer, AChangeThatNoLeaderComesForIsRefused) {
+TEST(Proposer, RegistryChangeFailsIfNoLeaderAppears) {
     Member here(3);
     io::SendTransaction late = creation_of("/a", 7);
     here.proposer.change_registry(late);
@@ -173,7 +173,7 @@ TEST(Proposer, AChangeThatNoLeaderComesForIsRefused) {
     EXPECT_EQ(here.only_error(), ErrorCode::no_quorum) << "another incarnation has other nodes";
 }
 
-TEST(Proposer, WhatNobodyCanReadIsNotAskedForAgain) {
+TEST(Proposer, RejectsTheRetryOfAnUndecodableCommand) {
     Member here(3);
     here.follow();
     io::SendTransaction change = creation_of("/" + std::string(5000, 'x'), 7);
@@ -185,7 +185,7 @@ TEST(Proposer, WhatNobodyCanReadIsNotAskedForAgain) {
     EXPECT_EQ(here.only_error(), ErrorCode::bad_argument);
 }
 
-TEST(Proposer, WhatIsAskedForAgainInVainIsKept) {
+TEST(Proposer, KeepsARequestRetryableWhileRetriesAreRefused) {
     Member here(3);
     here.follow();
     io::SendTransaction change = creation_of("/a", 7);

@@ -1,5 +1,5 @@
-// A member that starts again knows what its component was told, and says again what that one asks
-// for, no more and nothing twice.
+// After a restart, replay_log() restores the applied state and returns exactly the requested
+// messages.
 #include "group/log/replayed_log.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 using consensus::member;
 
-/// Ten messages, "1" to "10", at indexes 1 to 10, of which the log's state covers the first five.
+/// Ten messages, "1" to "10", at indexes 1 to 10. The snapshot covers the first five.
 struct ALog {
     ALog() {
         stored.base = state();
@@ -50,7 +50,7 @@ std::string said(const ReplayedLog& again) {
     return all;
 }
 
-TEST(ReplayedLog, SaysWhatIsWantedAlsoOfBeforeTheState) {
+TEST(ReplayedLog, IncludesRequestedMessagesFromBeforeTheSnapshot) {
     const ALog log;
     const ReplayedLog again = replay_log(log.stored, Role::member, 4);
     EXPECT_EQ(said(again), "4 5 6 7 8 9 10 ");
@@ -59,13 +59,13 @@ TEST(ReplayedLog, SaysWhatIsWantedAlsoOfBeforeTheState) {
     EXPECT_EQ(again.machine->serialize(), log.group.machine.serialize());
 }
 
-TEST(ReplayedLog, SaysNothingUnasked) {
+TEST(ReplayedLog, HasNoMessagesUnlessRequested) {
     const ReplayedLog again = replay_log(ALog().stored, Role::member, std::nullopt);
     EXPECT_EQ(said(again), "");
 }
 
-/// What the component was not told of is told as news, once the group confirms it.
-TEST(ReplayedLog, EndsWhereTheComponentWasTold) {
+/// Later entries are delivered as new messages, once they are known to be committed.
+TEST(ReplayedLog, EndsAtTheStoredAppliedIndex) {
     ALog log;
     log.stored.applied = 8;
     const ReplayedLog again = replay_log(log.stored, Role::member, 7);
@@ -73,7 +73,7 @@ TEST(ReplayedLog, EndsWhereTheComponentWasTold) {
     EXPECT_EQ(again.machine->applied(), 8u);
 }
 
-TEST(ReplayedLog, BeginsWhereTheLogDoes) {
+TEST(ReplayedLog, StartsAtTheOldestRetainedEntry) {
     ALog log;
     log.stored.earlier.reset();
     const ReplayedLog again = replay_log(log.stored, Role::member, 2);

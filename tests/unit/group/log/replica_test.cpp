@@ -1,4 +1,4 @@
-// Raft's output is carried out in its order, as much of it in a turn as may be.
+// Replica processes Raft's output in order, within a budget for each loop iteration.
 #include "group/log/replica.h"
 
 #include <gtest/gtest.h>
@@ -80,7 +80,7 @@ TEST(Replica, FreesCompactedEntriesGradually) {
     EXPECT_EQ(live(), 0);
 }
 
-TEST(Replica, AppliesNoMoreInATurnThanItMay) {
+TEST(Replica, LimitsAppliedEntriesPerIteration) {
     Replicating here;
     here.context.options.applied_a_turn = 1;
     here.say("one");
@@ -97,7 +97,7 @@ TEST(Replica, AppliesNoMoreInATurnThanItMay) {
     EXPECT_EQ(here.replica->applied_term(), here.known.term());
 }
 
-TEST(Replica, SendsNoMoreInATurnThanItMay) {
+TEST(Replica, LimitsSentEntriesPerIteration) {
     Replicating here(1);
     here.context.options.sent_a_turn = 1;
     const std::string long_one(raft::Options{}.max_append_bytes, 'x');
@@ -116,7 +116,7 @@ TEST(Replica, SendsNoMoreInATurnThanItMay) {
     EXPECT_FALSE(here.replica->has_more());
 }
 
-TEST(Replica, CountsAStateAsWellAsEntries) {
+TEST(Replica, CountsSnapshotsAgainstTheSendBudget) {
     Replicating here(1);
     here.replica->begin_turn();
     here.replica->process_output();
@@ -133,7 +133,7 @@ TEST(Replica, CountsAStateAsWellAsEntries) {
     EXPECT_TRUE(here.replica->has_more()) << "whatever else there is waits for the next turn";
 }
 
-TEST(Replica, LetsOthersActBeforeAWordGoesOut) {
+TEST(Replica, CallsTheBeforeSendingHookFirst) {
     Replicating here;
     here.say("one");
     here.replica->process_output();
@@ -142,7 +142,7 @@ TEST(Replica, LetsOthersActBeforeAWordGoesOut) {
     EXPECT_EQ(here.steps[1], "send");
 }
 
-TEST(Replica, CutsTheLogWhereEnoughWasApplied) {
+TEST(Replica, CompactsTheLogAfterEnoughAppliedEntries) {
     Replicating here;
     here.context.options.compaction.after_entries = 2;
     here.context.options.compaction.keep_entries = 1;

@@ -1,4 +1,4 @@
-// What may be asked for again, and how much of it is kept.
+// Retries stores requests with an unknown outcome, within limits on count, size and age.
 #include "group/log/requests.h"
 
 #include <gtest/gtest.h>
@@ -14,19 +14,19 @@ Requests::Pending pending(RequestId component_request, std::size_t bytes = 10) {
             .command = Payload(std::string(bytes, 'x'))};
 }
 
-TEST(Retries, AreFoundByTheNumberThatTheComponentLastUsed) {
+TEST(Retries, AreFoundByTheOriginalOrTheLatestRequestId) {
     Retries retries;
     retries.keep(7, pending(7), 0s);
     EXPECT_EQ(retries.find(7), 7u);
     EXPECT_EQ(retries.find(8), std::nullopt);
-    retries.keep(7, pending(9), 1s);  // asked for again as 9, and not answered again
+    retries.keep(7, pending(9), 1s);  // retried as 9, again with an unknown outcome
     EXPECT_EQ(retries.find(9), 7u);
     EXPECT_EQ(retries.find(7), 7u) << "the first number stays good";
     retries.forget(7);
     EXPECT_EQ(retries.find(9), std::nullopt);
 }
 
-TEST(Retries, TheOldestAreForgottenBeyondTheirNumber) {
+TEST(Retries, EvictTheOldestOverTheCountLimit) {
     Retries retries;
     for (RequestId id = 1; id <= Retries::most + 1; ++id) retries.keep(id, pending(id), 0s);
     EXPECT_EQ(retries.find(1), std::nullopt);
@@ -34,7 +34,7 @@ TEST(Retries, TheOldestAreForgottenBeyondTheirNumber) {
     EXPECT_EQ(retries.find(Retries::most + 1), Retries::most + 1);
 }
 
-TEST(Retries, TheOldestAreForgottenBeyondTheirBytes) {
+TEST(Retries, EvictTheOldestOverTheByteLimit) {
     Retries retries;
     const std::size_t third = Retries::most_bytes / 3;
     for (RequestId id = 1; id <= 3; ++id) retries.keep(id, pending(id, third), 0s);
@@ -50,7 +50,7 @@ TEST(Retries, TheOldestAreForgottenBeyondTheirBytes) {
     EXPECT_EQ(retries.find(6), 6u) << "what was forgotten counts no more";
 }
 
-TEST(Retries, AreKeptForAWhile) {
+TEST(Retries, ExpireAfterMaxAge) {
     Retries retries;
     retries.keep(1, pending(1), 0s);
     retries.keep(2, pending(2), 10s);
@@ -61,7 +61,7 @@ TEST(Retries, AreKeptForAWhile) {
     EXPECT_EQ(retries.find(2), 2u);
 }
 
-TEST(Retries, AreKeptForLongerWhereSomebodyAsksForThemInVain) {
+TEST(Retries, RefusedRetryRestartsTheExpiryTimer) {
     Retries retries;
     retries.keep(1, pending(1), 0s);
     retries.asked_again(1, 5, 10s);
@@ -72,7 +72,7 @@ TEST(Retries, AreKeptForLongerWhereSomebodyAsksForThemInVain) {
     EXPECT_EQ(retries.find(1), std::nullopt);
 }
 
-TEST(Retries, HoldUpTheOthersNoFurtherThanHalfAWindow) {
+TEST(Retries, HoldBackTheDeduplicationWindowByAtMostHalf) {
     Retries retries;
     retries.keep(5, pending(5), 0s);
     EXPECT_EQ(retries.lowest(100), 5u);

@@ -1,4 +1,4 @@
-// The leader's side of a sync: who asked is answered once a quorum has confirmed that it leads.
+// The leader replies to a sync once a quorum has confirmed its leadership.
 #include "group/log/syncs.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +25,7 @@ struct Leading : AmongOthers {
     SyncHandler keeper{context, known, post, own};
 };
 
-TEST(SyncHandler, AnswersWhoAskedByItsOwnRound) {
+TEST(SyncHandler, RepliesWithTheRequestersRoundAndTheCommitIndex) {
     Leading here;
     here.keeper.asked(member(2), 17);
     EXPECT_TRUE(here.sent<wire::SyncReply>().empty());
@@ -37,7 +37,7 @@ TEST(SyncHandler, AnswersWhoAskedByItsOwnRound) {
     EXPECT_EQ(answers[0].body.index, here.known.raft->commit_index());
 }
 
-TEST(SyncHandler, AnswersItsOwnMemberWithoutAFrame) {
+TEST(SyncHandler, CompletesALocalSyncWithoutAFrame) {
     Leading here;
     here.own.ask(5);
     here.own.on_turn();

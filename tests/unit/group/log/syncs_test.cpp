@@ -1,4 +1,4 @@
-// When a member is up to date, and what it asks the leader for it.
+// A sync queries the leader's commit index, and completes once the member has applied it.
 #include "group/log/syncs.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 struct Syncing : OneMember {
     Syncing() : OneMember(3) {}
 
-    std::vector<std::uint64_t> asked;  ///< rounds
+    std::vector<std::uint64_t> asked;  ///< the round number of each query
     Syncs syncs{context, [this](std::uint64_t round) { asked.push_back(round); }};
 };
 
@@ -23,7 +23,7 @@ std::vector<RequestId> requests_of(const std::vector<RequestDone>& answers) {
     return requests;
 }
 
-TEST(Syncs, AskOnceForAllThatWaitAndAnswerWhenItIsApplied) {
+TEST(Syncs, ShareOneQueryAndCompleteWhenItsIndexIsApplied) {
     Syncing here;
     here.syncs.ask(1);
     here.syncs.ask(2);
@@ -39,7 +39,7 @@ TEST(Syncs, AskOnceForAllThatWaitAndAnswerWhenItIsApplied) {
     EXPECT_EQ(here.syncs.next_deadline(), base::never);
 }
 
-TEST(Syncs, AnAnswerIsNoneForWhoCameBehindItsQuestion) {
+TEST(Syncs, ReplyDoesNotCompleteASyncRequestedAfterItsQuery) {
     Syncing here;
     here.syncs.ask(1);
     here.syncs.on_turn();
@@ -72,7 +72,7 @@ TEST(Syncs, IgnoresAReplyToAQueryFromBeforeARestart) {
     EXPECT_EQ(here.told<RequestDone>().size(), 1u);
 }
 
-TEST(Syncs, AskAgainWhereNoAnswerComes) {
+TEST(Syncs, RepeatAnUnansweredQuery) {
     Syncing here;
     here.syncs.ask(1);
     here.syncs.on_turn();
@@ -80,12 +80,12 @@ TEST(Syncs, AskAgainWhereNoAnswerComes) {
     here.syncs.on_turn();
     ASSERT_EQ(here.asked.size(), 2u);
     here.syncs.answered(here.asked[1], 7);
-    here.syncs.answered(here.asked[0], 9);  // the first one's answer, late: nobody waits for it
+    here.syncs.answered(here.asked[0], 9);  // a late reply to the first query is ignored
     here.syncs.applied(7);
     EXPECT_EQ(here.told<RequestDone>().size(), 1u);
 }
 
-TEST(Syncs, GiveUpInTime) {
+TEST(Syncs, FailWithNoQuorumAfterATimeout) {
     Syncing here;
     here.syncs.ask(1);
     here.pass(5s);

@@ -1,4 +1,4 @@
-// What waits for the disk, and what doesn't.
+// Commits and acknowledgements wait for the disk writes that they depend on.
 #include "group/log/replica.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +25,7 @@ struct Writing : AmongOthers {
                        [this](const std::vector<raft::Outgoing>& sent) { answers += sent.size(); });
         writes->begin(context.time, member(1));
     }
-    /// As the loop does.
+    /// Passes Raft's output to `writes` until Raft is idle.
     void step() {
         while (true) {
             raft::Output output = known.raft->take_output(context.time, {});
@@ -71,7 +71,7 @@ TEST(Writes, ALeadersOwnCopyCountsWhenItIsOnDisk) {
     EXPECT_FALSE(here.writes->under_way());
 }
 
-TEST(Writes, AnAnswerLeavesWhenWhatItStandsOnIsOnDisk) {
+TEST(Writes, FollowerAcknowledgesAnEntryOnlyOnceItIsOnDisk) {
     SlowStore store;
     Writing here(3, &store);
     here.hear_entry(1);
@@ -83,7 +83,7 @@ TEST(Writes, AnAnswerLeavesWhenWhatItStandsOnIsOnDisk) {
     EXPECT_EQ(here.answers, 2u);
 }
 
-TEST(Writes, NothingWaitsWhereThereIsNoDisk) {
+TEST(Writes, FollowerWithoutADiskAcknowledgesImmediately) {
     Writing here(3, nullptr);
     here.hear_entry(1);
     EXPECT_EQ(here.answers, 1u);

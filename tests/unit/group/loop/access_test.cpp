@@ -1,4 +1,4 @@
-// Who may speak for whom, and how a member notices that nobody lets it in.
+// Access binds member ids to keys, and detects that all peers refuse this member's key.
 #include "group/loop/access.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +25,7 @@ struct Guarded : AmongOthers {
     Access access{context, peers, post, transport};
 };
 
-TEST(Access, AnIdBelongsToTheKeyThatItWasFirstHeardWith) {
+TEST(Access, BindsAnIdToTheFirstKeyThatUsesIt) {
     Guarded here;
     here.peers.heard(consensus::member(2), key(2), here.context.now());
     EXPECT_TRUE(here.may_speak(2, key(2)));
@@ -35,14 +35,14 @@ TEST(Access, AnIdBelongsToTheKeyThatItWasFirstHeardWith) {
     EXPECT_FALSE(here.may_speak(2, {})) << "where there are keys, nobody speaks without one";
 }
 
-TEST(Access, WhoseKeyIsLetInNoMoreMayBeFollowedByAnother) {
+TEST(Access, AcceptsANewKeyForAnIdWhoseKeyWasRevoked) {
     Guarded here;
     here.peers.heard(consensus::member(2), key(2), here.context.now());
     here.transport.lets_all_in = false;
     EXPECT_TRUE(here.may_speak(2, key(3)));
 }
 
-TEST(Access, GivesInWhereAllHaveRefusedForLong) {
+TEST(Access, ReportsPersistentRefusalByAllPeers) {
     Guarded here;
     for (int i = 0; i < 5; ++i) {
         EXPECT_FALSE(here.access.refused_by_all()) << i;
@@ -56,7 +56,7 @@ TEST(Access, GivesInWhereAllHaveRefusedForLong) {
     EXPECT_FALSE(here.access.refused_by_all()) << "one has let it in";
 }
 
-TEST(Access, TellsOfATokenThatOthersCouldGuess) {
+TEST(Access, WarnsOnceAboutAWeakToken) {
     const auto notices_about = [](const std::string& token) {
         Guarded here;
         here.context.options.member.security.token = token;

@@ -1,4 +1,4 @@
-// What a member takes in, and what it turns away.
+// FrameGate accepts or drops incoming frames.
 #include "group/loop/frame_gate.h"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ struct AtTheGate : AmongOthers {
     FrameGate gate{context, known, peers, joining, promises, access};
 };
 
-TEST(FrameGate, LetsInWhatItsIncarnationSaysToIt) {
+TEST(FrameGate, DropsFramesForAnotherIncarnationOrReceiver) {
     AtTheGate here;
     here.enter();
     wire::Header header = here.from(2);
@@ -33,7 +33,7 @@ TEST(FrameGate, LetsInWhatItsIncarnationSaysToIt) {
     EXPECT_EQ(here.context.drops.wrong_receiver, 1u);
 }
 
-TEST(FrameGate, LetsNobodyInFromAnIncarnationThatItDidNotAsk) {
+TEST(FrameGate, AdmitsRaftFramesOnlyAfterAcceptingTheirIncarnation) {
     AtTheGate here;
     wire::Header header = here.from(2);
     header.incarnation = {3, 1};
@@ -42,7 +42,7 @@ TEST(FrameGate, LetsNobodyInFromAnIncarnationThatItDidNotAsk) {
     EXPECT_TRUE(here.lets_in(header, wire::RaftFrame{}));
 }
 
-TEST(FrameGate, HearsOfTheDeadNothingButTheirFarewell) {
+TEST(FrameGate, AcceptsOnlyAFarewellFromADeadPeer) {
     AtTheGate here;
     here.enter();
     here.mark_dead(2);
@@ -51,7 +51,7 @@ TEST(FrameGate, HearsOfTheDeadNothingButTheirFarewell) {
     EXPECT_TRUE(here.lets_in(here.from(2), wire::Farewell{}));
 }
 
-TEST(FrameGate, CountsWhatIsNoFrame) {
+TEST(FrameGate, CountsUndecodableFrames) {
     AtTheGate here;
     EXPECT_FALSE(here.gate.read(Payload("no frame at all")));
     EXPECT_EQ(here.context.drops.garbage, 1u);

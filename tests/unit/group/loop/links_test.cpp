@@ -1,4 +1,4 @@
-// Which links a member keeps, and whom it tries.
+// A member closes unused links, and periodically redials lost voters.
 #include "group/loop/links.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ struct Linked : AmongOthers {
                 introductions, messages, joining, inspections};
 };
 
-TEST(Links, ThatNobodyNeedsAreClosedNowAndThen) {
+TEST(Links, AreClosedPeriodicallyIfUnused) {
     Linked here;
     here.meet(2);
     here.transport.linked = {Linked::endpoint_of(2), "tcp://10.0.0.99:1"};
@@ -42,7 +42,7 @@ TEST(Links, ThatNobodyNeedsAreClosedNowAndThen) {
     EXPECT_EQ(here.transport.closed.size(), 1u);
 }
 
-TEST(Links, ALostVoterIsTriedNowAndThenOnAFreshOne) {
+TEST(Links, ToALostVoterAreReopenedPeriodically) {
     Linked here;
     EXPECT_TRUE(here.links.reaches(member(2))) << "it is in the roster";
     here.post.remember(*here.known.find(member(2)));

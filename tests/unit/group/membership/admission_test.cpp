@@ -1,4 +1,4 @@
-// Whom a leader lets in, and whom it gives up.
+// The leader admits and evicts members.
 #include "group/membership/admission.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 using Answer = wire::JoinReply::Answer;
 
 struct Leader : AmongOthers {
-    /// Of `founders` members, in a deployment of `size`.
+    /// Leads a group with `founders` members and a configured size of `size`.
     Leader(std::uint32_t founders, std::uint32_t size) : AmongOthers(founders) {
         context.options.spec.size = size;
         group.machine =
@@ -26,7 +26,7 @@ struct Leader : AmongOthers {
             context, known, post, detection, peers, watch, sizes,
             [this](const consensus::Command& command) { proposed.push_back(command); });
     }
-    /// What `number` is answered when it asks to be let in.
+    /// Handles a join request from member `number`, and returns the reply.
     wire::JoinReply ask(std::uint64_t number, Role role = Role::member) {
         admission->asked(from(number), {introduction_of(number, role), context.options.spec, 5});
         const auto replies = sent<wire::JoinReply>();
@@ -62,7 +62,7 @@ TEST(Admission, ProposesANewcomerOnce) {
     EXPECT_EQ(here.take_proposed<consensus::Join>().size(), 1u) << "it may have been lost";
 }
 
-TEST(Admission, OfAFullDeploymentSomebodyMustBeGone) {
+TEST(Admission, RefusesToExceedTheGroupSizeUnlessAMemberIsDead) {
     Leader here(3, 3);
     EXPECT_EQ(here.ask(4).answer, Answer::pending);
     here.pass(2 * here.context.timing().election_max);
@@ -75,7 +75,7 @@ TEST(Admission, OfAFullDeploymentSomebodyMustBeGone) {
     EXPECT_EQ(here.ask(4).answer, Answer::pending);
 }
 
-TEST(Admission, OfEnoughWitnessesOneMustBeGone) {
+TEST(Admission, RefusesAnExtraWitnessUnlessOneIsDead) {
     Leader here(2, 5);
     for (const std::uint64_t number : {3, 4}) {
         here.apply(consensus::Join{consensus::record(number, Role::witness)});
@@ -93,7 +93,7 @@ TEST(Admission, OfEnoughWitnessesOneMustBeGone) {
     EXPECT_TRUE(here.take_proposed<consensus::Join>().empty()) << "it waits for that one's place";
 }
 
-TEST(Admission, AnotherSpecificationIsRefusedWithTheDifference) {
+TEST(Admission, RefusesADifferentSpecAndNamesTheField) {
     Leader here(2, 3);
     GroupSpec other = here.context.options.spec;
     other.max_voters = 1;
@@ -105,7 +105,7 @@ TEST(Admission, AnotherSpecificationIsRefusedWithTheDifference) {
         << replies[0].body.reason;
 }
 
-TEST(Admission, WhoIsSilentIsEvicted) {
+TEST(Admission, EvictsASilentMemberAfterThePeerTimeout) {
     Leader here(3, 3);
     here.pass(here.context.timing().peer_timeout / 2);
     here.meet(2);
@@ -117,7 +117,7 @@ TEST(Admission, WhoIsSilentIsEvicted) {
     EXPECT_EQ(evicted[0].reason, Departure::lost);
 }
 
-TEST(Admission, ALeaderThatWasStoppedItselfEvictsNobody) {
+TEST(Admission, EvictsNoMemberAfterTheLeadersOwnStall) {
     Leader here(3, 3);
     here.pass(10 * here.context.timing().peer_timeout);
     here.context.stall_ended_at = here.context.now();
@@ -125,7 +125,7 @@ TEST(Admission, ALeaderThatWasStoppedItselfEvictsNobody) {
     EXPECT_TRUE(here.take_proposed<consensus::Leave>().empty());
 }
 
-TEST(Admission, MovesOnOnceAllOfTheDeploymentUnderstandMore) {
+TEST(Admission, RaisesTheLevelOnceTheFullGroupSupportsIt) {
     Leader here(2, 3);
     const auto join = [&](std::uint64_t number, std::uint16_t level) {
         consensus::Join joins{consensus::record(number)};

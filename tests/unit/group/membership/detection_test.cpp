@@ -1,4 +1,4 @@
-// When a member is held dead, and what proves nothing.
+// Failure detection: the evidence that declares a peer dead, and the evidence that revokes this.
 #include "group/membership/detection.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ TEST(Detection, ARefusedConnectionProvesASuspectDead) {
     EXPECT_FALSE(here.detection.suspects(member(2)));
 }
 
-TEST(Detection, WhoListensIsLookedAtAgainUntilItIsHeard) {
+TEST(Detection, ProbesAListeningSuspectUntilItSendsAFrame) {
     Watching here;
     here.meet(2);
     here.pass(1ms);
@@ -50,11 +50,11 @@ TEST(Detection, WhoListensIsLookedAtAgainUntilItIsHeard) {
     EXPECT_TRUE(here.dead.empty());
 }
 
-TEST(Detection, ARefusalSaysNothingOfWhoCameThereAfterIt) {
+TEST(Detection, IgnoresARefusalIfThePeerMovedThereAfterTheProbe) {
     Watching here;
     here.meet(2);
     here.detection.suspect(member(2));
-    // Its successor is known there since after the probe was sent.
+    // Move the peer away and back, so that its endpoint is newer than the probe.
     here.pass(1ms);
     for (const std::uint64_t place : {3u, 2u}) {
         here.peers.introduce(member(2), Watching::introduction_of(place), here.context.now());
@@ -63,7 +63,7 @@ TEST(Detection, ARefusalSaysNothingOfWhoCameThereAfterIt) {
     EXPECT_TRUE(here.dead.empty());
 }
 
-TEST(Detection, WhereRefusalsAreNotTrustedTheyProveNothing) {
+TEST(Detection, IgnoresRefusalsIfTrustRefusalsIsOff) {
     Watching here;
     here.context.options.member.trust_refusals = false;
     here.detection.suspect(member(2));
@@ -73,7 +73,7 @@ TEST(Detection, WhereRefusalsAreNotTrustedTheyProveNothing) {
     EXPECT_EQ(here.dead.size(), 1u);
 }
 
-TEST(Detection, WhoSpeaksLongAfterARefusalWasHeldDeadByMistake) {
+TEST(Detection, LateFrameRevivesAPeerAfterARefusalButNotAfterAFarewell) {
     Watching here;
     here.detection.declare_dead(member(2), "its endpoint refuses connections");
     here.detection.declare_dead(member(3), "it said farewell", raft::Proof::farewell);
@@ -86,7 +86,7 @@ TEST(Detection, WhoSpeaksLongAfterARefusalWasHeldDeadByMistake) {
     EXPECT_TRUE(here.peers.is_dead(member(3)));
 }
 
-TEST(Detection, WhomTheLeaderKeepsLives) {
+TEST(Detection, RevivesAPeerThatTheLeaderDoesNotEvict) {
     Watching here;
     here.detection.declare_dead(member(2), "its endpoint refuses connections");
     here.detection.reconsider();

@@ -1,4 +1,5 @@
-// Members that are outside found an incarnation together, and none of them promises itself twice.
+// Members that have not joined found an incarnation together. Each supports only one founding at a
+// time.
 #include "group/membership/founding.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +15,8 @@ using namespace std::chrono_literals;
 struct Outsider : AmongOthers {
     explicit Outsider(std::uint32_t size) : AmongOthers(size) {}
 
-    /// Considers it until something was proposed, or for ten seconds.
+    /// Advances time until the member proposes a founding. Returns the proposals, or none after 10
+    /// s.
     std::vector<Sent<wire::FoundingProposal>> propose() {
         for (int i = 0; i < 1000; ++i) {
             founding.begin_if_possible();
@@ -46,7 +48,7 @@ struct Outsider : AmongOthers {
         }};
 };
 
-TEST(Founding, TakesAllThatAcceptIt) {
+TEST(Founding, IncludesAllMembersThatAccept) {
     Outsider here(3);
     here.meet(2);
     here.meet(3);
@@ -60,7 +62,7 @@ TEST(Founding, TakesAllThatAcceptIt) {
     EXPECT_EQ(here.sent<wire::FoundingDone>().size(), 2u);
 }
 
-TEST(Founding, IsProposedByOthersWhereTheSmallestDoesNothing) {
+TEST(Founding, IsProposedByAnotherMemberIfTheLowestIdStaysIdle) {
     Outsider two_of_three(3);
     two_of_three.context.self = member(2);
     two_of_three.meet(1);
@@ -78,7 +80,7 @@ TEST(Founding, NeedsAMajorityOfTheDeployment) {
     EXPECT_TRUE(here.propose().empty());
 }
 
-TEST(Founding, BacksOneAtATime) {
+TEST(Founding, AcceptsOneProposalAtATime) {
     Outsider here(3);
     here.meet(2);
     here.meet(3);
@@ -93,7 +95,7 @@ TEST(Founding, BacksOneAtATime) {
     EXPECT_TRUE(here.founding.proposed(here.from(3), second)) << "that promise is over";
 }
 
-TEST(Founding, IsGivenUpWhereTooFewAcceptItInTime) {
+TEST(Founding, IsAbandonedIfTooFewAcceptInTime) {
     Outsider here(3);
     here.meet(2);
     here.meet(3);

@@ -1,4 +1,4 @@
-// Strangers get to know each other by Hello and its answer, and believe nothing else.
+// Peer discovery by Hello and HelloReply. Only a reply to the member's own Hello is trusted.
 #include "group/membership/introductions.h"
 
 #include <gtest/gtest.h>
@@ -21,7 +21,7 @@ struct Stranger : AmongOthers {
         reply.nonce = hello.nonce;
         return reply;
     }
-    /// Says Hello to `number`, which is a seed.
+    /// Sends a Hello to the seed `number`, and returns it.
     wire::Hello greet(std::uint64_t number) {
         peers.greet(endpoint_of(number), context.now(), true);
         introductions.on_turn();
@@ -36,7 +36,7 @@ struct Stranger : AmongOthers {
                                 promises, detection, watch, sizes, joining};
 };
 
-TEST(Introductions, BelieveAnAnswerToTheirOwnHelloAlone) {
+TEST(Introductions, AcceptOnlyAReplyWithTheHellosNonce) {
     Stranger here;
     const wire::Hello hello = here.greet(2);
     wire::HelloReply made_up = here.reply_to(hello, 2);
@@ -49,7 +49,7 @@ TEST(Introductions, BelieveAnAnswerToTheirOwnHelloAlone) {
     EXPECT_EQ(peer->answered_at, here.context.now());
 }
 
-TEST(Introductions, WhoGreetsIsAnsweredGreetedBackAndItsContactsAreTried) {
+TEST(Introductions, ReplyToAHelloAndGreetItsSenderAndContacts) {
     Stranger here;
     wire::Hello hello;
     hello.self = Stranger::introduction_of(2);
@@ -62,7 +62,7 @@ TEST(Introductions, WhoGreetsIsAnsweredGreetedBackAndItsContactsAreTried) {
     EXPECT_EQ(here.sent<wire::Hello>().size(), 2u) << "to both";
 }
 
-TEST(Introductions, WhoAnswersAtAnEndpointBuriesItsPredecessor) {
+TEST(Introductions, DeclareAPeerDeadIfAnotherRepliesAtItsEndpoint) {
     Stranger here;
     here.peers.introduce(member(2), Stranger::introduction_of(2), here.context.now());
     here.pass(1ms);
@@ -75,7 +75,7 @@ TEST(Introductions, WhoAnswersAtAnEndpointBuriesItsPredecessor) {
     EXPECT_FALSE(here.peers.is_dead(member(4)));
 }
 
-TEST(Introductions, ADatagramIsWorthOneKnock) {
+TEST(Introductions, DialOnceForRepeatedBeacons) {
     Stranger here;
     wire::Beacon beacon;
     beacon.self = Stranger::introduction_of(2);

@@ -1,4 +1,5 @@
-// A newcomer finds an incarnation that decides, asks its leader, and gets in by its state.
+// A new member finds an incarnation with a quorum, sends its leader a join request, and enters when
+// it receives a snapshot.
 #include "group/membership/joining.h"
 
 #include <gtest/gtest.h>
@@ -52,7 +53,7 @@ TEST(Joining, AsksTheLeaderOfTheOlderIncarnation) {
     EXPECT_FALSE(here.joining.on_turn()) << "it goes on with that one";
 }
 
-TEST(Joining, FollowsWhereItIsSentAndStopsWhereItIsRefused) {
+TEST(Joining, FollowsARedirectAndReportsARefusal) {
     Newcomer here;
     here.meet(2, Newcomer::in(older, 10, 2));
     here.meet(3, Newcomer::in(older, 10, 2));
@@ -67,7 +68,7 @@ TEST(Joining, FollowsWhereItIsSentAndStopsWhereItIsRefused) {
     EXPECT_EQ(here.answer(second[0].body, wire::JoinReply::Answer::refused), "the group is full");
 }
 
-TEST(Joining, IsLetInByTheStateOfTheIncarnationThatItAsked) {
+TEST(Joining, AcceptsASnapshotOnlyFromTheRequestedIncarnation) {
     Newcomer here;
     here.meet(2, Newcomer::in(older, 10, 2));
     here.joining.on_turn();
@@ -86,7 +87,7 @@ TEST(Joining, IsLetInByTheStateOfTheIncarnationThatItAsked) {
     EXPECT_EQ(here.entered, 1);
 }
 
-TEST(Joining, TakesAStateAsLongAsAGroupMayHave) {
+TEST(Joining, AcceptsASnapshotUpToMaxStateBytes) {
     Newcomer here;
     if (sizeof(std::size_t) < 8) {
         EXPECT_EQ(here.context.options.max_state_bytes, 1u << 30);
@@ -112,7 +113,7 @@ TEST(Joining, TakesAStateAsLongAsAGroupMayHave) {
     EXPECT_EQ(here.entered, 1);
 }
 
-TEST(Joining, TakesAnotherIdWhereItIsNeverHeard) {
+TEST(Joining, GeneratesANewIdIfItsRequestsStayUnanswered) {
     Newcomer here;
     here.meet(2, Newcomer::in(older, 10, 2));
     here.joining.on_turn();

@@ -1,4 +1,4 @@
-// Who is there, where nobody leads: found out and told by each member for itself.
+// In a leaderless group, each member tracks the membership independently.
 #include "group/membership/leaderless_group.h"
 
 #include <gtest/gtest.h>
@@ -17,14 +17,14 @@ struct Guest : AmongOthers {
         context.options.spec.kind = Kind::default_kind;
         company.open();
     }
-    /// Another one answers a Hello.
+    /// Handles a HelloReply from peer `number`. Returns true if the peer is new.
     bool meets(std::uint64_t number) { return company.met(from(number), meet(number)); }
 
     LeaderlessGroup company{context, known, peers, post, detection};
     Properties properties{context, known, post, company, [](const consensus::Command&) {}};
 };
 
-TEST(LeaderlessGroup, TellsOnceWhoIsMet) {
+TEST(LeaderlessGroup, ReportsANewPeerOnce) {
     Guest here;
     EXPECT_TRUE(here.meets(2));
     EXPECT_FALSE(here.meets(2));
@@ -34,7 +34,7 @@ TEST(LeaderlessGroup, TellsOnceWhoIsMet) {
     EXPECT_EQ(here.known.roster().size(), 2u);
 }
 
-TEST(LeaderlessGroup, PartsWithWhoFallsSilentAndFindsItAgain) {
+TEST(LeaderlessGroup, RemovesASilentPeerAndReadmitsIt) {
     Guest here;
     here.meets(2);
     here.pass(here.context.timing().peer_timeout * 2);
@@ -45,7 +45,7 @@ TEST(LeaderlessGroup, PartsWithWhoFallsSilentAndFindsItAgain) {
     EXPECT_TRUE(here.meets(2)) << "it was only cut off";
 }
 
-TEST(LeaderlessGroup, SaysFarewellToAllOthers) {
+TEST(LeaderlessGroup, SendsAFarewellToAllPeers) {
     Guest here;
     here.meets(2);
     here.meets(3);
@@ -53,7 +53,7 @@ TEST(LeaderlessGroup, SaysFarewellToAllOthers) {
     EXPECT_EQ(here.sent<wire::Farewell>().size(), 2u);
 }
 
-TEST(Properties, ArePassedOnWhereNothingIsAgreedOn) {
+TEST(Properties, AreSentDirectlyInALeaderlessGroup) {
     Guest here;
     here.meets(2);
     here.properties.set({7, {"zone", "north"}});
@@ -75,9 +75,9 @@ TEST(Properties, ArePassedOnWhereNothingIsAgreedOn) {
     EXPECT_TRUE(sent[0].body.all.empty());
 }
 
-TEST(Properties, OfWhoIsNotMetYetAreToldOnceItIs) {
+TEST(Properties, OfAPeerAreReportedOnlyAfterItHasJoined) {
     Guest here;
-    here.meet(2);  // it has said Hello, and not answered ours
+    here.meet(2);  // the peer is known, but not yet in the roster
     here.company.shows(member(2), {{"unit", "kW"}});
     EXPECT_TRUE(here.told<MemberChanged>().empty());
     here.meets(2);

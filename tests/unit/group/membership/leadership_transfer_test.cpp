@@ -1,4 +1,4 @@
-// The component's wish that another member leads.
+// The outcome of a component's request to transfer leadership.
 #include "group/membership/quorum_watch.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ struct HandingOver : OneMember {
     LeadershipTransfer leadership_transfer{context};
 };
 
-TEST(LeadershipTransfer, IsDoneWhenThatMemberLeads) {
+TEST(LeadershipTransfer, CompletesWhenTheTargetLeads) {
     HandingOver here;
     here.leadership_transfer.begin(7, member(2));
     here.leadership_transfer.follows(member(3));
@@ -28,7 +28,7 @@ TEST(LeadershipTransfer, IsDoneWhenThatMemberLeads) {
     EXPECT_TRUE(done[0].ok());
 }
 
-TEST(LeadershipTransfer, HasAnUnknownOutcomeWhereItTakesTooLong) {
+TEST(LeadershipTransfer, ReportsAnUnknownOutcomeAfterATimeout) {
     HandingOver here;
     here.leadership_transfer.begin(7, member(2));
     here.leadership_transfer.on_heartbeat();
@@ -40,7 +40,7 @@ TEST(LeadershipTransfer, HasAnUnknownOutcomeWhereItTakesTooLong) {
     EXPECT_EQ(done[0].error->code, ErrorCode::unknown_outcome);
 }
 
-TEST(LeadershipTransfer, IsOneAtATime) {
+TEST(LeadershipTransfer, NewRequestEndsThePendingOne) {
     HandingOver here;
     here.leadership_transfer.begin(7, member(2));
     here.leadership_transfer.begin(8, member(3));

@@ -1,5 +1,4 @@
-// What a member shows beside its name where the group agrees on it; leaderless_group_test.cpp has
-// the rest.
+// Member properties in a coordinated group. leaderless_group_test.cpp covers the other kinds.
 #include "group/membership/properties.h"
 
 #include <gtest/gtest.h>

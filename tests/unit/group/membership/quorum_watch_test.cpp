@@ -1,4 +1,4 @@
-// What a component is told of its leader and its quorum, and when an incarnation is given up.
+// QuorumWatch reports leader and quorum changes, and decides when to abandon an incarnation.
 #include "group/membership/quorum_watch.h"
 
 #include <gtest/gtest.h>
@@ -12,14 +12,14 @@ using consensus::member;
 using namespace std::chrono_literals;
 
 struct Hearer : AmongOthers {
-    /// With a seat for each of its `voters`.
+    /// Enters a group with `voters` voters.
     explicit Hearer(std::uint32_t voters) : AmongOthers(3) {
         enter(voters);
         watch.entered();
     }
 };
 
-TEST(QuorumWatch, TellsOnceWhoLeads) {
+TEST(QuorumWatch, ReportsEachLeaderChangeOnce) {
     Hearer here(1);
     EXPECT_TRUE(here.watch.begins_to_lead());
     EXPECT_FALSE(here.watch.begins_to_lead());
@@ -33,7 +33,7 @@ TEST(QuorumWatch, TellsOnceWhoLeads) {
     EXPECT_EQ(here.told<LeaderLost>().size(), 1u);
 }
 
-TEST(QuorumWatch, GivesUpWhereNobodyIsHeardForLong) {
+TEST(QuorumWatch, AbandonsTheIncarnationAfterRefoundAfterWithoutAQuorum) {
     Hearer here(3);
     here.context.options.spec.refound_after = 2s;
     EXPECT_FALSE(here.watch.check_quorum()) << "an election takes a moment";
@@ -44,7 +44,7 @@ TEST(QuorumWatch, GivesUpWhereNobodyIsHeardForLong) {
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
-TEST(QuorumWatch, GivesUpAtOnceWhereTooManyAreDead) {
+TEST(QuorumWatch, AbandonsTheIncarnationAtOnceIfAMajorityIsDead) {
     Hearer here(3);
     here.context.options.spec.refound_after = 2s;
     here.mark_dead(2);
@@ -55,13 +55,13 @@ TEST(QuorumWatch, GivesUpAtOnceWhereTooManyAreDead) {
     EXPECT_FALSE(here.watch.check_quorum()) << "never, where the group is not to be founded anew";
 }
 
-TEST(QuorumWatch, ADurableGroupGivesWayOnlyWhereItsFoundingCameToNothing) {
+TEST(QuorumWatch, AbandonsAnUnusedDurableFoundingOnlyIfANewOneIsPossible) {
     Hearer here(3);
     here.context.options.spec.durable = true;
     here.context.options.spec.refound_after = 2s;
     here.pass(1h);
     EXPECT_FALSE(here.watch.check_quorum()) << "the others may come back with it";
-    here.meet(7);  // one of three that knows of no incarnation: two are enough for another one
+    here.meet(7);  // with this unjoined peer, two of three can found a new incarnation
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
@@ -98,7 +98,7 @@ TEST(QuorumWatch, AbandonsAnUnusedFoundingForMembersWithTheConfiguredSize) {
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
-TEST(QuorumWatch, TwoFoundingsThatCameToNothingDoNotWaitForEachOther) {
+TEST(QuorumWatch, TwoUnusedFoundingsDoNotWaitForEachOther) {
     Hearer here(3);
     here.context.options.spec.durable = true;
     here.context.options.spec.refound_after = 2s;

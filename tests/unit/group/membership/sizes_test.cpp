@@ -1,4 +1,4 @@
-// Which size a member goes with while another is being agreed on, or was.
+// The group size that a member uses during and after a resize.
 #include "group/membership/sizes.h"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,8 @@ namespace {
 struct Outside : AmongOthers {
     Outside() : AmongOthers(3) { answer.spec = context.options.spec; }
     std::uint32_t size() const { return context.options.spec.size; }
-    /// Another one outside that goes with `size`, and knows that it may be `other` instead.
+    /// Handles a HelloReply from an unjoined peer that uses `size` and reports `other` as its
+    /// alternative.
     void meet_with(std::uint32_t size, std::uint32_t other) {
         answer.spec.size = size;
         answer.standing.other_size = other;
@@ -22,7 +23,7 @@ struct Outside : AmongOthers {
     Sizes sizes{context, known};
 };
 
-TEST(Sizes, AGreaterOneOfAFormerGroupIsTakenByAllWhoHaveItsFormerOne) {
+TEST(Sizes, AdoptsAGreaterSizeFromAPeerThatGrewFromTheSameSize) {
     Outside here;
     here.meet_with(5, 0);
     EXPECT_EQ(here.size(), 3u) << "another deployment's";
@@ -33,7 +34,7 @@ TEST(Sizes, AGreaterOneOfAFormerGroupIsTakenByAllWhoHaveItsFormerOne) {
     EXPECT_EQ(here.size(), 5u) << "one at a time";
 }
 
-TEST(Sizes, AGreaterOneThatWasNeverAgreedIsGivenUpOnALeadersWord) {
+TEST(Sizes, RevertsAnUncommittedSizeOnlyIfALeaseHolderReportsTheOldOne) {
     Outside here;
     here.meet_with(5, 3);
     here.answer.spec.size = 3;
@@ -80,7 +81,7 @@ TEST(Sizes, ReturnsToTheConfiguredSizeWhileTheGroupGrowsToIt) {
     EXPECT_EQ(here.size(), 3u);
 }
 
-TEST(Sizes, InsideTheAgreedOneHolds) {
+TEST(Sizes, JoinedMemberUsesTheCommittedSize) {
     Outside here;
     here.context.options.spec.size = 5;
     here.enter(3);

@@ -1,4 +1,4 @@
-// Nodes that go by themselves: when a leader says so.
+// The leader proposes the removal of expired nodes and emptied containers.
 #include "group/sessions/expiry.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Member 1, which leads, and what it would have the group let go.
+/// Member 1 as the leader, with the paths that it proposes to remove.
 struct Leading : AmongOthers {
     Leading() : AmongOthers(3) { enter(); }
 
@@ -28,7 +28,7 @@ struct Leading : AmongOthers {
             .path = "/note", .lifetime = registry::Lifetime::expiring, .expires_after_ms = 100});
         expiry.on_heartbeat();
     }
-    /// What it proposes after that time.
+    /// Advances the clock by `time`, and returns the paths proposed for removal.
     std::vector<std::string> ended_after(Nanos time) {
         pass(time);
         ended.clear();
@@ -44,7 +44,7 @@ struct Leading : AmongOthers {
                   }};
 };
 
-TEST(Expiry, EndsANodeWhenItsTimeIsOverAndNotBefore) {
+TEST(Expiry, RemovesANodeExactlyWhenItsTtlElapses) {
     Leading here;
     here.make_note();
     EXPECT_EQ(here.ended_after(99ms), Leading::Paths{});
@@ -52,7 +52,7 @@ TEST(Expiry, EndsANodeWhenItsTimeIsOverAndNotBefore) {
     EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/note"}) << "until it is gone";
 }
 
-TEST(Expiry, CountsAnewFromEachChange) {
+TEST(Expiry, RestartsTheTtlAfterEachChange) {
     Leading here;
     here.make_note();
     EXPECT_EQ(here.ended_after(99ms), Leading::Paths{});
@@ -66,26 +66,26 @@ TEST(Expiry, CountsAnewFromEachChange) {
     EXPECT_EQ(here.ended_after(100ms), Leading::Paths{"/note"});
 }
 
-TEST(Expiry, CountsByNoWallClock) {
+TEST(Expiry, DoesNotCountTimeInSuspend) {
     Leading here;
     here.make_note();
     here.context.time.elapsed += 1h;  // the machine was suspended
     EXPECT_EQ(here.ended_after(99ms), Leading::Paths{});
 }
 
-TEST(Expiry, OfANewLeaderCountsAnew) {
+TEST(Expiry, RestartsTheTtlAfterALeaderChange) {
     Leading here;
     here.make_note();
     EXPECT_EQ(here.ended_after(99ms), Leading::Paths{});
     std::unique_ptr<Raft> raft =
-        std::exchange(here.known.raft, nullptr);  // another one leads meanwhile
+        std::exchange(here.known.raft, nullptr);  // this member stops leading
     EXPECT_EQ(here.ended_after(50ms), Leading::Paths{});
     here.known.raft = std::move(raft);
     EXPECT_EQ(here.ended_after(50ms), Leading::Paths{});
     EXPECT_EQ(here.ended_after(100ms), Leading::Paths{"/note"});
 }
 
-TEST(Expiry, EndsAContainerOnceItsLastChildIsGone) {
+TEST(Expiry, RemovesAContainerAfterItsLastChild) {
     Leading here;
     here.change(registry::Create{.path = "/jobs", .lifetime = registry::Lifetime::container});
     EXPECT_EQ(here.ended_after(1h), Leading::Paths{}) << "it never had one";
@@ -95,7 +95,7 @@ TEST(Expiry, EndsAContainerOnceItsLastChildIsGone) {
     EXPECT_EQ(here.ended_after(0ms), Leading::Paths{"/jobs"});
 }
 
-TEST(Expiry, LeavesAnEmptyContainerForAWhileIfAsked) {
+TEST(Expiry, KeepsAnEmptyContainerForTheGracePeriod) {
     Leading here;
     here.context.options.member.container_grace = 60s;
     here.change(registry::Create{.path = "/jobs", .lifetime = registry::Lifetime::container});

@@ -1,4 +1,4 @@
-// How many voters may die: what is reckoned is compared with every choice of those who do.
+// count_seats() computes the number of voters that may fail.
 #include "group/status/seat_watch.h"
 
 #include <gtest/gtest.h>
@@ -43,7 +43,7 @@ Seats count(const Configuration& agreed, const std::set<std::uint64_t>& dead = {
     return count(agreed, agreed, dead);
 }
 
-TEST(CountSeats, OfThreeOneMayFailUntilOneDoes) {
+TEST(CountSeats, MayFailIsTheLiveVotersBeyondAQuorum) {
     EXPECT_EQ(count(of({1, 2, 3}, 3)), (Seats{3, 3, 1}));
     EXPECT_EQ(count(of({1, 2, 3}, 3), {3}), (Seats{3, 2, 0}));
     EXPECT_EQ(count(of({1, 2, 3}, 3), {2, 3}), (Seats{3, 1, 0})) << "never less than none";
@@ -52,13 +52,13 @@ TEST(CountSeats, OfThreeOneMayFailUntilOneDoes) {
     EXPECT_EQ(count(of({1}, 1)), (Seats{1, 1, 0}));
 }
 
-TEST(CountSeats, FreeSeatsHoldTheQuorumUp) {
+TEST(CountSeats, VacantSeatsCountTowardsTheQuorumSize) {
     EXPECT_EQ(count(of({1, 2, 3}, 5)), (Seats{5, 3, 0})) << "the seat floor is 3";
     EXPECT_EQ(count(of({1, 2, 3, 4}, 5)), (Seats{5, 4, 1}));
 }
 
 /// Member 1 is dead and 4 takes its seat over.
-TEST(CountSeats, ANewcomerCountsOnceItsSeatIsAgreedOn) {
+TEST(CountSeats, NewVoterCountsOnceTheFinalConfigurationCommits) {
     const Configuration before = of({1, 2, 3}, 3);
     const Configuration both = joint({4, 2, 3}, 3, before);
     const Configuration after = of({4, 2, 3}, 3);
@@ -68,7 +68,7 @@ TEST(CountSeats, ANewcomerCountsOnceItsSeatIsAgreedOn) {
     EXPECT_EQ(count(after, after, {1}), (Seats{3, 3, 1}));
 }
 
-/// The most that may die, whoever they are, by trying them all.
+/// Returns the largest N for which any N failures leave a quorum, by trying all subsets.
 std::uint32_t try_all(const Configuration& configuration, const std::set<std::uint64_t>& dead) {
     std::vector<MemberId> living;
     for (const MemberId& id : configuration.distinct_voters()) {
@@ -86,7 +86,7 @@ std::uint32_t try_all(const Configuration& configuration, const std::set<std::ui
     return most;
 }
 
-TEST(CountSeats, IsRightWhoeverDies) {
+TEST(CountSeats, MatchesAnExhaustiveSearch) {
     base::Random random(1);
     const auto draw = [&] {
         std::vector<std::uint64_t> voters;

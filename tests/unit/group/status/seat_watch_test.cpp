@@ -1,4 +1,4 @@
-// How many voters may fail, as a follower knows it from its leader.
+// A follower takes may_fail from its leader's heartbeats.
 #include "group/status/seat_watch.h"
 
 #include <gtest/gtest.h>
@@ -15,9 +15,9 @@ struct Follower : AmongOthers {
     Follower() : AmongOthers(3) {
         enter(3);
         watch.entered();
-        pass(context.timing().election_max);  // it was not stopped lately
+        pass(context.timing().election_max);  // no recent stall
     }
-    /// Member 2, which leads, says every heartbeat that one may fail.
+    /// Delivers heartbeats with may_fail = 1 from leader 2 for `time`.
     void hear_for(Nanos time) {
         for (Nanos passed{}; passed <= time; passed += context.timing().heartbeat) {
             raft::Append append;
@@ -31,7 +31,7 @@ struct Follower : AmongOthers {
     SeatWatch seats{context, known, peers, detection, watch};
 };
 
-TEST(SeatWatch, TellsWhatTheLeaderSaysOnceItIsHeardForAWhile) {
+TEST(SeatWatch, ReportsTheLeadersValueOnlyAfterSustainedHeartbeats) {
     Follower here;
     here.hear_for(here.context.timing().heartbeat);
     EXPECT_EQ(here.seats.may_fail(), 0u) << "that may have been on its way for long";
@@ -39,7 +39,7 @@ TEST(SeatWatch, TellsWhatTheLeaderSaysOnceItIsHeardForAWhile) {
     EXPECT_EQ(here.seats.may_fail(), 1u);
 }
 
-TEST(SeatWatch, PromisesNothingWithoutALeaderAndForAWhileAfterIt) {
+TEST(SeatWatch, ReportsZeroDuringAndShortlyAfterLeaderLoss) {
     Follower here;
     here.hear_for(2 * here.context.timing().election_max);
     ASSERT_EQ(here.seats.may_fail(), 1u);
@@ -50,7 +50,7 @@ TEST(SeatWatch, PromisesNothingWithoutALeaderAndForAWhileAfterIt) {
     EXPECT_EQ(here.seats.may_fail(), 0u);
 }
 
-TEST(SeatWatch, WhoWasStoppedHearsFirstWhatWasSaidBefore) {
+TEST(SeatWatch, ReportsZeroShortlyAfterItsOwnStall) {
     Follower here;
     here.hear_for(2 * here.context.timing().election_max);
     here.context.stall_ended_at = here.context.now();

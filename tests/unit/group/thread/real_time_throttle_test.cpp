@@ -1,4 +1,4 @@
-// When a worker with real-time priority leaves its processor to others.
+// RealTimeThrottle makes a busy real-time worker yield its CPU to other threads.
 #include "group/thread/real_time_throttle.h"
 
 #include <gtest/gtest.h>
@@ -13,16 +13,16 @@ namespace {
 using namespace std::chrono_literals;
 using base::Nanos;
 
-/// Workers on one processor that always have something to do. Linux lets each of them go on until
-/// it rests.
+/// Simulates always-busy workers on one CPU. As under SCHED_FIFO, each runs until it sleeps.
 class BusyProcessor {
 public:
     explicit BusyProcessor(std::size_t workers)
         : ready_(workers, Worker{RealTimeThrottle(Nanos(0))}) {}
 
-    /// In turns of up to twice `turn`. Returns the least time that others got in any second.
+    /// Runs iterations of random length up to twice `turn`. Returns the minimum CPU time left for
+    /// other threads in any second.
     Nanos run(Nanos turn) {
-        std::vector<Nanos> others(5000);  // in each millisecond
+        std::vector<Nanos> others(5000);  // idle time per millisecond
         for (Nanos now{}; now < 5s;) {
             for (; !resting_.empty() && resting_.front().until <= now; resting_.pop_front()) {
                 ready_.push_back(resting_.front());
@@ -60,11 +60,11 @@ private:
         bool rested = false;
     };
     std::deque<Worker> ready_;
-    std::deque<Worker> resting_;  ///< all up to the same moments
+    std::deque<Worker> resting_;  ///< ordered by wake-up time
     std::mt19937_64 random_{1};
 };
 
-/// What Linux asks for: kernel.sched_rt_runtime_us leaves others 50 ms of a second.
+/// By default, kernel.sched_rt_runtime_us reserves 50 ms of each second for other threads.
 constexpr Nanos enough = 50ms;
 
 TEST(RealTimeThrottle, LeavesOthersEnoughOfTheProcessor) {
@@ -83,7 +83,7 @@ TEST(RealTimeThrottle, LeavesOthersEnoughWhereTwoWorkersShareTheProcessor) {
     }
 }
 
-TEST(RealTimeThrottle, IsForNoWorkerThatSleepsAsLongByItself) {
+TEST(RealTimeThrottle, DoesNotThrottleAWorkerThatAlreadySleepsEnough) {
     RealTimeThrottle throttle(0s);
     for (Nanos now = 1ms; now < 5s; now += 1ms) ASSERT_EQ(throttle.end(now, 200us), std::nullopt);
 }
@@ -105,7 +105,7 @@ TEST(RealTimeThrottle, CountsOnlyThePartOfASleepThatLeavesTheProcessor) {
     EXPECT_FALSE(rests_if_a_sleep_costs(1us));
 }
 
-TEST(RealTimeThrottle, EndsForAllAtTheSameTime) {
+TEST(RealTimeThrottle, PausesOfAllWorkersEndAtTheSameTime) {
     RealTimeThrottle one(0s);
     RealTimeThrottle other(3ms);
     for (Nanos now = 3ms; now < 7500us; now += 100us) {

@@ -1,4 +1,5 @@
-// When a worker waits for its component to ask for as much again, and when it doesn't.
+// After reporting a batch of outcomes, the worker briefly delays its next disk write to batch the
+// component's follow-up requests.
 #include "group/thread/write_delay.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(WriteDelay, waits_for_as_many_as_were_told_of) {
+TEST(WriteDelay, waits_for_as_many_requests_as_outcomes_were_reported) {
     WriteDelay delay;
     delay.record_outcomes(64, 1s, 300us);
     EXPECT_EQ(delay.enough(), 64u);
@@ -18,7 +19,7 @@ TEST(WriteDelay, waits_for_as_many_as_were_told_of) {
     EXPECT_EQ(delay.until(), base::never);
 }
 
-TEST(WriteDelay, ends_after_a_sync_however_many_are_missing_and_however_slow_the_disk_is) {
+TEST(WriteDelay, lasts_at_most_one_sync_time_and_under_a_millisecond) {
     WriteDelay delay;
     delay.record_outcomes(64, 1s, 300us);
     delay.record_outcomes(10, 1s + 100us, 300us);
@@ -29,7 +30,7 @@ TEST(WriteDelay, ends_after_a_sync_however_many_are_missing_and_however_slow_the
     EXPECT_LT(delay.until(), 2s + 1ms);
 }
 
-TEST(WriteDelay, is_not_for_those_who_ask_one_by_one_nor_for_a_disk_that_takes_no_time) {
+TEST(WriteDelay, is_skipped_for_single_requests_and_fast_disks) {
     WriteDelay delay;
     delay.record_outcomes(1, 1s, 300us);
     EXPECT_EQ(delay.until(), base::never);
@@ -38,7 +39,7 @@ TEST(WriteDelay, is_not_for_those_who_ask_one_by_one_nor_for_a_disk_that_takes_n
     EXPECT_FALSE(delay.goes_on(0, 1s));
 }
 
-TEST(WriteDelay, is_given_up_for_a_while_where_nothing_came) {
+TEST(WriteDelay, backs_off_if_waiting_collects_no_requests) {
     WriteDelay delay;
     int waits = 0;
     for (int i = 0; i < 1000; ++i) {
@@ -52,7 +53,7 @@ TEST(WriteDelay, is_given_up_for_a_while_where_nothing_came) {
     EXPECT_LT(waits, 30);
 }
 
-TEST(WriteDelay, goes_on_after_a_pause_in_which_nobody_was_kept_waiting) {
+TEST(WriteDelay, does_not_back_off_if_no_request_was_delayed) {
     WriteDelay delay;
     delay.record_outcomes(64, 1s, 300us);
     EXPECT_FALSE(delay.goes_on(0, 2s));
