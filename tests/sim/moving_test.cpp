@@ -2,6 +2,9 @@
 // overlap.
 #include <gtest/gtest.h>
 
+#include <array>
+#include <ostream>
+
 #include "tests/sim/rules/sender_order.h"
 #include "tests/sim/small_world.h"
 
@@ -11,6 +14,12 @@ namespace {
 using namespace std::chrono_literals;
 
 enum class Sort : std::uint8_t { in_memory, durable, leaderless };
+
+/// Prints the parameter, which ctest appends to the test's name.
+void PrintTo(Sort sort, std::ostream* out) {
+    constexpr std::array names{"in_memory", "durable", "leaderless"};
+    *out << names.at(static_cast<std::size_t>(sort));
+}
 
 /// Three members and an observer. Without a beacon the first is the only seed.
 class MovingWorld : public SmallWorld {
