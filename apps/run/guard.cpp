@@ -12,6 +12,7 @@
 #include "apps/common/ending_signals.h"
 #include "apps/run/connections.h"
 #include "apps/run/guard_checks.h"
+#include "apps/run/signal_forwarder.h"
 #include "apps/run/watchdog.h"
 
 namespace quorate::apps {
@@ -255,6 +256,7 @@ private:
         if (plan_.warm) lines_.emplace();
         program_.emplace(plan_.command, all, plan_.inheritance, &kill_timer_,
                          lines_ ? lines_->read.get() : -1);
+        forwarder_ = {};
         hung_ = terminated_ = wants_program_ = false;
         readiness_ = Readiness::loading;
         started_at_ = boot_time();
@@ -360,7 +362,8 @@ private:
         const Duration now = boot_time();
         if (plan_.warm && program_ && readiness_ == Readiness::loading)
             deadline = std::min(deadline, now + between_pipe_checks);
-        deadline = std::min({deadline, kill_timer_.refresh_at(), now + longest_stall / 4});
+        deadline = std::min(
+            {deadline, kill_timer_.refresh_at(), forwarder_.due_at(), now + longest_stall / 4});
         deadline = std::max(deadline, now);
         const itimerspec once{{}, to_timespec(deadline)};
         timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &once, nullptr);
@@ -379,6 +382,19 @@ private:
         reap();
         if (watchdog_ && !program_->status) watch();
         check_readiness();
+        forward_signals();
+    }
+
+    void forward_signals() {
+        if (!program_ || program_->status) forwarder_ = {};
+        const Duration now = boot_time();
+        if (now < forwarder_.due_at()) return;
+        const Duration limit = now + std::min(longest_stall, kill_at() - now) / 3;
+        for (const int number : forwarder_.forward(program_->pid(), limit)) {
+            trouble(std::string("ignoring ") + (number == SIGUSR1 ? "SIGUSR1" : "SIGUSR2") +
+                    ": it could terminate the program, whose main process has no handler for it; "
+                    "install a handler, or use exec in a wrapper script");
+        }
     }
 
     void take(const GuardOrder& order) {
@@ -408,7 +424,7 @@ private:
                 wants_program_ = !program_;
                 return;
             case GuardOrder::Kind::signal:
-                signal_main(order.signal);
+                forwarder_.add(order.signal);
                 return;
             case GuardOrder::Kind::exit:
                 exits_ = true;
@@ -462,6 +478,7 @@ private:
     Connections connections_;
     SelfKillTimer self_kill_timer_;
     KillTimer kill_timer_;
+    SignalForwarder forwarder_;
     bool warned_of_deadline_ = false;
 
     // State set by the member's orders:

@@ -173,7 +173,7 @@ Manual run_manual() {
             "running after losing the lease if it reads the line \"standby\" in time, so it\n"
             "must read these lines in the same thread that acts.\n"
             "\n"
-            "SIGUSR1 and SIGUSR2 are forwarded to PROGRAM's main process.\n"
+            "SIGUSR1 and SIGUSR2 go to PROGRAM's main process if it handles or blocks them.\n"
             "SIGINT, SIGTERM and SIGHUP stop both PROGRAM and the member. Standard input goes\n"
             "to PROGRAM, so --component-timeout does not monitor input: it detects a hang of\n"
             "quorate run itself, and its default, 0, means the value of --election-max-ms.\n",

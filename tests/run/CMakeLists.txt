@@ -10,7 +10,7 @@ target_compile_definitions(test_run INTERFACE RUN_SUBJECT="$<TARGET_FILE:run_sub
 
 quorate_test(run_program SOURCES inheritance_test.cpp kill_timer_test.cpp lifecycle_test.cpp watchdog_test.cpp
              LINK test_run own_network LABELS blackbox)
-quorate_test(run_operation SOURCES planned_stop_test.cpp status_test.cpp steering_test.cpp
+quorate_test(run_operation SOURCES planned_stop_test.cpp signals_test.cpp status_test.cpp steering_test.cpp
              LINK test_run own_network LABELS blackbox)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)

@@ -1,0 +1,139 @@
+#include "apps/run/signal_forwarder.h"
+
+#include <sys/syscall.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "apps/run/processes.h"
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr Duration longest_signal_hold = std::chrono::milliseconds(500);
+constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
+
+enum class SignalSample {
+    safe,     ///< the program handles, ignores, awaits or specifically blocks the signal
+    masked,   ///< every thread blocks all signals, perhaps only briefly
+    exposed,  ///< the signal may terminate the program
+};
+
+constexpr std::uint64_t signal_bit(int number) {
+    return std::uint64_t{1} << (number - 1);
+}
+
+/// Returns an empty string if the file cannot be read.
+std::string read_proc_file(const std::string& path) {
+    std::string text;
+    std::getline(std::ifstream(path), text, '\0');
+    return text;
+}
+
+/// Returns the number in the line "NAME: NUMBER", or 0 if there is no such line.
+std::uint64_t proc_field(const std::string& text, const std::string& name, int base = 16) {
+    const std::size_t at = text.find('\n' + name + ':');
+    return at == std::string::npos ? 0 : std::strtoull(&text[at + name.size() + 2], nullptr, base);
+}
+
+/// Returns the directory of `process`, even if /proc belongs to an enclosing PID namespace.
+std::string proc_directory(pid_t process) {
+    if (has_own_proc()) return "/proc/" + std::to_string(process);
+    const Descriptor handle(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
+    const std::string info = read_proc_file("/proc/self/fdinfo/" + std::to_string(handle.get()));
+    return "/proc/" + std::to_string(proc_field(info, "Pid", 10));
+}
+
+/// Returns false before exec(2), while the child may still have the guard's signal mask.
+bool has_executed(const std::string& process) {
+    constexpr unsigned forked_without_exec = 0x40;  // PF_FORKNOEXEC
+    const std::string stat = read_proc_file(process + "/stat");
+    std::istringstream fields(stat.substr(stat.rfind(')') + 1));
+    std::string skipped;
+    for (int field = 3; field < 9; ++field) fields >> skipped;  // up to flags, see proc(5)
+    unsigned flags = 0;
+    return fields >> flags && (flags & forked_without_exec) == 0;
+}
+
+/// Returns the signals for which `thread` sleeps in sigwait(3) or a related call. Returns none if
+/// this process lacks the permission to trace it.
+std::uint64_t awaited_signals(const std::string& thread) {
+    std::istringstream call(read_proc_file(thread + "/syscall"));
+    long number = 0;
+    std::uint64_t address = 0;
+    if (!(call >> number >> std::hex >> address)) return 0;
+    constexpr long sigtimedwait_time64 = 421;  // the same on all 32-bit architectures
+    // A 32-bit program on a 64-bit kernel uses other call numbers, but the same kernel function.
+    if (number != SYS_rt_sigtimedwait && number != sigtimedwait_time64 &&
+        read_proc_file(thread + "/wchan").find("sigtimedwait") == std::string::npos) {
+        return 0;
+    }
+    std::ifstream memory;
+    memory.rdbuf()->pubsetbuf(nullptr, 0);
+    memory.open(thread + "/mem");
+    unsigned long set = 0;
+    memory.seekg(static_cast<std::streamoff>(address))
+        .read(reinterpret_cast<char*>(&set), sizeof set);
+    return memory ? set : 0;
+}
+
+SignalSample sample_signal(const std::string& process, int number, Duration limit) {
+    if (!has_executed(process)) return SignalSample::exposed;
+    const std::uint64_t bit = signal_bit(number);
+    const std::string shared = read_proc_file(process + "/status");
+    // The kernel prefers the main thread, so other threads do not matter while that one waits.
+    if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0 ||
+        (awaited_signals(process) & bit) != 0) {
+        return SignalSample::safe;
+    }
+    constexpr std::uint64_t all =
+        (signal_bit(32) - 1) & ~signal_bit(SIGKILL) & ~signal_bit(SIGSTOP);
+    SignalSample sample = SignalSample::masked;
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(process + "/task", error), end; at != end;
+         at.increment(error)) {
+        if (boot_time() > limit) return SignalSample::exposed;
+        const std::string thread = at->path();
+        const std::string status = read_proc_file(thread + "/status");
+        if (status.find("\nState:\tZ") != std::string::npos) continue;
+        const std::uint64_t blocked = proc_field(status, "SigBlk");
+        if ((blocked & bit) == 0 && (awaited_signals(thread) & bit) == 0)
+            return SignalSample::exposed;
+        if ((blocked & all) != all) sample = SignalSample::safe;
+    }
+    return error ? SignalSample::exposed : sample;
+}
+
+}  // namespace
+
+void SignalForwarder::add(int number) {
+    due_at_ = boot_time();
+    held_.emplace(number, Held{due_at_ + longest_signal_hold});
+}
+
+std::vector<int> SignalForwarder::forward(pid_t process, Duration limit) {
+    std::vector<int> discarded;
+    for (auto each = held_.begin(); each != held_.end();) {
+        auto& [number, held] = *each;
+        const SignalSample sample = sample_signal(proc_directory(process), number, limit);
+        if (sample == SignalSample::exposed) held.always_masked = false;
+        if (sample != SignalSample::safe && boot_time() < held.until) {
+            ++each;
+            continue;
+        }
+        if (sample == SignalSample::safe || held.always_masked) {
+            kill(process, number);
+        } else {
+            discarded.push_back(number);
+        }
+        each = held_.erase(each);
+    }
+    due_at_ = boot_time() + between_mask_samples;
+    return discarded;
+}
+
+}  // namespace quorate::apps

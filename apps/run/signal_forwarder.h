@@ -1,0 +1,38 @@
+// Forwards a signal to the program only if its default action would not terminate the program.
+//
+// /proc shows only a thread's momentary signal mask, which misleads in two ways. sigwait(3)
+// unblocks the awaited signals until it returns. Shells and the C library block all signals while
+// they start a process. A signal is therefore held for up to half a second, until a sample is
+// conclusive.
+#pragma once
+
+#include <sys/types.h>
+
+#include <map>
+#include <vector>
+
+#include "apps/run/guard_channel.h"
+
+namespace quorate::apps {
+
+/// All times are boot_time() values.
+class SignalForwarder {
+public:
+    /// Holds a signal for forward(). As in the kernel, equal pending signals are merged.
+    void add(int number);
+    /// Returns when forward() is due, or Duration::max() if no signal is held.
+    Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
+    /// Sends the held signals that `process`, an unreaped child, survives. Stops reading /proc at
+    /// `limit`. Returns the signals that it has discarded.
+    std::vector<int> forward(pid_t process, Duration limit);
+
+private:
+    struct Held {
+        Duration until;
+        bool always_masked = true;  ///< the program blocked all signals in every sample
+    };
+    std::map<int, Held> held_;
+    Duration due_at_{};
+};
+
+}  // namespace quorate::apps

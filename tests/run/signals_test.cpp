@@ -1,0 +1,97 @@
+// `quorate run` forwards SIGUSR1 and SIGUSR2 only to a program that survives them.
+#include "shell.h"
+
+namespace quorate::blackbox {
+namespace {
+
+/// Returns a program that runs the Python statements `setup`, prints "listening" and runs `body`.
+std::string signal_program(const std::string& setup, const std::string& body) {
+    return R"(python3 -uc '
+from signal import *
+import os, threading, time
+both = {SIGUSR1, SIGUSR2}
+def block(signals): pthread_sigmask(SIG_BLOCK, signals)
+def log(number): os.write(2, b"received %d\n" % number)  # one write, so that threads do not interleave
+def spawn(work): threading.Thread(target=work).start()
+def receive():
+    while True: log(sigwait(both))
+def poll():
+    while True:
+        for each in sigpending(): log(sigwait({each}))
+        time.sleep(0.01)
+)" + setup +
+           "\nprint(\"listening\")\n" + body + "'";
+}
+
+void expect_signals_forwarded(const std::string& program, const std::string& prefix = "") {
+    SCOPED_TRACE(program);
+    const Scratch scratch;
+    const std::string stat = scratch.path + "/stat";
+    Process run(shell("exec " + prefix +
+                      R"( sh -c 'read -r own </proc/self/stat; echo "$own" >$0; exec "$@"' )" +
+                      stat + " $quorate run $alone -- " + program));
+    ASSERT_FALSE(program_event(run, "active").is_null());
+    ASSERT_TRUE(run.await_error("listening"));
+    // The prefix may fork, so the member's shell has written its id as /proc shows it.
+    const pid_t member = std::stoi(contents_of(stat));
+    for (const int number : {SIGUSR1, SIGUSR2}) {
+        kill(member, number);
+        ASSERT_TRUE(run.await_error("received " + std::to_string(number)));
+    }
+}
+
+void expect_signals_discarded(const std::string& program) {
+    SCOPED_TRACE(program);
+    Process run(shell("exec $quorate run $alone --once -- " + program));
+    ASSERT_FALSE(program_event(run, "active").is_null());
+    ASSERT_TRUE(run.await_error("listening"));
+    run.send_signal(SIGUSR1);
+    ASSERT_TRUE(run.await_error("ignoring SIGUSR1: it could terminate"));
+    run.send_signal(SIGUSR2);
+    ASSERT_TRUE(run.await_error("ignoring SIGUSR2: it could terminate"));
+    run.send_signal(SIGTERM);
+    EXPECT_EQ(run.await_exit(), 128 + SIGTERM) << "--once returns the status of the program";
+}
+
+TEST(RunSignals, ReachProgramInSigwait) {
+    expect_signals_forwarded(signal_program("block(both)", "receive()"));
+    expect_signals_forwarded(signal_program("block(both); spawn(receive)", "pause()"));
+    expect_signals_forwarded(signal_program("spawn(pause); block(both)", "receive()"));
+    expect_signals_forwarded(signal_program("block(both)", R"(while True:
+    if got := sigtimedwait(both, 0.001): log(got.si_signo))"));
+}
+
+TEST(RunSignals, ReachProgramThatBlocksThem) {
+    expect_signals_forwarded(signal_program("block(both); spawn(pause)", "poll()"));
+    expect_signals_forwarded(signal_program("block(valid_signals())", "poll()"));
+}
+
+TEST(RunSignals, ReachProgramIfProcBelongsToAnotherNamespace) {
+    if (!succeeds("unshare --pid --fork true")) GTEST_SKIP() << "needs root";
+    expect_signals_forwarded(signal_program("block(both)", "receive()"),
+                             "unshare --pid --kill-child");
+}
+
+TEST(RunSignals, SpareProgramWithoutHandler) {
+    expect_signals_discarded("sh -c 'echo listening; exec sleep 60'");
+}
+
+TEST(RunSignals, SpareProgramThatAwaitsOtherSignals) {
+    expect_signals_discarded(signal_program("block({SIGALRM})", "sigwait({SIGALRM})"));
+}
+
+TEST(RunSignals, SpareProgramWithOneUnblockedThread) {
+    expect_signals_discarded(signal_program("spawn(pause); block(both)", "poll()"));
+}
+
+TEST(RunSignals, SpareShellWrapper) {
+    expect_signals_discarded(R"(sh -c '"$@"; exit' sh )" +
+                             signal_program("block(both)", "receive()"));
+}
+
+TEST(RunSignals, SpareShellThatBlocksSignalsWhileItForks) {
+    expect_signals_discarded("sh -c 'echo listening; while :; do /bin/true; done'");
+}
+
+}  // namespace
+}  // namespace quorate::blackbox
