@@ -19,7 +19,7 @@ namespace quorate {
 
 namespace {
 
-/// Asked by the server's thread, for each request anew.
+/// The server's thread calls collect() for each request.
 class Groups {
 public:
     explicit Groups(std::vector<const Group*> groups) : groups_(std::move(groups)) {}
