@@ -195,7 +195,10 @@ std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view, const SecretKey
     return nullptr;
 }
 void FrameCipher::seal_frame(std::string_view, std::string_view, std::string&) {}
-void FrameCipher::begin_seal(std::size_t, std::string&) {}
+void FrameCipher::begin_seal(std::size_t, std::string&) {
+    // clang warns of unused fields, and g++ 11 warns of [[maybe_unused]] on a field.
+    (void)count_, (void)tag_at_, (void)done_, (void)failed_;
+}
 void FrameCipher::seal_appended(std::string&) {}
 void FrameCipher::end_seal(std::string&) {}
 void FrameCipher::unseal_arrived(std::span<char>) {}

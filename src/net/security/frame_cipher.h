@@ -65,12 +65,12 @@ private:
     void process(std::span<char> buffer);
 
     Context context_;
-    [[maybe_unused]] std::uint64_t count_ = 0;  ///< the number of frames completed
+    std::uint64_t count_ = 0;  ///< the number of frames completed
     // The state of the current frame. Positions are offsets into the caller's buffer.
-    [[maybe_unused]] std::size_t tag_at_ = 0;
+    std::size_t tag_at_ = 0;
     /// The end of the processed bytes. When decrypting, it is 0 between frames.
-    [[maybe_unused]] std::size_t done_ = 0;
-    [[maybe_unused]] bool failed_ = false;  ///< OpenSSL has rejected a step
+    std::size_t done_ = 0;
+    bool failed_ = false;  ///< OpenSSL has rejected a step
 };
 
 }  // namespace quorate::net
