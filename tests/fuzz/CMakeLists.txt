@@ -33,6 +33,7 @@ quorate_fuzzer(stream LINK quorate_net)
 quorate_fuzzer(curve LINK quorate_net SOURCES curve_words.cpp)
 quorate_fuzzer(zookeeper LINK quorate_zookeeper SOURCES ../unit/zookeeper/memory_store.cpp)
 quorate_fuzzer(typed LINK quorate_base quorate_schemas)
+quorate_fuzzer(http LINK quorate_http)
 
 # Writes the inputs that the corpus starts from, with the real encoders.
 if(NOT QUORATE_FUZZ)
