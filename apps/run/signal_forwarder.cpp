@@ -100,6 +100,7 @@ SignalSample sample_signal(const std::string& process, int number, Duration limi
         const std::string thread = at->path();
         const std::string status = read_proc_file(thread + "/status");
         if (status.find("\nState:\tZ") != std::string::npos) continue;
+        if (proc_field(status, "Threads", 10) == 0) continue;  // the thread has just exited
         const std::uint64_t blocked = proc_field(status, "SigBlk");
         if ((blocked & bit) == 0 && (awaited_signals(thread) & bit) == 0)
             return SignalSample::exposed;
