@@ -39,6 +39,7 @@ void run_controller(quorate::Coordinator& coordinator, quorate::Group& group, bo
         const auto token = group.fencing_token();
         double measurement = 0;
         if (!token || message.data.size() != sizeof measurement) return;
+        if (use_mirror && !mirror.is_current()) return;
         std::memcpy(&measurement, message.data.view().data(), sizeof measurement);
         if (use_mirror) mirror.read(std::as_writable_bytes(std::span(&pid, 1)));
         const Output output{*token, pid.step(50 - measurement)};  // The set point is 50.

@@ -96,3 +96,19 @@ groups:
           severity: warning
         annotations:
           summary: "The leader of {{ $labels.group }} keeps timing out: check the network and the machines' load."
+
+      - alert: QuorateReplicaProblem
+        expr: max by (group, machine, replica) (quorate_replica_problem) == 1
+        for: 15s
+        labels:
+          severity: warning
+        annotations:
+          summary: "The replica {{ $labels.replica }} of {{ $labels.machine }} has a problem: see quorate status."
+
+      - alert: QuorateMachineNearLimit
+        expr: max by (group, machine) (quorate_machine_command_bytes / quorate_machine_command_limit_bytes) > 0.75
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.machine }} will soon reject commands, because no snapshot succeeds."

@@ -149,7 +149,8 @@ struct OrderedMessage {
   asLeader @7 :Bool;
   # The message is a command for a user state machine; requires protocol level 4. `sentNs` is then
   # the leader's time. `data` holds the length of the machine's name (1 byte), the name, zeros up to
-  # a multiple of 8 bytes, and the command.
+  # a multiple of 8 bytes, and the command. From level 5, an empty name removes the machine whose
+  # name is the command.
   forMachine @8 :Bool;
 }
 
@@ -166,6 +167,24 @@ struct ControlMachine {
   report @5 :SnapshotReport;   # for `report`
   offset @6 :UInt64;           # for `upload`: the position of `data` in the snapshot
   data @7 :Data;
+  # An `abandon` of checkpoint 0 is an annotation, which members of level 4 ignore.
+  note @8 :ReplicaNote;        # replaces the sender's note
+  waived @9 :List(UInt64);     # the sender's commands that it will never acknowledge; ascending
+  closed @10 :Bool;            # deletes the sender's note
+}
+
+# The condition of one replica of a user state machine.
+struct ReplicaNote {
+  replica :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  version @2 :UInt32;          # nonzero requires protocol level 5
+  current @3 :Bool;
+  restoring @4 :Bool;
+  lags @5 :Bool;
+  cursor @6 :UInt64;           # if `lags`: the offset of the replica's next command
+  problem @7 :Text;
 }
 
 # Describes one replica's snapshot of a user state machine. A snapshot holds the user's state,
@@ -184,6 +203,8 @@ struct SnapshotReport {
   checksum @6 :UInt64;
   stateBytes @7 :UInt64;
   totalBytes @8 :UInt64;
+  version @9 :UInt32;          # nonzero requires protocol level 5
+  ownReplies @10 :UInt64;      # a digest (src/group/component/reply_digests.h); 0 if there is none
 }
 
 # A registry transaction. Either all parts are applied, in order, or none is.
@@ -435,6 +456,15 @@ struct UserMachine {
   reports @9 :List(SnapshotReport);
   chosen @10 :SnapshotReport;
   uploadBytes @11 :UInt64;        # the length of the chosen snapshot's prefix that has been uploaded
+  # Members of level 4 drop the following fields:
+  notes @12 :List(ReplicaNote);   # sorted by replica
+  waived @13 :List(UInt64);       # ascending
+  createdAt @14 :UInt64;          # 0 if the machine was created below level 5
+  # The machine versions of the commands before and after the latest checkpoint.
+  submitterVersionBefore @15 :UInt32;
+  commonVersionBefore @16 :UInt32;
+  submitterVersionAfter @17 :UInt32;
+  commonVersionAfter @18 :UInt32;
 }
 
 struct Retiming {

@@ -454,6 +454,27 @@ struct Inspection {
     change @5 :ChangeDone;
     polls @6 :List(PollRecord);
   }
+  machines @7 :List(MachineStatus);  # accompanies `status`
+}
+
+# See include/quorate/machine_status.h.
+struct MachineStatus {
+  struct Replica {
+    id :group {
+      high @0 :UInt64;
+      low @1 :UInt64;
+    }
+    name @2 :Text;
+    version @3 :UInt32;
+    current @4 :Bool;
+    lagBytes @5 :UInt64;
+    problem @6 :Text;
+  }
+  name @0 :Text;
+  snapshotBytes @1 :UInt64;
+  commandBytes @2 :UInt64;
+  commandLimitBytes @3 :UInt64;
+  replicas @4 :List(Replica);
 }
 
 # One page of registry nodes, sorted by path component by component, so that each node follows its
@@ -635,6 +656,7 @@ struct MirrorRequest {
   newest @1 :BlockVersion;  # all zeros if the sender has seen no block
   capacity @2 :UInt32;
   sentNs @3 :Int64;         # the sender's clock reading
+  queryTerm @4 :UInt64;     # if nonzero, a receiver that has reached this term states its newest version
 }
 
 struct MirrorBlock {
@@ -644,4 +666,6 @@ struct MirrorBlock {
   publishedNs @2 :Int64;
   size @3 :UInt32;
   data @4 :Data;            # empty if `size` exceeds the receiver's capacity
+  # If nonzero, this is no block, but the response to that MirrorRequest.queryTerm.
+  queryTerm @5 :UInt64;
 }

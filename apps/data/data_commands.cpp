@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "apps/common/command_line.h"
+#include "apps/common/machine_output.h"
 #include "apps/common/manual.h"
 #include "apps/common/subcommand.h"
 #include "apps/query/query_output.h"
@@ -81,6 +82,7 @@ Json describe(const KeptData& kept) {
     Json line{{"group", kept.group},
               {"id", kept.id.hex()},
               {"members", kept.members},
+              {"machines", describe_machines(kept.machines)},
               {"runs", kept.runs},
               {"in_use", kept.in_use},
               {"stopped", kept.stopped},
@@ -106,6 +108,8 @@ void print(const KeptData& kept) {
               << '\n'
               << "members  ";
     for (const std::string& name : kept.members) std::cout << ' ' << name;
+    for (const MachineStatus& machine : kept.machines)
+        std::cout << "\nmachine   " << readable_machine(machine);
     std::cout << "\nterm      " << kept.term
               << (kept.vote ? ", voted for " + kept.vote.hex().substr(0, 8) : ", no vote") << '\n'
               << "snapshot  up to entry " << kept.state_index << ", " << kept.state_bytes

@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "apps/common/machine_output.h"
 #include "apps/page/findings.h"
 #include "apps/page/programs.h"
 #include "apps/page/text.h"
@@ -155,6 +156,23 @@ void find_member_problems(const View& view, Findings& findings) {
     }
 }
 
+void find_machine_problems(const std::vector<MachineStatus>& machines, Findings& findings) {
+    for (const MachineStatus& machine : machines) {
+        std::vector<std::string> faulty;
+        for (const ReplicaStatus& replica : machine.replicas) {
+            if (!replica.problem.empty()) faulty.push_back(as_text(replica.name));
+        }
+        const std::string name = "the state machine " + as_text(machine.name);
+        if (!faulty.empty()) {
+            findings.warning(with_verb(faulty, "has", "have") + " a problem with " + name + ".");
+        }
+        if (machine.command_bytes > machine.command_limit_bytes / 4 * 3) {
+            findings.warning("The commands of " + name +
+                             " are near their limit, because no snapshot succeeds.");
+        }
+    }
+}
+
 /// `has_actor` is false in a standby group without an active program, whose leader never acts.
 void find_risks(const View& view, bool has_actor, Findings& findings) {
     const GroupStatus& status = view.status;
@@ -284,6 +302,10 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         find_absent_members(view, gone_, missing, findings);
         find_risks(view, !programs || !programs->active.empty(), findings);
         find_member_problems(view, findings);
+        if (const StatusSample* holder = best_of(samples, true)) {
+            find_machine_problems(holder->response->machines, findings);
+            now["machines"] = describe_machines(holder->response->machines);
+        }
         for (const std::string& message : warnings) findings.warning(message);
         now.update({{"term", status.term},
                     {"epoch", status.epoch},

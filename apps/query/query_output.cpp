@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "apps/common/encoding.h"
+#include "apps/common/machine_output.h"
 
 namespace quorate::apps {
 
@@ -185,6 +186,7 @@ Json describe_status(const InspectedStatus& inspected) {
               {"endpoint", inspected.status.endpoint}};
     add_status(json, inspected.status);
     json["size"] = inspected.status.size;
+    if (!inspected.machines.empty()) json["machines"] = describe_machines(inspected.machines);
     json["leader_name"] = name_in(inspected.status.members, inspected.status.leader);
     if (!inspected.status.beacon_problem.empty()) {
         json["beacon_problem"] = inspected.status.beacon_problem;
@@ -230,6 +232,14 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << readable_standby(status, screen);
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
     if (status.disk_full) text << "disk         full: this member takes no part in decisions\n";
+    for (const MachineStatus& machine : inspected.machines) {
+        text << "machine      " << readable_machine(machine) << '\n';
+        for (const ReplicaStatus& replica : machine.replicas) {
+            text << "  replica    "
+                 << judged(replica.current && replica.problem.empty(), readable_replica(replica))
+                 << '\n';
+        }
+    }
     return text.str();
 }
 
@@ -343,7 +353,7 @@ Json describe_data(const InspectedNode& node) {
 Json changes_between(const Json& before, const Json& now) {
     Json changes;
     for (const auto& [field, value] : now.items()) {
-        if (field == "commit_index") continue;
+        if (field == "commit_index" || field == "machines") continue;
         const auto known = before.find(field);
         if (known == before.end() || *known != value) changes[field] = value;
     }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "quorate/id.h"
+#include "quorate/machine_status.h"
 #include "quorate/result.h"
 
 namespace [[gnu::visibility("default")]] quorate {
@@ -50,6 +51,7 @@ struct KeptData {
     /// damage prevents the member from starting, the other fields describe the data that is still
     /// readable.
     std::optional<Error> damage = {};
+    std::vector<MachineStatus> machines = {};  ///< as of the last log entry
 };
 
 /// Returns a description of the data directory at `path`, without modifying it. Also works on a

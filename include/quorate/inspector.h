@@ -19,6 +19,7 @@
 
 #include "quorate/elections.h"
 #include "quorate/events.h"
+#include "quorate/machine_status.h"
 #include "quorate/polls.h"
 #include "quorate/registry.h"
 #include "quorate/result.h"
@@ -49,6 +50,7 @@ struct InspectedStatus {
     std::string group;  ///< TYPE.INSTANCE
     std::string name;   ///< the component's
     GroupStatus status;
+    std::vector<MachineStatus> machines = {};
 };
 struct InspectedElections {
     std::string group;

@@ -18,6 +18,7 @@
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/id.h"
+#include "quorate/machine_status.h"
 #include "quorate/spec.h"
 
 namespace [[gnu::visibility("default")]] quorate {
@@ -130,6 +131,7 @@ struct GroupMetrics {
     /// wait for a place (MemberOptions::waits_for_place).
     std::vector<std::string> newcomers;
     std::uint32_t may_fail = 0;  ///< how many more voters can fail without loss of the quorum, as in Seats
+    std::vector<MachineStatus> machines = {};
 };
 
 }  // namespace quorate

@@ -4,8 +4,9 @@
 //   quorate::Mirror mirror{plant, "pid", sizeof state};
 //
 //   // In each cycle, on every member:
-//   if (const auto token = plant.fencing_token()) {
-//       mirror.read(std::as_writable_bytes(std::span(&state, 1)));   // leaves `state` if there is no block
+//   if (const auto token = plant.fencing_token(); token && mirror.is_current()) {
+//       const auto block = mirror.read(std::as_writable_bytes(std::span(&state, 1)));
+//       if (!block || block->size != sizeof state || block->age > 1s) state = cold_start();
 //       drive(step(state), *token);
 //       mirror.publish(std::as_bytes(std::span(&state, 1)));
 //   }
@@ -43,8 +44,8 @@ struct MirrorInfo {
 
 /// This member's copy of a named block. Only members that have a Mirror with that name receive it.
 ///
-/// Any thread may call publish(), read() and info(), which do not allocate. Construct and destroy the
-/// Mirror on the component's thread. Blocks arrive without dispatch().
+/// Any thread may call publish(), read(), info() and is_current(), which do not allocate. Construct and
+/// destroy the Mirror on the component's thread. Blocks arrive without dispatch().
 class Mirror {
 public:
     /// Reserves memory for blocks of up to `capacity` bytes (1 to max_mirror_bytes). `name` must consist of
@@ -63,6 +64,11 @@ public:
     std::optional<MirrorInfo> read(std::span<std::byte> into) const;
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
+    /// Returns true once this member has the newest block that a reachable member holds, or knows that
+    /// none exists. That takes a round trip after construction and after each leader change. Returns
+    /// false without a leader, and while the newest block exceeds the capacity. Call it after
+    /// Group::fencing_token(). Lock-free.
+    bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in
     /// use or a witness; not_coordinated in a leaderless group; too_large if the last block that was

@@ -15,6 +15,7 @@
 #include "quorate/id.h"
 #include "quorate/lock.h"
 #include "quorate/log.h"
+#include "quorate/machine_status.h"
 #include "quorate/metrics.h"
 #include "quorate/mirror.h"
 #include "quorate/real_time.h"

@@ -61,14 +61,15 @@ public:
     /// Returns the whole state. Equal states must give equal bytes, unless
     /// ReplicatedOptions::compare_snapshots is false.
     virtual std::string snapshot() const = 0;
-    /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
+    /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot. If the
+    /// versions match and snapshots are compared, snapshot() must then return the same bytes.
     virtual void restore(std::string_view snapshot) = 0;
 };
 
 /// The maximum size of the result of StateMachine::snapshot().
 inline constexpr std::size_t max_snapshot_bytes = std::size_t{512} << 20;
 
-/// Options of a replica. Use the same values for all replicas of a machine.
+/// Options of a replica. Use the same snapshot options for all replicas of a machine.
 struct ReplicatedOptions {
     /// A snapshot is taken once the commands since the last snapshot occupy this many bytes, or half
     /// the size of that snapshot if that is more. 1 byte to 16 MiB.
@@ -80,13 +81,20 @@ struct ReplicatedOptions {
     /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
     /// snapshot() can return different bytes for equal states.
     bool compare_snapshots = true;
+    /// The version of your machine. Raise it when you add commands or change the snapshot's format. An
+    /// older replica never overrules a newer one. A nonzero value is refused while the group has a
+    /// member of Quorate 0.1.0, and keeps such members out afterwards.
+    std::uint32_t version = 0;
+    /// If true, this member holds the lease only while the replica is current, and passes leadership to
+    /// a member that can use it. Create the replica before you first use the lease.
+    bool required_for_lease = false;
 };
 
 /// This member's replica of a named state machine. Members that create a Replicated with the same
 /// name share one state. The other members, including the leader, need no such object.
 ///
-/// Any thread may call submit(), retry(), sync() and is_current(). All other functions must be called
-/// on the component's thread. None of them blocks.
+/// Any thread may call submit(), retry(), sync(), remove(), is_current() and common_version(). All other
+/// functions must be called on the component's thread. None of them blocks.
 class Replicated {
 public:
     /// Starts the replica in the next dispatch. `machine` must be in its initial state, and must
@@ -125,11 +133,18 @@ public:
     /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
+    /// Deletes the machine's snapshot and commands from the group. All its replicas report `lost` and
+    /// stop. A new Replicated of that name starts a new machine, and so does a command that is still
+    /// under way. Fails with `refused` while the group has a member of Quorate 0.1.0.
+    Request remove(Completion done = {});
 
     /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and
     /// its member is in contact with a quorum. A current replica can still lack the newest commands;
     /// sync() waits for them. Lock-free.
     bool is_current() const;
+    /// Returns the lowest ReplicatedOptions::version among the replicas in the group, or 0 while that is
+    /// unknown. Submit a new kind of command only once this has reached the version that added it.
+    std::uint32_t common_version() const;
     /// Returns the last error passed to the handler of on_error(), unless it concerns another replica or
     /// this one has since recovered.
     std::optional<Error> problem() const;
@@ -138,12 +153,13 @@ public:
     void on_current(std::function<void(bool current)> handler);
     /// Sets the handler for this replica's errors, replacing any previous handler. The codes are:
     /// - diverged: the replicas' checksums differ. The minority of the running replicas is restored from
-    ///   the majority's snapshot.
-    /// - machine_failed: apply(), snapshot() or restore() threw.
+    ///   the majority's snapshot, unless that would contradict an acknowledged reply.
+    /// - machine_failed: apply(), snapshot() or restore() threw, restore() lost data, or the stored data
+    ///   needs a newer version.
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
     /// - lost: the group was reset and lost commands, or this replica cannot verify that it kept them.
     ///   When the handler runs, the machine still has its old state. It then gets the new group's state,
-    ///   which is normally the initial state.
+    ///   which is normally the initial state. Also reported after remove().
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
     void on_error(std::function<void(const Error&)> handler);
 

@@ -74,7 +74,15 @@ WAITING = {
 RUNS_MACHINES = {"Group::next_event"}
 
 # Functions that any thread may call in C++, besides those that is_for_any_thread() recognizes by their signature.
-THREAD_SAFE = {"Lock::held", "Mirror::info", "Mirror::publish", "Mirror::read", "Replicated::is_current"}
+THREAD_SAFE = {
+    "Lock::held",
+    "Mirror::info",
+    "Mirror::is_current",
+    "Mirror::publish",
+    "Mirror::read",
+    "Replicated::common_version",
+    "Replicated::is_current",
+}
 
 
 def is_value(name: str, kind: str) -> bool:

@@ -28,6 +28,8 @@ inline constexpr std::uint16_t newest_level = 5;
 inline constexpr std::uint16_t level_of_retiming = 3;
 /// The level that adds user state machines.
 inline constexpr std::uint16_t level_of_machines = 4;
+/// The level that adds versions and the removal of user state machines.
+inline constexpr std::uint16_t level_of_machine_versions = 5;
 /// Returns the level that a group adopts by itself if all its members support `supported`. A group
 /// adopts the levels from level_of_machines to newest_level only when a command needs them, so that
 /// it otherwise keeps admitting older members.

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/little_endian.h"
 #include "quorate/events.h"
@@ -23,6 +24,9 @@ constexpr std::size_t aligned_size(std::size_t bytes) {
 struct AddressedCommand {
     std::string_view machine;
     std::string_view command;
+
+    /// Returns whether `data` has an empty name, which removes the machine that `command` names.
+    static bool is_removal(std::string_view data) { return data.starts_with('\0'); }
 
     static constexpr std::size_t max_header_bytes = aligned_size(1 + 64);
     std::size_t size() const { return aligned_size(1 + machine.size()) + command.size(); }
@@ -72,10 +76,10 @@ struct CommandRecord {
 /// Describes the snapshot that one replica took for a checkpoint.
 struct SnapshotReport {
     MemberId replica;
-    /// False if snapshot() threw or its result was too large. The other fields are then unused.
+    /// False if snapshot() failed, or if the replica abstains because its state may lack commands.
     bool has_snapshot = false;
     bool leads = false;  ///< the replica's member is the leader, which breaks a tie
-    /// True if apply() threw, and the other replicas may have applied that command correctly. This
+    /// True if apply() threw, and no replay has shown that the exception recurs. This
     /// snapshot is then chosen only if a second replica has the same checksum.
     bool needs_confirmation = false;
     std::uint64_t failures =
@@ -83,7 +87,23 @@ struct SnapshotReport {
     std::uint64_t checksum = 0;
     std::uint64_t state_bytes = 0;  ///< the size of the user's state
     std::uint64_t total_bytes = 0;  ///< the same, plus the recent replies that follow it
+    std::uint32_t version = 0;      ///< ReplicatedOptions::version
+    /// A digest of the replica's replies to its own member since the stored snapshot; 0 if none.
+    std::uint64_t own_replies = 0;
     bool operator==(const SnapshotReport&) const = default;
+};
+
+/// The condition of a replica, as its member last announced it.
+struct ReplicaNote {
+    static constexpr std::size_t max_problem_bytes = 400;
+    MemberId replica;
+    std::uint32_t version = 0;
+    bool current = false;
+    bool restoring = false;  ///< true if the replica needs the stored commands to catch up
+    /// The offset of the replica's next command. Nullopt while the replica keeps up.
+    std::optional<std::uint64_t> cursor = {};
+    std::string problem = {};  ///< printable UTF-8
+    bool operator==(const ReplicaNote&) const = default;
 };
 
 /// One step of a checkpoint (docs/internals/protocol.md, User state machines). Every step is
@@ -105,6 +125,15 @@ struct ControlMachine {
     SnapshotReport report = {};
     std::uint64_t offset = 0;
     Payload data = {};
+
+    // An annotation abandons checkpoint 0, which never exists, so members of level 4 ignore it.
+    std::optional<ReplicaNote> note = {};
+    /// The sender's commands for which its apply() threw at the first attempt, in ascending order.
+    std::vector<std::uint64_t> waived = {};
+    bool closed = false;  ///< true if the sender's replica has been destroyed
+
+    bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
+    bool has_version() const { return report.version != 0 || (note && note->version != 0); }
 };
 
 }  // namespace quorate::consensus

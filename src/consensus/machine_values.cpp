@@ -1,5 +1,7 @@
 #include "consensus/machine_values.h"
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/text.h"
@@ -9,8 +11,8 @@ namespace quorate::consensus {
 
 namespace {
 
-constexpr std::size_t words_per_report = 8;
-constexpr std::size_t words_per_machine = 24 + 2 * words_per_report;
+constexpr std::size_t words_per_report = 9;
+constexpr std::size_t words_per_machine = 30 + 2 * words_per_report;
 
 void write_report(schema_log::SnapshotReport::Builder builder, const SnapshotReport& report) {
     write_id(builder.getReplica(), report.replica);
@@ -21,6 +23,8 @@ void write_report(schema_log::SnapshotReport::Builder builder, const SnapshotRep
     builder.setChecksum(report.checksum);
     builder.setStateBytes(report.state_bytes);
     builder.setTotalBytes(report.total_bytes);
+    builder.setVersion(report.version);
+    builder.setOwnReplies(report.own_replies);
 }
 
 bool read_report(schema_log::SnapshotReport::Reader reader, SnapshotReport& report) {
@@ -31,9 +35,48 @@ bool read_report(schema_log::SnapshotReport::Reader reader, SnapshotReport& repo
               reader.getFailures(),
               reader.getChecksum(),
               reader.getStateBytes(),
-              reader.getTotalBytes()};
+              reader.getTotalBytes(),
+              reader.getVersion(),
+              reader.getOwnReplies()};
     return report.state_bytes <= report.total_bytes &&
            report.total_bytes <= UserMachines::max_snapshot_bytes;
+}
+
+std::size_t words_of_note(const ReplicaNote& note) {
+    return 5 + words_for(note.problem.size() + 1);
+}
+
+void write_note(schema_log::ReplicaNote::Builder builder, const ReplicaNote& note) {
+    write_id(builder.getReplica(), note.replica);
+    builder.setVersion(note.version);
+    builder.setCurrent(note.current);
+    builder.setRestoring(note.restoring);
+    builder.setLags(note.cursor.has_value());
+    builder.setCursor(note.cursor.value_or(0));
+    builder.setProblem(as_text(note.problem));
+}
+
+bool read_note(schema_log::ReplicaNote::Reader reader, ReplicaNote& note) {
+    const std::string_view problem = view(reader.getProblem());
+    if (problem.size() > ReplicaNote::max_problem_bytes || !base::count_printable(problem))
+        return false;
+    note = {read_id<MemberId>(reader.getReplica()),
+            reader.getVersion(),
+            reader.getCurrent(),
+            reader.getRestoring(),
+            std::nullopt,
+            std::string(problem)};
+    if (reader.getLags()) note.cursor = reader.getCursor();
+    return true;
+}
+
+/// Returns false unless the indexes ascend.
+bool read_waived(capnp::List<std::uint64_t>::Reader reader, std::vector<std::uint64_t>& waived) {
+    for (const std::uint64_t index : reader) {
+        if (!waived.empty() && index <= waived.back()) return false;
+        waived.push_back(index);
+    }
+    return true;
 }
 
 void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& machine) {
@@ -53,12 +96,21 @@ void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& 
     for (unsigned i = 0; i < reports.size(); ++i) write_report(reports[i], checkpoint.reports[i]);
     if (checkpoint.chosen) write_report(builder.initChosen(), *checkpoint.chosen);
     builder.setUploadBytes(machine.upload.size());
+    auto notes = builder.initNotes(count_of(control.notes.size()));
+    for (unsigned i = 0; i < notes.size(); ++i) write_note(notes[i], control.notes[i]);
+    builder.setWaived(kj::arrayPtr(control.waived.data(), control.waived.size()));
+    builder.setCreatedAt(control.created_at);
+    builder.setSubmitterVersionBefore(control.before_checkpoint.submitter);
+    builder.setCommonVersionBefore(control.before_checkpoint.common);
+    builder.setSubmitterVersionAfter(control.after_checkpoint.submitter);
+    builder.setCommonVersionAfter(control.after_checkpoint.common);
 }
 
 bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Expected& machine) {
     UserMachine::Control& control = machine.control;
     Checkpoint& checkpoint = control.checkpoint;
     if (reader.getReplicas().size() > StateMachine::max_roster ||
+        reader.getNotes().size() > StateMachine::max_roster ||
         reader.getReports().size() > StateMachine::max_roster) {
         return false;
     }
@@ -73,7 +125,18 @@ bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Ex
     for (const auto report : reader.getReports()) {
         if (!read_report(report, checkpoint.reports.emplace_back())) return false;
     }
-    return read_report(reader.getSnapshot(), control.snapshot_report) &&
+    for (const auto note : reader.getNotes()) {
+        if (!read_note(note, control.notes.emplace_back())) return false;
+    }
+    control.created_at = reader.getCreatedAt();
+    control.before_checkpoint = {reader.getSubmitterVersionBefore(),
+                                 reader.getCommonVersionBefore()};
+    control.after_checkpoint = {reader.getSubmitterVersionAfter(), reader.getCommonVersionAfter()};
+    const bool has_sorted_notes =
+        std::ranges::adjacent_find(control.notes, std::greater_equal{}, &ReplicaNote::replica) ==
+        control.notes.end();
+    return has_sorted_notes && read_waived(reader.getWaived(), control.waived) &&
+           read_report(reader.getSnapshot(), control.snapshot_report) &&
            read_enum(reader.getPhase(), Checkpoint::Phase::uploading, checkpoint.phase) &&
            (!reader.hasChosen() || read_report(reader.getChosen(), checkpoint.chosen.emplace()));
 }
@@ -90,6 +153,11 @@ void write_control(schema_log::ControlMachine::Builder builder, const ControlMac
     }
     builder.setOffset(command.offset);
     if (command.data.size() > 0) builder.setData(as_data(command.data.view()));
+    if (command.note) write_note(builder.initNote(), *command.note);
+    if (!command.waived.empty()) {
+        builder.setWaived(kj::arrayPtr(command.waived.data(), command.waived.size()));
+    }
+    builder.setClosed(command.closed);
 }
 
 bool read_control(schema_log::ControlMachine::Reader reader, const Payload& bytes,
@@ -101,7 +169,12 @@ bool read_control(schema_log::ControlMachine::Reader reader, const Payload& byte
     command.checkpoint = reader.getCheckpoint();
     command.offset = reader.getOffset();
     command.data = Payload(view(reader.getData()), bytes.owner());
-    return command.from &&
+    command.closed = reader.getClosed();
+    if (reader.hasNote() && (!read_note(reader.getNote(), command.note.emplace()) ||
+                             command.note->replica != command.from)) {
+        return false;
+    }
+    return command.from && read_waived(reader.getWaived(), command.waived) &&
            read_enum(reader.getStep(), ControlMachine::Step::detach, command.step) &&
            read_report(reader.getReport(), command.report);
 }
@@ -124,14 +197,17 @@ bool read_machines(schema_log::UserMachines::Reader reader, std::uint64_t applie
 
 std::size_t words_of(const ControlMachine& command) {
     return words_per_report + words_for(command.machine.size() + 1) +
-           words_for(command.data.size());
+           words_for(command.data.size()) + 2 + command.waived.size() +
+           (command.note ? words_of_note(*command.note) : 0);
 }
 
 std::size_t words_of(const UserMachines& machines) {
     std::size_t words = 4;
     for (const UserMachine& machine : machines.all()) {
         words += words_per_machine + 2 * machine.control->replicas.size() +
-                 words_per_report * machine.control->checkpoint.reports.size();
+                 words_per_report * machine.control->checkpoint.reports.size() +
+                 machine.control->waived.size();
+        for (const ReplicaNote& note : machine.control->notes) words += words_of_note(note);
     }
     return words;
 }

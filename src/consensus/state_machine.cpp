@@ -68,7 +68,12 @@ void StateMachine::store_command(std::uint64_t index, const OrderedMessage& mess
                                    (*before & SeenRequests::refused) != 0, std::move(name)});
         return;
     }
-    auto error = user_machines_.add_command(index, message.from, message.sent_ns, *command);
+    std::optional<Error> error;
+    if (command->machine.empty() && level_ >= level_of_machine_versions) {
+        user_machines_.remove(index, command->command);
+    } else {
+        error = user_machines_.add_command(index, level_, message.from, message.sent_ns, *command);
+    }
     if (error) seen_requests_.was_refused(message.from, message.request);
     seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
     effects.push_back(
@@ -77,7 +82,7 @@ void StateMachine::store_command(std::uint64_t index, const OrderedMessage& mess
 
 void StateMachine::take(std::uint64_t index, const ControlMachine& command, Effects& /*effects*/) {
     if (level_ < level_of_machines || find_member(command.from) == nullptr) return;
-    user_machines_.control(index, command);
+    user_machines_.control(index, level_, command);
 }
 
 void StateMachine::take_user_machines(UserMachines machines) {

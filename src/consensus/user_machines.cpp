@@ -1,11 +1,13 @@
 #include "consensus/user_machines.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <tuple>
 #include <utility>
 
 #include "base/text.h"
+#include "consensus/commands.h"
 
 namespace quorate::consensus {
 
@@ -20,15 +22,20 @@ UserMachine::Control& edit(UserMachine& machine) {
     return *copy;
 }
 
-/// Returns the report with the fewest exceptions. Among those, the most common checksum wins, then
-/// the leader's, then the earliest. Returns nullopt if no report qualifies.
+CommandVersions highest_of(CommandVersions a, CommandVersions b) {
+    return {std::max(a.submitter, b.submitter), std::max(a.common, b.common)};
+}
+
+/// Returns the report with the highest version and then the fewest exceptions. Among those, the
+/// most common checksum wins, then the leader's, then the earliest. Returns nullopt if none
+/// qualifies.
 std::optional<SnapshotReport> choose_snapshot(const std::vector<SnapshotReport>& reports) {
     std::map<std::uint64_t, std::size_t> votes;
     for (const SnapshotReport& report : reports) {
         if (report.has_snapshot) ++votes[report.checksum];
     }
     const auto rank = [&](const SnapshotReport& report) {
-        return std::tuple(~report.failures, votes[report.checksum], report.leads);
+        return std::tuple(report.version, ~report.failures, votes[report.checksum], report.leads);
     };
     std::optional<SnapshotReport> best;
     for (const SnapshotReport& report : reports) {
@@ -52,6 +59,8 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot_report = *control.checkpoint.chosen;
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
+    control.before_checkpoint = {};
+    std::erase_if(control.waived, [&](std::uint64_t index) { return index < control.snapshot_id; });
 }
 
 /// Ends the collection of reports. A replica that has not reported must attach again, so that it
@@ -91,7 +100,57 @@ void detach_replica(UserMachine& machine, MemberId member) {
     }
 }
 
+void open_checkpoint(UserMachine& machine, std::uint64_t id) {
+    UserMachine::Control& control = edit(machine);
+    control.checkpoint = {id, machine.commands.end(), Phase::collecting};
+    control.before_checkpoint =
+        highest_of(control.before_checkpoint, std::exchange(control.after_checkpoint, {}));
+}
+
+void erase_note(UserMachine::Control& control, MemberId member) {
+    std::erase_if(control.notes, [member](const auto& note) { return note.replica == member; });
+}
+
+void set_note(UserMachine& machine, const ReplicaNote& note) {
+    UserMachine::Control& control = edit(machine);
+    const bool is_first = control.note_of(note.replica) == nullptr;
+    erase_note(control, note.replica);
+    control.notes.insert(
+        std::ranges::lower_bound(control.notes, note.replica, {}, &ReplicaNote::replica), note);
+    if (!is_first || note.version == 0) return;
+    // A new replica's commands can reach the log before its note.
+    for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
+        const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
+        CommandVersions& versions =
+            at < control.checkpoint.offset ? control.before_checkpoint : control.after_checkpoint;
+        if (record.sender == note.replica) versions = highest_of(versions, {note.version, 0});
+        at += record.size();
+    }
+}
+
+void annotate(UserMachine& machine, const ControlMachine& command) {
+    if (command.note) set_note(machine, *command.note);
+    if (command.closed) erase_note(edit(machine), command.from);
+    if (command.waived.empty()) return;
+    std::vector<std::uint64_t> all;
+    std::ranges::set_union(machine.control->waived, command.waived, std::back_inserter(all));
+    std::erase_if(all, [&](std::uint64_t index) { return index < machine.control->snapshot_id; });
+    if (all.size() > machine.commands.size() / CommandRecord::header_bytes) return;
+    edit(machine).waived = std::move(all);
+}
+
+/// Accounts for a new command of `sender` in Control::after_checkpoint.
+void record_versions(UserMachine& machine, MemberId sender) {
+    const UserMachine::Control& control = *machine.control;
+    const ReplicaNote* const note = control.note_of(sender);
+    if (note == nullptr || note->version <= control.after_checkpoint.common) return;
+    const CommandVersions versions =
+        highest_of(control.after_checkpoint, {note->version, control.common_version()});
+    if (versions != control.after_checkpoint) edit(machine).after_checkpoint = versions;
+}
+
 void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine& command) {
+    if (command.is_annotation()) return annotate(machine, command);
     // The steps replace machine.control, so keep the old value alive.
     const auto before = machine.control;
     const Checkpoint& checkpoint = before->checkpoint;
@@ -106,8 +165,7 @@ void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine&
             return detach_replica(machine, command.from);
         case Step::open:
             if (checkpoint.is_running()) return;
-            edit(machine).checkpoint = {index, machine.commands.end(), Phase::collecting};
-            return;
+            return open_checkpoint(machine, index);
         case Step::report:
             if (!collects || checkpoint.has_report_of(command.from)) return;
             attach_replica(machine, command.from);
@@ -133,11 +191,31 @@ void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine&
 }  // namespace
 
 bool Checkpoint::has_report_of(MemberId replica) const {
-    return std::ranges::find(reports, replica, &SnapshotReport::replica) != reports.end();
+    return report_of(replica) != nullptr;
+}
+
+const SnapshotReport* Checkpoint::report_of(MemberId replica) const {
+    const auto found = std::ranges::find(reports, replica, &SnapshotReport::replica);
+    return found == reports.end() ? nullptr : &*found;
 }
 
 bool UserMachine::Control::has_replica(MemberId id) const {
     return std::ranges::binary_search(replicas, id);
+}
+
+const ReplicaNote* UserMachine::Control::note_of(MemberId id) const {
+    const auto found = std::ranges::lower_bound(notes, id, {}, &ReplicaNote::replica);
+    return found == notes.end() || found->replica != id ? nullptr : &*found;
+}
+
+std::uint32_t UserMachine::Control::common_version() const {
+    const auto is_unknown = [this](MemberId id) { return note_of(id) == nullptr; };
+    if (notes.empty() || std::ranges::any_of(replicas, is_unknown)) return 0;
+    return std::ranges::min_element(notes, {}, &ReplicaNote::version)->version;
+}
+
+std::uint32_t UserMachine::Control::required_version() const {
+    return std::max(before_checkpoint.common, after_checkpoint.common);
 }
 
 /// The limit grows with the state, because more commands arrive while a larger snapshot is taken
@@ -181,29 +259,31 @@ std::optional<Error> UserMachines::check_name(std::string_view name) const {
     if (machines_.size() < max_machines || find(name) != nullptr) return std::nullopt;
     return Error{ErrorCode::too_large,
                  "cannot create the state machine \"" + std::string(name) +
-                     "\": the limit is 64 machines per group; use another group"};
+                     "\": the limit is 64 machines per group; remove one, or use another group"};
 }
 
 /// A new machine starts with a checkpoint, which reveals replicas whose initial states differ.
-UserMachine* UserMachines::find_or_create(std::uint64_t index, std::string_view name) {
+UserMachine* UserMachines::find_or_create(std::uint64_t index, std::uint16_t level,
+                                          std::string_view name) {
     if (const UserMachine* found = find(name)) return &machines_[found - machines_.data()];
     if (check_name(name)) return nullptr;
-    machines_.push_back({std::make_shared<const UserMachine::Control>(
-        UserMachine::Control{.name = Payload(std::string(name)),
-                             .checkpoint = {index_base_ + index, 0, Phase::collecting}})});
+    machines_.push_back({std::make_shared<const UserMachine::Control>(UserMachine::Control{
+        .name = Payload(std::string(name)),
+        .checkpoint = {index_base_ + index, 0, Phase::collecting},
+        .created_at = level >= level_of_machine_versions ? index_base_ + index : 0})});
     control_changed_at_ = index;
     return &machines_.back();
 }
 
-std::optional<Error> UserMachines::add_command(std::uint64_t index, MemberId sender,
-                                               std::int64_t timestamp_ns,
+std::optional<Error> UserMachines::add_command(std::uint64_t index, std::uint16_t level,
+                                               MemberId sender, std::int64_t timestamp_ns,
                                                const AddressedCommand& command) {
     const std::size_t bytes = command.command.size();
     if (bytes > max_command_bytes) {
         return Error{ErrorCode::too_large,
                      "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
     }
-    UserMachine* const machine = find_or_create(index, command.machine);
+    UserMachine* const machine = find_or_create(index, level, command.machine);
     if (machine == nullptr) return check_name(command.machine);
     if (machine->commands.size() >= machine->command_limit()) {
         return Error{ErrorCode::would_block,
@@ -214,12 +294,19 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, MemberId sen
     }
     command.command.copy(machine->append({index_base_ + index, sender, timestamp_ns, bytes}),
                          bytes);
+    if (level >= level_of_machine_versions) record_versions(*machine, sender);
     changed_at_ = index;
     return std::nullopt;
 }
 
-void UserMachines::control(std::uint64_t index, const ControlMachine& command) {
-    UserMachine* const machine = find_or_create(index, command.machine);
+void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMachine command) {
+    if (level < level_of_machine_versions) {
+        command.report.version = 0;  // Members of level 4 must choose the same snapshot.
+    } else if (command.step != ControlMachine::Step::attach || command.checkpoint != 0) {
+        // A step that was under way during a removal must not create the machine again.
+        if (find(command.machine) == nullptr) return;
+    }
+    UserMachine* const machine = find_or_create(index, level, command.machine);
     if (machine == nullptr) return;
     const std::uint64_t snapshot_id = machine->control->snapshot_id;
     apply_step(*machine, index_base_ + index, command);
@@ -227,10 +314,18 @@ void UserMachines::control(std::uint64_t index, const ControlMachine& command) {
     changed_at_ = control_changed_at_ = index;
 }
 
+void UserMachines::remove(std::uint64_t index, std::string_view name) {
+    std::erase_if(machines_, [name](const UserMachine& each) { return each.name() == name; });
+    if (machines_.empty()) index_base_ = 0;  // A Raft snapshot without machines omits the base.
+    changed_at_ = control_changed_at_ = index;
+}
+
 void UserMachines::remove_replica(std::uint64_t index, MemberId member) {
     for (UserMachine& machine : machines_) {
-        if (!machine.control->has_replica(member)) continue;
-        detach_replica(machine, member);
+        const bool is_attached = machine.control->has_replica(member);
+        if (!is_attached && machine.control->note_of(member) == nullptr) continue;
+        erase_note(edit(machine), member);
+        if (is_attached) detach_replica(machine, member);
         changed_at_ = control_changed_at_ = index;
     }
 }
@@ -243,6 +338,7 @@ UserMachines UserMachines::carried_over(std::uint64_t last) const {
     for (UserMachine& machine : next.machines_) {
         UserMachine::Control& control = edit(machine);
         control.replicas.clear();
+        control.notes.clear();
         control.stored_at = 0;
         if (machine.control->checkpoint.is_running()) abandon_checkpoint(machine);
     }

@@ -33,10 +33,21 @@ struct Checkpoint {
 
     bool is_running() const { return phase == Phase::collecting || phase == Phase::uploading; }
     bool has_report_of(MemberId replica) const;
+    /// Returns null if the replica has not reported.
+    const SnapshotReport* report_of(MemberId replica) const;
+};
+
+/// The highest machine versions that occur in a range of commands.
+struct CommandVersions {
+    /// Of their submitters. An older replica's snapshot must not replace these commands.
+    std::uint32_t submitter = 0;
+    /// Of Control::common_version() when they were stored. An older replica must not apply them.
+    std::uint32_t common = 0;
+    bool operator==(const CommandVersions&) const = default;
 };
 
 struct UserMachine {
-    /// The fields that commands do not change. They are replaced as a whole, so copies share them.
+    /// The fields that commands rarely change. They are replaced as a whole, so copies share them.
     struct Control {
         Payload name;
         std::vector<MemberId> replicas = {};  ///< the members that a checkpoint waits for; sorted
@@ -50,7 +61,23 @@ struct UserMachine {
         /// received the snapshot otherwise. Not part of the replicated state.
         std::uint64_t stored_at = 0;
 
+        // Members of level 4 lack the following fields, and drop them from their Raft snapshots. So
+        // these may influence what a member proposes, but never how the fields above change.
+        std::vector<ReplicaNote> notes = {};  ///< sorted by replica
+        /// The indexes of the stored commands that are known to be unacknowledged; sorted.
+        std::vector<std::uint64_t> waived = {};
+        /// Distinguishes this machine from a removed one of the same name. 0 below level 5.
+        std::uint64_t created_at = 0;
+        CommandVersions before_checkpoint = {};
+        CommandVersions after_checkpoint = {};
+
         bool has_replica(MemberId id) const;
+        /// Returns null if the member has announced no replica.
+        const ReplicaNote* note_of(MemberId id) const;
+        /// Returns the lowest version among the replicas, or 0 if there is no replica.
+        std::uint32_t common_version() const;
+        /// Returns the lowest version that may apply the stored commands.
+        std::uint32_t required_version() const;
     };
     std::shared_ptr<const Control> control;
     base::ByteLog commands = {};  ///< the CommandRecords since the snapshot
@@ -77,12 +104,15 @@ public:
     static constexpr std::uint64_t max_bytes =
         max_machines * (5 * max_snapshot_bytes + min_command_limit + 2 * max_command_bytes);
 
-    // In these three functions, `index` is the log index of the entry that is being applied.
+    // In these four functions, `index` is the log index of the entry that is being applied, and
+    // `level` is the group's protocol level.
     /// Stores a command, and creates its machine if necessary. Returns an error, and changes
     /// nothing, if the name is invalid or a limit is reached.
-    std::optional<Error> add_command(std::uint64_t index, MemberId sender,
+    std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
                                      std::int64_t timestamp_ns, const AddressedCommand& command);
-    void control(std::uint64_t index, const ControlMachine& command);
+    void control(std::uint64_t index, std::uint16_t level, ControlMachine command);
+    /// Deletes the machine if it exists.
+    void remove(std::uint64_t index, std::string_view name);
     /// Stops waiting for a member that has left or restarted.
     void remove_replica(std::uint64_t index, MemberId member);
 
@@ -108,7 +138,7 @@ public:
 
 private:
     friend class UserMachinesParser;
-    UserMachine* find_or_create(std::uint64_t index, std::string_view name);
+    UserMachine* find_or_create(std::uint64_t index, std::uint16_t level, std::string_view name);
 
     base::RecyclingVector<UserMachine> machines_;  ///< in order of creation
     std::uint64_t index_base_ = 0;

@@ -4,11 +4,15 @@
 // nothing queues up and nothing is lost.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/time.h"
 #include "consensus/user_machines.h"
@@ -25,7 +29,23 @@ struct MachineView {
     /// Each such period has a new number.
     std::uint64_t synced = 0;
     bool supported = true;  ///< false while a member of an older version rules out state machines
+    bool supports_versions = true;  ///< the same for versions and removals
+    bool is_observer = false;
+    /// An earlier process of this member may have acknowledged its commands up to this log index.
+    std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
+};
+
+/// A command for which apply() threw.
+struct FailedCommand {
+    std::uint64_t index = 0;
+    MemberId sender;
+};
+
+/// Evidence that a replica's state lacks an acknowledged command (group/core/checkpoint_rules.h).
+struct Dispute {
+    MemberId claimant;        ///< the replica whose state includes the command
+    std::size_t reports = 0;  ///< the number of replicas at that checkpoint
 };
 
 /// The result of a replica's snapshot() for a checkpoint.
@@ -36,6 +56,20 @@ struct LocalSnapshot {
     Payload state = {};
     Payload replies = {};
     base::Nanos took{};  ///< the time that the replica needed to take it
+    std::vector<FailedCommand> failed = {};
+    /// For each submitter, a digest of the replies since the stored snapshot.
+    std::map<MemberId, std::uint64_t> reply_digests = {};
+    std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
+    bool inert = false;  ///< true if the replica's snapshot has never differed from the initial one
+    /// True if the state may lack data that a newer version has put into the stored snapshot.
+    bool downgraded = false;
+};
+
+/// The values of a replica that change too often to be published, or that other threads write.
+struct ReplicaSignals {
+    std::atomic<std::uint64_t> cursor{0};
+    std::atomic<bool> removing{false};  ///< true once Replicated::remove() has been called
+    std::atomic<bool> removed{false};   ///< true once either side has seen the machine's removal
 };
 
 struct LocalReplica {
@@ -44,13 +78,28 @@ struct LocalReplica {
     base::Nanos snapshot_interval{};
     MemberId member;     ///< the MachineView::member to which the following fields refer
     bool valid = false;  ///< true if the replica is applying commands
-    /// True if apply() has thrown, and the replica needs a checkpoint to verify its state.
+    /// True if the replica needs a checkpoint to verify its state.
     bool wants_checkpoint = false;
     std::uint64_t passed = 0;  ///< the id of the last checkpoint that the replica has reached
     /// The last checkpoint after which the replica replayed its commands to reproduce an exception.
     std::uint64_t replayed_after = 0;
     bool retries_restore = false;  ///< true if the replica must be woken to call restore() again
     LocalSnapshot snapshot = {};
+    std::uint32_t version = 0;
+    bool required_for_lease = false;
+    std::shared_ptr<ReplicaSignals> signals = {};  ///< never null; also identifies the replica
+    bool restoring =
+        false;  ///< true while restore() is due or running, unless it has failed before
+    /// True if the replica has been current, and has had no fault or restore since.
+    bool ready = false;
+    std::uint64_t current_in = 0;  ///< the MachineView::synced for which it is current, or 0
+    std::string problem = {};      ///< empty if there is none
+    std::uint64_t errors = 0;      ///< the number of problems so far
+    std::optional<Error> last_error = {};
+    /// This member's commands for which apply() threw at the first attempt, in ascending order.
+    std::vector<std::uint64_t> waived = {};
+    /// True if the replica has ended. It is listed only so that `waived` still reaches the log.
+    bool closed = false;
 };
 
 // The worker cannot put the reply into the outcome of a submitted command. It tags the outcome with
@@ -58,6 +107,7 @@ struct LocalReplica {
 // and the component replaces the tag with the reply.
 inline RequestDone tagged_outcome(RequestId request, std::uint64_t index, Payload machine,
                                   MemberId member) {
+    if (machine.size() == 0) return {request, {}, index, {}};  // A removal has no reply.
     return {request, {}, index, PollId{member.high, member.low}, std::move(machine)};
 }
 inline bool is_tagged(const RequestDone& done) {
@@ -72,6 +122,13 @@ inline Error machines_unsupported() {
     return {ErrorCode::refused,
             "the group has a member whose version of Quorate does not support replicated state "
             "machines: upgrade all members"};
+}
+
+/// Returns the error for a group in which MachineView::supports_versions is false.
+inline Error machine_versions_unsupported() {
+    return {ErrorCode::refused,
+            "the group has a member whose version of Quorate supports neither "
+            "versions nor the removal of state machines: upgrade all members"};
 }
 
 }  // namespace quorate::io

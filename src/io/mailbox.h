@@ -34,9 +34,10 @@ struct SendToGroup {
 /// Group::send_ordered(), send_ordered_as_leader() and Replicated::submit().
 struct SendOrdered {
     RequestId request = 0;
-    Payload data;              ///< its bytes may be gone as soon as the outcome is told
-    bool as_leader = false;    ///< refused where this member does not lead, instead of forwarded
-    bool for_machine = false;  ///< true if `data` is a consensus::AddressedCommand
+    Payload data;                 ///< its bytes may be gone as soon as the outcome is told
+    bool as_leader = false;       ///< refused where this member does not lead, instead of forwarded
+    bool for_machine = false;     ///< true if `data` is a consensus::AddressedCommand
+    bool needs_versions = false;  ///< true for a removal, and for a replica that has a version
 };
 /// Group::send_to_leader().
 struct SendToLeader {

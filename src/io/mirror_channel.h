@@ -100,6 +100,7 @@ struct MirrorChannel {
     LatestBlock received{capacity};  ///< written by the worker
     /// The size of the last block that was published or received if it did not fit; otherwise 0.
     std::atomic<std::size_t> rejected_bytes{0};
+    std::atomic<bool> current{false};  ///< Mirror::is_current(); written by the worker
 
 private:
     base::BlockVersion usable_version(const BlockHeader& header) const {

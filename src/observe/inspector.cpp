@@ -102,7 +102,7 @@ Result<InspectedStatus> Inspector::status() {
     if (status == nullptr) return wrong_answer();
     status->id = answer->from.sender;
     return InspectedStatus{std::string(answer->from.group), answer->response.name,
-                           std::move(*status)};
+                           std::move(*status), std::move(answer->response.machines)};
 }
 
 Result<InspectedElections> Inspector::elections() {

@@ -174,6 +174,47 @@ void describe_worker(Describer& to) {
                 });
 }
 
+void describe_state_machines(Describer& to) {
+    const auto per_machine = [&](const char* name, const char* help,
+                                 std::uint64_t MachineStatus::*field) {
+        to.labelled(name, help, MetricType::Gauge,
+                    [&](FamilyBuilder& family, const NamedMetrics& of) {
+                        for (const MachineStatus& machine : of.metrics.machines) {
+                            family.add(of, static_cast<double>(machine.*field),
+                                       {{"machine", machine.name}});
+                        }
+                    });
+    };
+    const auto per_replica = [&](const char* name, const char* help, auto value) {
+        to.labelled(name, help, MetricType::Gauge,
+                    [&](FamilyBuilder& family, const NamedMetrics& of) {
+                        for (const MachineStatus& machine : of.metrics.machines) {
+                            for (const ReplicaStatus& replica : machine.replicas) {
+                                family.add(of, static_cast<double>(value(replica)),
+                                           {{"machine", machine.name},
+                                            {"replica", replica.name},
+                                            {"id", replica.id.hex()}});
+                            }
+                        }
+                    });
+    };
+    per_machine("machine_snapshot_bytes", "Size of the state machine's stored snapshot.",
+                &MachineStatus::snapshot_bytes);
+    per_machine("machine_command_bytes", "Size of the commands stored since that snapshot.",
+                &MachineStatus::command_bytes);
+    per_machine("machine_command_limit_bytes",
+                "Size of the stored commands at which further ones are rejected.",
+                &MachineStatus::command_limit_bytes);
+    per_replica("replica_current", "1 if the replica has a valid state and keeps up.",
+                [](const ReplicaStatus& replica) { return replica.current; });
+    per_replica("replica_problem", "1 if the replica has failed, stalled or recently diverged.",
+                [](const ReplicaStatus& replica) { return !replica.problem.empty(); });
+    per_replica(
+        "replica_lag_bytes",
+        "Size of the commands that the replica has yet to apply; 0 unless it is over 2 s behind.",
+        [](const ReplicaStatus& replica) { return replica.lag_bytes; });
+}
+
 void describe_peers(Describer& to) {
     const auto label = [](const PeerMetrics& peer) {
         return FamilyBuilder::Labels{{"peer", peer.name}, {"id", peer.id.hex()}};
@@ -202,6 +243,7 @@ std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all)
     describe_leadership(describer);
     describe_worker(describer);
     describe_peers(describer);
+    describe_state_machines(describer);
     return std::move(describer).finish();
 }
 

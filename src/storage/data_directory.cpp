@@ -6,6 +6,7 @@
 
 #include "base/random.h"
 #include "codec/snapshot_image.h"
+#include "consensus/machine_status.h"
 #include "quorate/data_directory.h"
 #include "storage/log_writer.h"
 #include "storage/metadata_file.h"
@@ -137,6 +138,7 @@ Result<KeptData> inspect_data(const std::string& path) {
         kept.state_bytes = found.stored.base->state.size();
         for (const consensus::MemberRecord& member : machine->roster())
             kept.members.push_back(member.name);
+        describe_machines(*machine, kept.machines);
     }
     return kept;
 }

@@ -358,6 +358,7 @@ struct Writer {
         to.setName(as_text(m.name));
         write(to.initNewest(), m.newest);
         to.setCapacity(m.capacity);
+        to.setQueryTerm(m.query_term);
         to.setSentNs(m.sent.count());
     }
     void operator()(const MirrorBlock& m) {
@@ -365,6 +366,7 @@ struct Writer {
         to.setName(as_text(m.name));
         write(to.initVersion(), m.version);
         to.setPublishedNs(m.published.count());
+        to.setQueryTerm(m.query_term);
         to.setSize(m.size);
         to.setData(as_data(m.data.view()));
     }

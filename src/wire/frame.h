@@ -16,6 +16,7 @@
 #include "consensus/state_machine.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
+#include "quorate/machine_status.h"
 #include "quorate/polls.h"
 #include "raft/messages.h"
 #include "registry/changes.h"
@@ -205,6 +206,8 @@ struct MirrorRequest {
     base::BlockVersion newest;
     std::uint32_t capacity = 0;
     base::Nanos sent{};  ///< Moment::elapsed at the sender
+    /// If nonzero, a receiver that has reached this term states its newest version.
+    std::uint64_t query_term = 0;
 };
 struct MirrorBlock {
     base::RecyclingString name;
@@ -212,6 +215,8 @@ struct MirrorBlock {
     base::Nanos published{};  ///< a lower bound, as Moment::elapsed at the receiver
     std::uint32_t size = 0;
     Payload data;  ///< empty if `size` exceeds the receiver's capacity
+    /// If nonzero, this is no block, but the response to that MirrorRequest::query_term.
+    std::uint64_t query_term = 0;
 };
 
 /// An application message.
@@ -308,6 +313,7 @@ struct Inspection {
     std::variant<GroupStatus, std::vector<ElectionRecord>, RegistryPage, RequestDone,
                  std::vector<PollRecord>>
         answer;
+    std::vector<MachineStatus> machines = {};  ///< accompanies a GroupStatus
 };
 
 using Body =

@@ -117,13 +117,16 @@ base::Nanos FrameReader::clock_reading(std::int64_t ns) {
 
 MirrorRequest FrameReader::mirror_request(capn::MirrorRequest::Reader source) {
     return {mirror_name(source.getName()), block_version(source.getNewest()), source.getCapacity(),
-            clock_reading(source.getSentNs())};
+            clock_reading(source.getSentNs()), source.getQueryTerm()};
 }
 
 MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
-    MirrorBlock read{mirror_name(source.getName()), block_version(source.getVersion()),
-                     clock_reading(source.getPublishedNs()), source.getSize(),
-                     payload(source.getData())};
+    MirrorBlock read{mirror_name(source.getName()),
+                     block_version(source.getVersion()),
+                     clock_reading(source.getPublishedNs()),
+                     source.getSize(),
+                     payload(source.getData()),
+                     source.getQueryTerm()};
     require(read.data.size() == read.size || read.data.size() == 0, "incomplete mirror block");
     return read;
 }

@@ -65,6 +65,7 @@ private:
     Inspect inspect(capn::Inspect::Reader source) const;
     Inspection inspection(capn::Inspection::Reader source) const;
     GroupStatus status(capn::Status::Reader source) const;
+    MachineStatus machine_status(capn::MachineStatus::Reader source) const;
     PollRecord poll_record(capn::PollRecord::Reader source) const;
     // registry_page.cpp
     RegistryPage registry_page(capn::RegistryPage::Reader source) const;

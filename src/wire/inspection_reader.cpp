@@ -40,6 +40,8 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
     switch (source.which()) {
         case capn::Inspection::STATUS:
             read.answer = status(source.getStatus());
+            for (const auto each : source.getMachines())
+                read.machines.push_back(machine_status(each));
             return read;
         case capn::Inspection::ELECTIONS: {
             std::vector<ElectionRecord> elections;
@@ -64,6 +66,19 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
         }
     }
     throw Bad{"unknown type of Inspect response"};
+}
+
+MachineStatus FrameReader::machine_status(capn::MachineStatus::Reader source) const {
+    MachineStatus read{required_name(source.getName()), source.getSnapshotBytes(),
+                       source.getCommandBytes(), source.getCommandLimitBytes()};
+    require(source.getReplicas().size() <= limits_.members,
+            "too many replicas in a status response");
+    for (const auto each : source.getReplicas()) {
+        read.replicas.push_back({some_id<MemberId>(each.getId()), required_name(each.getName()),
+                                 each.getVersion(), each.getCurrent(), each.getLagBytes(),
+                                 sentence(each.getProblem())});
+    }
+    return read;
 }
 
 GroupStatus FrameReader::status(capn::Status::Reader source) const {

@@ -169,16 +169,44 @@ struct AnswerWriter {
     void operator()(const RegistryPage& page) { write_page(to.initRegistry(), page); }
     void operator()(const RequestDone& done) { write_change(to.initChange(), done); }
 };
+
+void write_machine_status(capn::MachineStatus::Builder to, const MachineStatus& machine) {
+    to.setName(as_text(machine.name));
+    to.setSnapshotBytes(machine.snapshot_bytes);
+    to.setCommandBytes(machine.command_bytes);
+    to.setCommandLimitBytes(machine.command_limit_bytes);
+    auto list = to.initReplicas(count_of(machine.replicas.size()));
+    for (unsigned i = 0; i < list.size(); ++i) {
+        const ReplicaStatus& replica = machine.replicas[i];
+        consensus::write_id(list[i].getId(), replica.id);
+        list[i].setName(as_text(replica.name));
+        list[i].setVersion(replica.version);
+        list[i].setCurrent(replica.current);
+        list[i].setLagBytes(replica.lag_bytes);
+        list[i].setProblem(as_text(replica.problem));
+    }
+}
 }  // namespace
 
 std::size_t inspection_words(const Inspection& inspection) {
-    return words_of(inspection.name) + std::visit(MeasureAnswer{}, inspection.answer);
+    std::size_t words = 2;
+    for (const MachineStatus& machine : inspection.machines) {
+        words += 6 + words_of(machine.name);
+        for (const ReplicaStatus& replica : machine.replicas) {
+            words += 6 + words_of(replica.name) + words_of(replica.problem);
+        }
+    }
+    return words + words_of(inspection.name) + std::visit(MeasureAnswer{}, inspection.answer);
 }
 
 void write_inspection(capn::Inspection::Builder to, const Inspection& inspection) {
     to.setNonce(inspection.nonce);
     to.setName(as_text(inspection.name));
     std::visit(AnswerWriter{to}, inspection.answer);
+    if (inspection.machines.empty()) return;
+    auto list = to.initMachines(count_of(inspection.machines.size()));
+    for (unsigned i = 0; i < list.size(); ++i)
+        write_machine_status(list[i], inspection.machines[i]);
 }
 
 }  // namespace quorate::wire

@@ -1,7 +1,8 @@
 // A member for replicated_processes_test.cpp. It replicates a list of keys, to which each command
 // adds a unique key, so the list shows every lost or duplicated command.
 //
-//   ledger_member NAME [data=DIRECTORY] [refound] [mailbox] [SEED...]
+//   ledger_member NAME [data=DIRECTORY] [refound] [mailbox] [rare-snapshots]
+//                 [slow-restore] [throw] [SEED...]
 //
 // Instructions on standard input:
 //   flow    submits commands continuously, and prints "ack KEY REPLY {first | retry}" for each
@@ -14,6 +15,8 @@
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <stdexcept>
+#include <thread>
 #include <utility>
 
 #include "input_line.h"
@@ -27,14 +30,18 @@ using Clock = std::chrono::steady_clock;
 struct Ledger : quorate::StateMachine {
     std::string keys;  ///< Each key follows a space.
     std::ptrdiff_t count = 0;
+    bool throws = false;
+    std::chrono::milliseconds restore_time{};
 
     /// Returns the position of the added key, counted from 1.
     std::string apply(std::string_view command, const quorate::CommandInfo&) override {
+        if (throws) throw std::runtime_error("unknown command");
         keys += command.substr(std::string_view("add").size());
         return std::to_string(++count);
     }
     std::string snapshot() const override { return keys; }
     void restore(std::string_view snapshot) override {
+        std::this_thread::sleep_for(restore_time);
         keys = snapshot;
         count = std::ranges::count(keys, ' ');
         if (count > 0) std::cout << "restored\n";
@@ -106,6 +113,8 @@ int main(int argc, char** argv) {
     quorate::GroupSpec spec{.size = 3, .refound_after = std::nullopt};
     // With a short log, a member that falls behind catches up from a Raft snapshot.
     quorate::MemberOptions options{.beacon = "", .kept_entries = 100};
+    quorate::ReplicatedOptions replicated{.snapshot_after_bytes = 1024};
+    Ledger ledger;
     for (const std::string& argument : std::vector<std::string>(argv + 2, argv + argc)) {
         if (argument.starts_with("data=")) {
             options.data_dir = argument.substr(5);
@@ -114,6 +123,12 @@ int main(int argc, char** argv) {
             spec.refound_after = 2s;
         } else if (argument == "mailbox") {
             options.mailbox_events = 16;
+        } else if (argument == "rare-snapshots") {
+            replicated = {.snapshot_interval = 1h};
+        } else if (argument == "slow-restore") {
+            ledger.restore_time = 1500ms;
+        } else if (argument == "throw") {
+            ledger.throws = true;
         } else {
             options.seeds.push_back(argument);
         }
@@ -127,8 +142,7 @@ int main(int argc, char** argv) {
     group.on_events_lost([](const auto&) { std::cout << "events lost\n"; });
     group.on_seats([](const auto& seats) { std::cout << "voters " << seats.voters << '\n'; });
 
-    Ledger ledger;
-    quorate::Replicated replica{group, "ledger", ledger, {.snapshot_after_bytes = 1024}};
+    quorate::Replicated replica{group, "ledger", ledger, replicated};
     replica.on_error([](const auto& e) { std::cout << "error " << to_string(e.code) << '\n'; });
     Submitter submitter(replica, argv[1]);
 

@@ -163,6 +163,29 @@ TEST_F(ReplicatedProcesses, LateJoinerIsRestoredFromSnapshot) {
     expect_equal_and_complete_ledgers();
 }
 
+TEST_F(ReplicatedProcesses, SlowRestoreCatchesUpUnderLoad) {
+    start("anna");
+    start("bert");
+    await_acks();
+    start("carl", {"slow-restore"});
+    await_acks();
+    expect_equal_and_complete_ledgers();
+    // A checkpoint that was already running can require a second restore.
+    EXPECT_LE(count("carl", "restored"), 2u);
+}
+
+TEST_F(ReplicatedProcesses, DurableGroupKeepsCommandsThatARolledBackProgramCannotApply) {
+    durable = true;
+    start_all({"rare-snapshots"});
+    kill(names);
+    for (const std::string& name : names) start(name, {"throw"});
+    // This many commands span several checkpoints.
+    for (const std::string& name : names) await_count(name, "failed ", 200);
+    kill(names);
+    for (const std::string& name : names) start(name);
+    expect_equal_and_complete_ledgers();
+}
+
 TEST_F(ReplicatedProcesses, KilledMemberCatchesUpAfterRestart) {
     start_all();
     kill({"bert"});

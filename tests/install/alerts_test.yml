@@ -139,3 +139,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, group: A}
             exp_annotations: {summary: "The leader of A keeps timing out: check the network and the machines' load."}
+
+  - name: A faulty replica and a filling state machine are reported
+    interval: 1m
+    input_series:
+      - {series: 'quorate_replica_problem{group="A", machine="table", replica="bert"}', values: 0 0 1 1 1}
+      - {series: 'quorate_machine_command_bytes{group="A", machine="table"}', values: 50 50 80 80 80}
+      - {series: 'quorate_machine_command_limit_bytes{group="A", machine="table"}', values: 100 100 100 100 100}
+    alert_rule_test:
+      - {alertname: QuorateReplicaProblem, eval_time: 1m, exp_alerts: []}
+      - {alertname: QuorateMachineNearLimit, eval_time: 1m, exp_alerts: []}
+      - alertname: QuorateReplicaProblem
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, machine: table, replica: bert}
+            exp_annotations: {summary: "The replica bert of table has a problem: see quorate status."}
+      - alertname: QuorateMachineNearLimit
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A, machine: table}
+            exp_annotations: {summary: "table will soon reject commands, because no snapshot succeeds."}

@@ -4,6 +4,8 @@ import array
 import gc
 import json
 import os
+import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -101,6 +103,29 @@ def test_late_joiner_is_restored_from_a_snapshot(plant):
     with start(plant, plant.join("carl", 3), late, options=quorate.ReplicatedOptions(snapshot_after_bytes=1)):
         plant.until(lambda: late.values == table.values)
     assert late.restores > 0
+
+
+def test_machine_has_a_version_and_a_status_and_can_be_removed(plant):
+    (anna,) = plant.found(1)
+    replica = start(plant, anna, Table(), version=3, required_for_lease=True)
+    plant.until(lambda: replica.common_version() == 3)
+    plant.until(lambda: [each.version for machine in anna.metrics().machines for each in machine.replicas] == [3])
+    anna.wait(replica.remove())
+    assert plant.until(replica.problem).code == "lost"
+
+
+def test_inspector_and_alerted_metrics_show_a_stalled_replica(plant):
+    (anna,) = plant.found(1)
+    replica = start(plant, anna, Table())
+    replica.submit("a=1")
+    until(lambda: any(each.problem for machine in anna.metrics().machines for each in machine.replicas))
+    (machine,) = quorate.Inspector.open(endpoint=anna.status().endpoint).status().machines
+    assert (machine.name, machine.command_bytes, machine.replicas[0].lag_bytes) == ("table", 48, 48)
+    assert machine.replicas[0].problem.startswith("stalled")
+    rules = (pathlib.Path(__file__).parents[2] / "packaging/alerts.yml").read_text()
+    names = re.findall(r"quorate_(?:machine|replica)_\w+", rules)
+    text = quorate.prometheus_text("feeder.A", anna.metrics())
+    assert names and all(re.search(name + r'\{.*machine="table".*\} [1-9]', text) for name in names)
 
 
 def test_machine_and_handlers_run_inside_wait(plant):
@@ -342,6 +367,7 @@ def test_mirror_copies_the_leaders_block_without_dispatch(plant):
     assert (info.size, info.sequence, info.token) == (16, 1, leader.fencing_token()) and info.age >= 0
     assert source.publish(b"")
     until(lambda: copy.read() == b"")
+    until(copy.is_current)
     assert copy.problem() is None
 
 

@@ -112,6 +112,25 @@ TEST_F(DurableMachineLevels, AnEvictedLevel3VoterBlocksMachinesUntilItIsUpgraded
     expect_evicted_voter_blocks_machines_until_upgraded();
 }
 
+TEST_F(MachineLevels, AVersionIsRefusedUntilTheLastLevel4MemberIsUpgraded) {
+    start_with_node_2_at(4);
+    machine_.options.version = 2;
+    host_->open(machine_);
+    run_for(2s);
+    EXPECT_EQ(host_->replica(machine_).problem().value().code, ErrorCode::refused);
+    restart_node_2_at(5);
+    EXPECT_TRUE(host_->replica(machine_).is_current());
+    EXPECT_EQ(group().level(), 5);
+}
+
+TEST_F(MachineLevels, AMachineWithoutAVersionKeepsAdmittingALevel4Member) {
+    start_with_node_2_at(5);
+    host_->open(machine_);
+    expect_machine_works();
+    restart_node_2_at(4);
+    EXPECT_TRUE(has_node_2());
+}
+
 TEST(ReplicasAgreeChecker, DetectsEachViolation) {
     const IncarnationId in{1, 1};
     const IncarnationId next{2, 2};

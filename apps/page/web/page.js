@@ -4,6 +4,7 @@
 import {el, moment, show} from "./elements.js";
 import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
+import {machines} from "./machines.js";
 import {hasUserNodes, registry} from "./registry.js";
 import {switchovers} from "./standby.js";
 
@@ -81,19 +82,21 @@ function speak(now) {
 
 function panels(now) {
   const isStandby = Boolean(now.standby);
-  // A standby group rarely uses the other features, so its empty panels give way to the switch-overs.
+  // Empty panels give way to the switch-overs and the state machines.
   const panel = (id, isShown, view, ...facts) => {
     document.getElementById(id).parentNode.hidden = !isShown;
     part(id, view, ...facts);
   };
   const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
-  const {votes: allVotes = [], actions: allActions = []} = now;
+  const {votes: allVotes = [], actions: allActions = [], machines: allMachines = []} = now;
+  const hasRoom = !isStandby && allMachines.length === 0;
   panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
+  panel("machines", allMachines.length > 0, machines, allMachines);
   panel("elections", true, elections, now.elections || [], now.coordinated, now.leader && now.leader.id, now.updated_ms,
         isStandby);
-  panel("votes", !isStandby || allVotes.length > 0, votes, allVotes, now.coordinated, today);
-  panel("actions", !isStandby || allActions.length > 0, actions, allActions, now.coordinated, today);
-  panel("registry", !isStandby || hasUserNodes(now.registry), registry, now.registry);
+  panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, today);
+  panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, today);
+  panel("registry", hasRoom || hasUserNodes(now.registry), registry, now.registry);
 }
 
 let rendered;

@@ -387,8 +387,11 @@ Request Group::Impl::retry(RequestId request, Completion done) {
     return send_to_worker(io::RetryOrdered{0, request}, accept(std::move(done)));
 }
 
-Request Group::Impl::submit(Payload command, Completion done) {
-    return issue(io::SendOrdered{.data = std::move(command), .for_machine = true}, std::move(done));
+Request Group::Impl::submit(Payload command, bool needs_versions, Completion done) {
+    return issue(
+        io::SendOrdered{
+            .data = std::move(command), .for_machine = true, .needs_versions = needs_versions},
+        std::move(done));
 }
 
 Request Group::Impl::sync_replica(std::shared_ptr<const group::MachineReplica> replica,

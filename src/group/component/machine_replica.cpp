@@ -39,7 +39,26 @@ MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
     : backend_(backend),
       machine_(&machine),
       compares_snapshots_(options.compare_snapshots),
-      status_{std::move(name), options.snapshot_after_bytes, options.snapshot_interval, {}} {}
+      status_{std::move(name), options.snapshot_after_bytes, options.snapshot_interval, {}} {
+    status_.version = options.version;
+    status_.required_for_lease = options.required_for_lease;
+    status_.signals = std::make_shared<io::ReplicaSignals>();
+}
+
+ClosedReplica MachineReplica::remains() const {
+    ClosedReplica closed{status_, last_own_};
+    closed.status.member = submitter_;
+    closed.status.snapshot = {};
+    closed.status.retries_restore = false;
+    closed.status.closed = true;
+    return closed;
+}
+
+void MachineReplica::succeed(ClosedReplica previous) {
+    submitter_ = previous.status.member;
+    last_own_ = previous.last_own;
+    status_.waived = std::move(previous.status.waived);
+}
 
 /// Returns this machine in the current view, or an empty machine if the group has none yet.
 const consensus::UserMachine& MachineReplica::stored() const {
@@ -51,8 +70,19 @@ const consensus::UserMachine& MachineReplica::stored() const {
 
 void MachineReplica::report(ErrorCode code, const std::string& what, bool persists) {
     Error error{code, "state machine \"" + name() + "\": " + what};
-    if (persists) problem_ = error;
+    if (persists) {
+        status_.last_error = problem_ = error;
+        status_.problem = what;
+        ++status_.errors;
+        status_changed_ = true;
+    }
     if (errors_.size() < max_pending_errors) errors_.push_back(std::move(error));
+}
+
+void MachineReplica::clear_problem() {
+    problem_.reset();
+    status_.problem.clear();
+    status_changed_ = true;
 }
 
 void MachineReplica::reject(Error error) {
@@ -71,7 +101,8 @@ void MachineReplica::stop() {
 
 void MachineReplica::member_left() {
     status_.member = {};
-    status_.valid = false;
+    status_.valid = status_.ready = false;
+    status_.current_in = 0;
     status_.snapshot = {};
     status_changed_ = true;
     synced_ = 0;
@@ -94,11 +125,20 @@ void MachineReplica::inspect_view() {
         return;
     }
     if (view.member != status_.member) follow_member(view);
-    const std::optional<Error> refusal =
-        view.supported ? view.machines.check_name(name()) : io::machines_unsupported();
-    if (std::exchange(can_run_, !refusal) != !refusal) {
-        refusal ? report(refusal->code, refusal->message) : problem_.reset();
+    if (was_removed(view)) {
+        report(ErrorCode::lost,
+               "the machine has been removed from the group, so this replica has stopped");
+        invalidate();
+        signals().removed = true;
+        status_.closed = true;
+        status_.retries_restore = false;
+        status_.snapshot = {};
+        accepts_commands_ = can_run_ = false;
+        machine_ = nullptr;
+        pending_from_ = nothing_pending;
+        return;
     }
+    check_support(view);
     const UserMachine& machine = stored();
     seen_snapshot_ = {machine.control->snapshot_id, machine.commands.begin()};
     seen_checkpoint_ = {machine.control->checkpoint.id, machine.control->checkpoint.offset};
@@ -107,6 +147,40 @@ void MachineReplica::inspect_view() {
     if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
         caught_up_at_ = machine.commands.end();
         current_in_ = 0;
+    }
+    const bool restoring = !status_.valid && !status_.retries_restore && may_restore(machine);
+    status_changed_ |= std::exchange(status_.restoring, restoring) != restoring;
+    if (status_.version != 0) {
+        common_version_ =
+            view.synced != 0 ? std::min(status_.version, machine.control->common_version()) : 0;
+    }
+}
+
+bool MachineReplica::was_removed(const io::MachineView& view) {
+    if (signals().removed) return true;
+    const UserMachine* const machine = view.machines.find(name());
+    if (machine != nullptr && !created_at_) created_at_ = machine->control->created_at;
+    return created_at_ && view.supports_versions &&
+           (machine == nullptr || machine->control->created_at != *created_at_);
+}
+
+void MachineReplica::check_support(const io::MachineView& view) {
+    std::optional<Error> refusal =
+        view.supported ? view.machines.check_name(name()) : io::machines_unsupported();
+    if (!refusal && status_.version != 0 && !view.supports_versions) {
+        refusal = io::machine_versions_unsupported();
+    }
+    if (const std::uint32_t required = stored().control->required_version();
+        status_.version < required) {
+        refusal = Error{ErrorCode::machine_failed,
+                        "the stored commands need version " + std::to_string(required) +
+                            ", but this replica has version " + std::to_string(status_.version) +
+                            ": run a replica of the newer version"};
+        invalidate();
+        accepts_commands_ = false;
+    }
+    if (std::exchange(can_run_, !refusal) != !refusal) {
+        refusal ? report(refusal->code, refusal->message) : clear_problem();
     }
 }
 
@@ -119,10 +193,18 @@ void MachineReplica::follow_member(const io::MachineView& view) {
                "the group was reset and may have lost commands, so this replica's state will be "
                "replaced; a durable group keeps its state");
     }
-    incarnation_ = view.incarnation;
+    if (std::exchange(incarnation_, view.incarnation) != view.incarnation) {
+        created_at_.reset();
+        dispute_.reset();
+        is_disputed_ = has_common_origin_ = false;
+    }
+    if (std::exchange(submitter_, view.member) != view.member) {
+        last_own_ = 0;
+        status_.waived.clear();
+    }
     status_.member = view.member;
-    // The first checkpoint verifies the initial state, but only if snapshots are compared.
-    status_.valid = untouched_ && (compares_snapshots_ || stored().control->snapshot_id == 0);
+    status_.valid = untouched_;
+    status_.ready = false;
     status_.passed = 0;
     status_.snapshot = {};
     status_changed_ = true;
@@ -130,10 +212,12 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     retry_at_ = base::long_ago;
     awaits_verdict_ = has_replayed_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
+    digests_ = ReplyDigests(view.member);
 }
 
 void MachineReplica::invalidate() {
     status_changed_ |= std::exchange(status_.valid, false);
+    status_.ready = false;
     current_in_ = 0;
 }
 
@@ -191,6 +275,7 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
 
 bool MachineReplica::may_restore(const UserMachine& stored) const {
     const Checkpoint& checkpoint = stored.control->checkpoint;
+    if (status_.version < stored.control->required_version()) return false;
     if (checkpoint.id == awaited_snapshot_ && checkpoint.is_running()) return false;
     return stored.control->snapshot_id != rejected_snapshot_ || backend_.monotonic() >= retry_at_;
 }
@@ -200,16 +285,18 @@ void MachineReplica::restore(const UserMachine& stored) {
     const std::string_view bytes = control.snapshot.view();
     const auto state_bytes = static_cast<std::size_t>(control.snapshot_report.state_bytes);
     const base::Nanos began = backend_.monotonic();
-    untouched_ = false;
+    untouched_ = downgraded_ = is_placeholder_ = false;
     std::optional<std::string> failure;
     if (control.snapshot_id != 0) {
         failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
+        if (!failure && machine_ != nullptr) failure = verify_restore(stored);
     } else if (initial_state_) {
         failure = exception_of([&] { machine_->restore(*initial_state_); });
     } else {
         failure = "the initial state is not available";
     }
     accepts_commands_ = !failure;
+    status_.restoring = false;
     status_.retries_restore = failure.has_value();
     status_changed_ = true;
     if (failure) {
@@ -229,13 +316,19 @@ void MachineReplica::restore(const UserMachine& stored) {
     if (cursor_ > 0 && control.snapshot_id > furthest_.index) {
         furthest_ = {control.snapshot_id, {}};
     }
-    failures_ = last_failure_ = last_foreign_failure_ = verified_through_ = 0;
+    failed_.clear();
+    digests_.restart(control.snapshot_id);
+    has_common_origin_ = control.snapshot_id != 0;
+    if (control.snapshot_id > status_.passed) {
+        dispute_.reset();
+        is_disputed_ = false;
+    }
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
     status_.valid = true;
     status_.passed = control.snapshot_id;
     status_.snapshot = {.took = status_.snapshot.took};
-    if (can_run_) problem_.reset();
+    if (is_trusted()) clear_problem();
 }
 
 std::optional<CommandRecord> MachineReplica::next_record(const UserMachine& stored) const {
@@ -263,13 +356,18 @@ void MachineReplica::apply_next(const UserMachine& stored) {
     untouched_ = false;
     cursor_ += record.size();
     if (record.index > furthest_.index) furthest_ = record;
+    const io::MachineView& view = backend_.feed.view();
+    const bool is_first_attempt = record.sender == status_.member && record.index > last_own_ &&
+                                  record.index - view.machines.index_base() > view.restarted_at;
+    if (is_first_attempt) last_own_ = record.index;
+    signals().cursor.store(cursor_, std::memory_order_relaxed);
     // With only two captures, the std::function does not allocate.
     const auto what =
         exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
+    if (compares_snapshots_) digests_.add(record, call.reply.text);
     if (what) {
-        ++failures_;
-        last_failure_ = record.index;
-        if (record.sender != status_.member) last_foreign_failure_ = record.index;
+        failed_.push_back({record.index, record.sender});
+        if (is_first_attempt) status_.waived.push_back(record.index);
         current_in_ = 0;
         report(ErrorCode::machine_failed, "apply() threw for the committed command at index " +
                                               std::to_string(record.index) + ": " + *what);
@@ -278,8 +376,13 @@ void MachineReplica::apply_next(const UserMachine& stored) {
     replies_.add(record, std::move(call.reply));
 }
 
+bool MachineReplica::is_trusted() const {
+    return can_run_ && status_.valid && failed_.empty() && !is_disputed_ && !is_placeholder_;
+}
+
 void MachineReplica::update_status(const UserMachine& stored) {
-    const bool wants_checkpoint = status_.valid && failures_ > 0 && !awaits_verdict_;
+    const bool wants_checkpoint =
+        status_.valid && (!failed_.empty() || dispute_) && !awaits_verdict_;
     status_changed_ |=
         std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;
     if (!status_.valid) {
@@ -291,9 +394,16 @@ void MachineReplica::update_status(const UserMachine& stored) {
         const std::uint64_t index = next_record(stored).value_or(CommandRecord{}).index;
         pending_from_ = index - std::min(index, backend_.feed.view().machines.index_base());
     }
-    const bool current = can_run_ && status_.valid && failures_ == 0 && cursor_ >= caught_up_at_;
+    const bool current = is_trusted() && cursor_ >= caught_up_at_;
     const std::uint64_t period = current ? synced_ : 0;
     if (current_in_.load(std::memory_order_relaxed) != period) current_in_ = period;
+    const bool ready = period != 0 || (status_.ready && is_trusted());
+    status_changed_ |= std::exchange(status_.ready, ready) != ready;
+    status_changed_ |= std::exchange(status_.current_in, period) != period;
+    signals().cursor.store(cursor_, std::memory_order_relaxed);
+    // The command that creates a machine has the index of the first checkpoint, but follows it.
+    status_.waived.erase(status_.waived.begin(),
+                         std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }
 
 bool MachineReplica::is_current() const {
@@ -344,17 +454,21 @@ void MachineReplica::fill_reply(RequestDone& done) {
                 ": do not submit it again"};
     } else if (reply->failed) {
         done.error = Error{ErrorCode::machine_failed, std::move(reply->text)};
+    } else if (std::ranges::binary_search(status_.waived, done.index)) {
+        done.error = Error{ErrorCode::machine_failed,
+                           "apply() threw for the command in this member's previous Replicated"};
     } else if (!reply->text.empty()) {
         done.data = Payload(std::move(reply->text));
     }
 }
 
 std::optional<Error> MachineReplica::fault() const {
+    if (status_.closed) return problem_;
     if (machine_ == nullptr) {
         return Error{ErrorCode::machine_failed,
                      "the Replicated was destroyed before its sync completed"};
     }
-    if (can_run_ && status_.valid && failures_ == 0) return std::nullopt;
+    if (is_trusted()) return std::nullopt;
     if (!can_run_ && problem_) return problem_;
     return Error{ErrorCode::machine_failed, "the replica of \"" + name() +
                                                 "\" has no valid state: wait until it is current" +

@@ -15,8 +15,10 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "group/component/recent_replies.h"
+#include "group/component/reply_digests.h"
 #include "group/thread/replication_feed.h"
 #include "quorate/state_machine.h"
 
@@ -32,6 +34,12 @@ struct ReplicaBackend {
     std::function<std::size_t()> max_outstanding;  ///< returns MemberOptions::mailbox_commands
     std::function<std::string(MemberId)> name_of;
     std::function<base::Nanos()> monotonic;
+};
+
+/// The data of a destroyed replica that is kept until a snapshot covers its member's commands.
+struct ClosedReplica {
+    io::LocalReplica status;
+    std::uint64_t last_own = 0;  ///< the index of the last such command that it applied
 };
 
 class MachineReplica {
@@ -53,6 +61,10 @@ public:
     void stop();
     /// Reports `error` and stops the replica before it has started.
     void reject(Error error);
+    ClosedReplica remains() const;
+    /// Takes over from this member's previous replica of the machine. Call it before
+    /// inspect_view().
+    void succeed(ClosedReplica previous);
 
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
     bool is_behind(std::uint64_t log_index) const { return pending_from_ <= log_index; }
@@ -68,7 +80,9 @@ public:
     bool take_status_change() { return std::exchange(status_changed_, false); }
     const std::optional<Error>& problem() const { return problem_; }
 
-    // Any thread may call these two functions while the group exists.
+    // Any thread may call these functions while the group exists.
+    io::ReplicaSignals& signals() const { return *status_.signals; }
+    std::uint32_t common_version() const { return common_version_.load(std::memory_order_relaxed); }
     bool is_current() const;
     /// Returns false if the replica could not apply a new command.
     bool accepts_commands() const { return accepts_commands_.load(std::memory_order_relaxed); }
@@ -83,9 +97,13 @@ private:
     const UserMachine& stored() const;
     void follow_member(const io::MachineView& view);
     bool is_carried_over(const io::MachineView& view) const;
+    bool was_removed(const io::MachineView& view);
+    void check_support(const io::MachineView& view);
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
+    /// Returns whether the state is valid and in no doubt.
+    bool is_trusted() const;
     /// Returns the record at the cursor, or nullopt if there is no whole record.
     std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
     void apply_next(const UserMachine& stored);
@@ -93,6 +111,7 @@ private:
     void update_status(const UserMachine& stored);
     /// Queues an error for the handler. If it `persists`, problem() returns it too.
     void report(ErrorCode code, const std::string& what, bool persists = true);
+    void clear_problem();
 
     // machine_replica_checks.cpp
     void pass_checkpoints(const UserMachine& stored);
@@ -100,6 +119,13 @@ private:
     void check_verdict(const UserMachine& stored);
     void compare_with(const consensus::SnapshotReport& chosen,
                       const consensus::Checkpoint& checkpoint);
+    void report_others(const consensus::SnapshotReport& chosen,
+                       const consensus::Checkpoint& checkpoint);
+    std::string describe_difference(const consensus::SnapshotReport& chosen) const;
+    void handle_abandoned(const UserMachine& stored);
+    void adopt_first_snapshot(const UserMachine& stored);
+    /// Returns the reason if the state that restore() has produced must not be used.
+    std::optional<std::string> verify_restore(const UserMachine& stored);
 
     const ReplicaBackend& backend_;
     StateMachine* machine_;  ///< null once stopped
@@ -125,15 +151,24 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
+    /// The last command of `submitter_` that any of its replicas in this process has applied.
+    std::uint64_t last_own_ = 0;
+    MemberId submitter_;
+    std::optional<std::uint64_t> created_at_;  ///< of the machine, once a view has contained it
 
     // ---- verification ----
-    std::uint64_t failures_ = 0;      ///< exceptions from apply() that are not yet verified
-    std::uint64_t last_failure_ = 0;  ///< the index of the last command for which apply() threw
-    /// The index of the last such command that another member submitted, and so may have a reply
-    /// to.
-    std::uint64_t last_foreign_failure_ = 0;
-    std::uint64_t verified_through_ = 0;  ///< the last index that a matching checkpoint covers
-    /// Exceptions up to this index have occurred in a replay too, and so are not transient.
+    std::vector<io::FailedCommand> failed_;  ///< exceptions that are not yet verified
+    ReplyDigests digests_;
+    std::optional<io::Dispute> dispute_;
+    bool is_disputed_ = false;        ///< true if `dispute_` has outlasted the claimant's replay
+    bool inert_ = true;               ///< see io::LocalSnapshot
+    bool downgraded_ = false;         ///< see io::LocalSnapshot
+    bool is_placeholder_ = false;     ///< true for an observer whose restore() keeps nothing
+    bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
+    /// The earliest time of another replay for the same fault, and the pause that led to it.
+    base::Nanos replay_at_ = base::long_ago;
+    base::Nanos replay_pause_{};
+    /// Exceptions up to this index have occurred in a replay too.
     std::uint64_t replayed_through_ = 0;
     bool has_replayed_ = false;    ///< true from such a replay until the next comparison
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
@@ -146,10 +181,11 @@ private:
     // ---- what the user sees ----
     std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
     std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
-    bool can_run_ = true;             ///< false while the group cannot hold this machine
+    bool can_run_ = true;             ///< false while this replica cannot run in the group
     /// The value of MachineView::synced for which the replica is current; 0 if it is not.
     std::atomic<std::uint64_t> current_in_{0};
     std::atomic<bool> accepts_commands_{true};
+    std::atomic<std::uint32_t> common_version_{0};
     bool notified_current_ = false;
     std::optional<Error> problem_;
     std::deque<Error> errors_;  ///< not yet passed to on_error

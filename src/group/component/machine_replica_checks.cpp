@@ -1,11 +1,11 @@
 // A replica's part in checkpoints: it takes a snapshot at the checkpoint's position, and compares
 // the checksum with the one that the group chooses.
-#include <sodium.h>
-
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "group/component/machine_replica.h"
+#include "group/core/checkpoint_rules.h"
 
 namespace quorate::group {
 
@@ -14,11 +14,18 @@ namespace {
 static_assert(max_snapshot_bytes + RecentReplies::max_encoded_bytes ==
               consensus::UserMachines::max_snapshot_bytes);
 
-std::uint64_t checksum_of_state(std::string_view state) {
-    constexpr unsigned char key[crypto_shorthash_KEYBYTES] = {};
-    unsigned char sum[crypto_shorthash_BYTES];
-    crypto_shorthash(sum, reinterpret_cast<const unsigned char*>(state.data()), state.size(), key);
-    return base::load_le64(reinterpret_cast<const char*>(sum));
+/// The bounds of the pause between replays for the same fault. It doubles with each replay.
+constexpr base::Nanos min_replay_pause = std::chrono::seconds(1);
+constexpr base::Nanos max_replay_pause = std::chrono::seconds(16);
+
+std::string_view stored_state(const consensus::UserMachine::Control& control) {
+    return control.snapshot.view().substr(
+        0, static_cast<std::size_t>(control.snapshot_report.state_bytes));
+}
+
+/// Returns false if the replica does not compare snapshots.
+bool has_checksum(const consensus::SnapshotReport& report) {
+    return report.checksum != report.failures;
 }
 
 }  // namespace
@@ -29,12 +36,14 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     if (status_.snapshot.checkpoint != 0) check_verdict(stored);
+    if (!has_common_origin_ && control.snapshot_id != 0) adopt_first_snapshot(stored);
     if (status_.valid && status_.passed < control.snapshot_id &&
         cursor_ == stored.commands.begin()) {
         take_snapshot(control.snapshot_id);
         check_verdict(stored);
     }
     if (machine_ == nullptr || !status_.valid) return;
+    digests_.rebase(control.snapshot_id);
     if (status_.passed >= checkpoint.id || cursor_ != checkpoint.offset) return;
     if (checkpoint.is_running()) {
         take_snapshot(checkpoint.id);
@@ -48,14 +57,67 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     }
 }
 
+/// Without checksums, only restoring the same snapshot ensures that the replicas start out equal.
+void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const bool is_own =
+        control.snapshot_report.replica == status_.member && status_.passed >= control.snapshot_id;
+    has_common_origin_ = compares_snapshots_ || is_own ||
+                         (stored.commands.begin() == 0 && initial_state_ == stored_state(control));
+    if (!has_common_origin_) invalidate();
+}
+
+std::optional<std::string> MachineReplica::verify_restore(const UserMachine& stored) {
+    const consensus::SnapshotReport& source = stored.control->snapshot_report;
+    if (source.version < status_.version) return std::nullopt;
+    const bool is_newer = source.version > status_.version;
+    const bool must_match = compares_snapshots_ && has_checksum(source);
+    const bool replaces_initial =
+        !compares_snapshots_ && !has_common_origin_ && stored.commands.begin() == 0;
+    if (!is_newer && !must_match && !replaces_initial) return std::nullopt;
+
+    std::string state;
+    if (const auto what = exception_of([&] { state = machine_->snapshot(); })) {
+        return "snapshot() threw for the restored state: " + *what;
+    }
+    inert_ = inert_ && state == initial_state_;
+    const bool matches = state == stored_state(*stored.control);
+    if (is_newer) {
+        downgraded_ = !matches;
+    } else if (replaces_initial) {
+        // Equal states may give different bytes, so only the size is evidence.
+        if (initial_state_ && state.size() != initial_state_->size()) {
+            report(ErrorCode::diverged,
+                   "this replica's initial state differs from that of " +
+                       backend_.name_of(source.replica) +
+                       " and has been replaced: import data through a command");
+        }
+    } else if (!matches && inert_ && backend_.feed.view().is_observer) {
+        is_placeholder_ = true;
+        report(ErrorCode::machine_failed,
+               "restore() kept nothing of the snapshot, so this observer "
+               "can submit commands, but is not current");
+    } else if (!matches) {
+        return "the restored state (" + std::to_string(state.size()) +
+               " bytes) differs from the snapshot (" + std::to_string(source.state_bytes) +
+               " bytes), so correct restore(), or raise "
+               "the machine's version if the format has changed";
+    }
+    return std::nullopt;
+}
+
 void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     const base::Nanos began = backend_.monotonic();
     io::LocalSnapshot snapshot{.checkpoint = checkpoint};
-    snapshot.report.failures = failures_;
-    // One replay suffices for this member's own commands. Otherwise a steady stream of commands
-    // that throw would keep a lone replica from ever storing a snapshot.
-    snapshot.report.needs_confirmation =
-        last_foreign_failure_ > verified_through_ || (failures_ > 0 && !has_replayed_);
+    snapshot.failed = failed_;
+    snapshot.reply_digests = digests_.mark(checkpoint);
+    snapshot.dispute = dispute_;
+    snapshot.downgraded = downgraded_;
+    snapshot.report.version = status_.version;
+    snapshot.report.failures = failed_.size();
+    // One replay suffices. Otherwise a steady stream of commands that throw would keep a lone
+    // replica from ever storing a snapshot.
+    snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
     std::string state;
@@ -65,13 +127,18 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
         report(ErrorCode::too_large,
                "the snapshot of " + std::to_string(state.size()) +
                    " bytes exceeds the limit of 512 MiB, so shrink the state" + consequence);
-    } else {
+    } else if (!is_placeholder_) {
+        snapshot.inert = inert_ = inert_ && state == initial_state_;
+        snapshot.report.own_replies = inert_ ? 0 : digests_.claim();
+        std::string replies = replies_.encode();
+        // A snapshot of 0 bytes would be stored without an upload, which its replica may decline.
+        if (state.empty() && replies.empty()) replies.push_back('\0');
         snapshot.state = Payload(std::move(state));
-        snapshot.replies = Payload(replies_.encode());
+        snapshot.replies = Payload(std::move(replies));
         snapshot.report.has_snapshot = true;
         // Without checksums, replicas still agree or disagree on their number of exceptions.
         snapshot.report.checksum =
-            compares_snapshots_ ? checksum_of_state(snapshot.state.view()) : failures_;
+            compares_snapshots_ ? keyed_checksum(snapshot.state.view()) : failed_.size();
         snapshot.report.state_bytes = snapshot.state.size();
         snapshot.report.total_bytes = snapshot.state.size() + snapshot.replies.size();
     }
@@ -89,18 +156,15 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     const std::uint64_t id = status_.snapshot.checkpoint;
     const bool is_latest = checkpoint.id == id;
-    if (is_latest && checkpoint.phase == consensus::Checkpoint::Phase::collecting) return;
+    // The chosen replica can still decline until its upload has begun.
+    if (is_latest && checkpoint.is_running() && stored.upload.size() == 0) return;
     if (std::exchange(awaits_verdict_, false)) {
-        if (is_latest && checkpoint.chosen) {
+        if (is_latest && checkpoint.phase == consensus::Checkpoint::Phase::abandoned) {
+            handle_abandoned(stored);
+        } else if (is_latest && checkpoint.chosen) {
             compare_with(*checkpoint.chosen, checkpoint);
         } else if (control.snapshot_id == id) {
             compare_with(control.snapshot_report, {});
-        } else if (is_latest && last_failure_ > std::max(verified_through_, replayed_through_)) {
-            // No other replica could confirm this state. Rebuild it, in case the exception was
-            // transient.
-            replayed_through_ = last_failure_;
-            if (!std::exchange(has_replayed_, true)) status_.replayed_after = id;
-            invalidate();
         }
     }
     if (is_latest && checkpoint.is_running() && checkpoint.chosen->replica == status_.member)
@@ -109,32 +173,93 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     status_changed_ = true;
 }
 
+/// The group has kept its snapshot and commands. A replica whose state is in doubt replays them, in
+/// case the fault was transient.
+void MachineReplica::handle_abandoned(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    const io::LocalSnapshot& own = status_.snapshot;
+    const bool was_disputed = is_disputed_;
+    dispute_ = find_dispute(own, checkpoint);
+    is_disputed_ = dispute_ && own.dispute;
+    if (is_disputed_ && !was_disputed) {
+        report(ErrorCode::diverged, "this replica lacks the result of a command that " +
+                                        backend_.name_of(dispute_->claimant) +
+                                        " has applied, so the group keeps all commands: "
+                                        "run the same program on all members");
+    }
+    if (was_disputed && is_trusted()) clear_problem();
+    const auto is_newer = [this](const auto& note) { return note.version > status_.version; };
+    if (!problem_ && is_outdated(own, control) && std::ranges::none_of(control.notes, is_newer)) {
+        report(
+            ErrorCode::machine_failed,
+            "version " + std::to_string(status_.version) +
+                " must not replace the data of a newer version, so commands accumulate up to their "
+                "limit: run a replica of the newer version, or raise the machine's version");
+    }
+
+    const auto& chosen = checkpoint.chosen;
+    const bool differs = chosen && own.report.has_snapshot && failed_.empty() &&
+                         chosen->failures == 0 && chosen->version == status_.version &&
+                         chosen->checksum != own.report.checksum;
+    if (chosen && dispute_ && !own.dispute && !differs) report_others(*chosen, checkpoint);
+    if (failed_.empty() && !differs && !is_disputed_) return;
+    const bool is_new = !failed_.empty() && failed_.back().index > replayed_through_;
+    if (!is_new && backend_.monotonic() < replay_at_) return;
+    replay_pause_ = std::clamp(2 * replay_pause_, min_replay_pause, max_replay_pause);
+    replay_at_ = backend_.monotonic() + replay_pause_;
+    if (differs && !is_disputed_)
+        report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
+    if (!failed_.empty()) {
+        replayed_through_ = failed_.back().index;
+        if (!std::exchange(has_replayed_, true)) status_.replayed_after = checkpoint.id;
+    }
+    invalidate();
+}
+
+std::string MachineReplica::describe_difference(const consensus::SnapshotReport& chosen) const {
+    return " differs from that of " + backend_.name_of(chosen.replica) + " at index " +
+           std::to_string(status_.snapshot.checkpoint) +
+           " and will be replaced: check that all replicas start in the same state, and that "
+           "apply() and snapshot() are deterministic";
+}
+
 /// `checkpoint` provides the other replicas' reports, if they are still known.
 void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
                                   const consensus::Checkpoint& checkpoint) {
     const consensus::SnapshotReport own = status_.snapshot.report;
     const std::uint64_t id = status_.snapshot.checkpoint;
-    has_replayed_ = false;
-    const std::string differs = " differs from that of " + backend_.name_of(chosen.replica) +
-                                " at index " + std::to_string(id) +
-                                " and will be replaced: check that all replicas start in the same "
-                                "state, and that apply() and snapshot() are deterministic";
-    if (own.has_snapshot && own.checksum == chosen.checksum) {
-        failures_ -= own.failures;
-        // The command that creates a machine has the index of the first checkpoint, but follows it.
-        verified_through_ = id - 1;
-        if (failures_ == 0 && can_run_) problem_.reset();
+    has_replayed_ = is_disputed_ = false;
+    dispute_.reset();
+    replay_at_ = base::long_ago;
+    replay_pause_ = {};
+    // Without checksums, equal numbers of exceptions do not show that the same commands failed.
+    const bool is_unverifiable =
+        !compares_snapshots_ && chosen.replica != status_.member && own.failures > 0;
+    if (own.has_snapshot && own.checksum == chosen.checksum && !is_unverifiable) {
+        failed_.erase(failed_.begin(), failed_.begin() + static_cast<std::ptrdiff_t>(own.failures));
+        downgraded_ = !compares_snapshots_ && own.version < chosen.version;
+        if (is_trusted()) clear_problem();
     } else if (own.has_snapshot || own.failures > 0) {
-        // An exception explains the difference, and has been reported already.
-        if (own.failures == 0) report(ErrorCode::diverged, "this replica's state" + differs);
+        // An exception or another version explains the difference.
+        if (own.failures == 0 && own.version == chosen.version) {
+            report(ErrorCode::diverged, "this replica's state" + describe_difference(chosen));
+        }
         invalidate();
         awaited_snapshot_ = id;
         accepts_commands_ = false;
         return;
     }
+    report_others(chosen, checkpoint);
+}
+
+void MachineReplica::report_others(const consensus::SnapshotReport& chosen,
+                                   const consensus::Checkpoint& checkpoint) {
     for (const consensus::SnapshotReport& other : checkpoint.reports) {
-        if (other.has_snapshot && other.failures == 0 && other.checksum != chosen.checksum) {
-            report(ErrorCode::diverged, "the state of " + backend_.name_of(other.replica) + differs,
+        if (other.has_snapshot && other.failures == 0 && other.version == chosen.version &&
+            other.checksum != chosen.checksum) {
+            report(ErrorCode::diverged,
+                   "the state of " + backend_.name_of(other.replica) + describe_difference(chosen),
                    false);
         }
     }

@@ -67,6 +67,10 @@ public:
                           std::max(clock_.uptime() - block->published, Duration::zero())};
     }
 
+    bool is_current() const {
+        return link_->get() != nullptr && channel_ && channel_->current.load();
+    }
+
     std::optional<Error> problem() const {
         if (rejection_) return rejection_;
         const Group::Impl* const group = link_->get();
@@ -106,6 +110,10 @@ std::optional<MirrorInfo> Mirror::read(std::span<std::byte> into) const {
 
 std::optional<MirrorInfo> Mirror::info() const {
     return impl_ ? impl_->newest({}) : std::nullopt;
+}
+
+bool Mirror::is_current() const {
+    return impl_ && impl_->is_current();
 }
 
 std::optional<Error> Mirror::problem() const {

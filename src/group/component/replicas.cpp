@@ -45,6 +45,8 @@ std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& ma
     auto replica = std::make_shared<MachineReplica>(backend_, problem ? "" : std::move(name),
                                                     machine, options);
     if (problem) replica->reject(std::move(*problem));
+    if (auto previous = closed_.extract(replica->name()))
+        replica->succeed(std::move(previous.mapped()));
     replicas_.push_back(replica);
     was_used_ = true;
     publish();
@@ -55,6 +57,10 @@ std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& ma
 
 void Replicas::remove(MachineReplica& replica) {
     std::erase_if(replicas_, [&](const auto& each) { return each.get() == &replica; });
+    if (ClosedReplica closed = replica.remains();
+        closed.last_own != 0 && !replica.signals().removed) {
+        closed_[replica.name()] = std::move(closed);
+    }
     publish();
     replica.stop();
 }
@@ -70,8 +76,21 @@ void Replicas::publish() {
         replica->take_status_change();
         if (!replica->name().empty()) statuses.push_back(replica->status());
     }
+    for (const auto& [name, closed] : closed_) {
+        if (!closed.status.waived.empty()) statuses.push_back(closed.status);
+    }
     backend_.feed.publish_replicas(statuses);
     backend_.wake_worker();
+}
+
+void Replicas::prune_closed() {
+    const io::MachineView& view = backend_.feed.view();
+    const auto is_obsolete = [&](const auto& entry) {
+        const consensus::UserMachine* const machine = view.machines.find(entry.first);
+        return machine == nullptr || machine->control->snapshot_id > entry.second.last_own ||
+               view.member != entry.second.status.member;
+    };
+    if (std::erase_if(closed_, is_obsolete) > 0) publish();
 }
 
 std::size_t Replicas::run(std::size_t& budget) {
@@ -79,6 +98,7 @@ std::size_t Replicas::run(std::size_t& budget) {
     // Do this even after the last replica is gone, so that its view and snapshot are freed.
     backend_.feed.follow();
     backend_.feed.release_replicas();
+    prune_closed();
     if (empty()) return 0;
     due_ = true;  // in case a handler throws
     std::size_t handled = 0;
@@ -90,6 +110,7 @@ std::size_t Replicas::run(std::size_t& budget) {
         MachineReplica* const replica = all[(first + i) % all.size()].get();
         // Handlers run first, so that they see the state that a restore is about to replace.
         replica->inspect_view();
+        if (replica->take_status_change()) publish();  // before a restore() that may take long
         handled += replica->notify();
         const bool had_budget = budget > 0;
         {

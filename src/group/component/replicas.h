@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -47,10 +48,12 @@ public:
 private:
     MachineReplica* find(std::string_view name) const;
     void publish();
+    void prune_closed();
 
     const ReplicaBackend backend_;
     std::vector<std::shared_ptr<MachineReplica>> replicas_;
-    bool was_used_ = false;   ///< true once a replica has been added
+    std::map<std::string, ClosedReplica> closed_;  ///< by name
+    bool was_used_ = false;                        ///< true once a replica has been added
     bool due_ = false;        ///< true if run() has work even without a newer view
     bool advancing_ = false;  ///< true while a user's machine may be running
     std::size_t first_ = 0;   ///< the replica with which the next run() starts

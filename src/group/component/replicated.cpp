@@ -15,7 +15,8 @@ public:
          const ReplicatedOptions& options)
         : link_(group.link()),
           replica_(group.replicas().add(std::move(name), machine, options)),
-          rejection_(replica_->problem()) {}
+          rejection_(replica_->problem()),
+          has_version_(options.version != 0) {}
     ~Impl() {
         if (Group::Impl* const group = link_->get()) group->replicas().remove(*replica_);
         replica_->stop();
@@ -36,6 +37,10 @@ public:
     }
 
     Request submit(Group::Impl& group, std::string_view command, Completion done) {
+        if (replica_->signals().removed) {
+            return Error{ErrorCode::lost, "cannot submit a command, because the state machine \"" +
+                                              replica_->name() + "\" has been removed"};
+        }
         if (!replica_->accepts_commands()) {
             return Error{ErrorCode::machine_failed,
                          "cannot submit a command, because the replica of \"" + replica_->name() +
@@ -45,12 +50,20 @@ public:
         if (addressed.size() <= preallocated_message_bytes) {
             char bytes[preallocated_message_bytes];
             addressed.write(bytes);
-            return group.submit(Payload({bytes, addressed.size()}, nullptr), std::move(done));
+            return group.submit(Payload({bytes, addressed.size()}, nullptr), has_version_,
+                                std::move(done));
         }
         auto bytes = base::shared_array_for_overwrite<char, std::allocator>(addressed.size());
         addressed.write(bytes.get());
         const std::string_view view(bytes.get(), addressed.size());
-        return group.submit(Payload(view, std::move(bytes)), std::move(done));
+        return group.submit(Payload(view, std::move(bytes)), has_version_, std::move(done));
+    }
+    Request remove(Group::Impl& group, Completion done) {
+        const consensus::AddressedCommand removal{"", replica_->name()};
+        std::string bytes(removal.size(), '\0');
+        removal.write(bytes.data());
+        replica_->signals().removing = true;
+        return group.submit(Payload(std::move(bytes)), true, std::move(done));
     }
     Request sync(Group::Impl& group, Completion done) {
         return group.sync_replica(replica_, std::move(done));
@@ -60,6 +73,7 @@ private:
     const std::shared_ptr<const Group::Impl::Link> link_;
     const std::shared_ptr<group::MachineReplica> replica_;
     const std::optional<Error> rejection_;  ///< the reason if an argument was invalid
+    const bool has_version_;
 };
 
 namespace {
@@ -94,6 +108,16 @@ Request Replicated::retry(RequestId request, Completion done) {
 Request Replicated::sync(Completion done) {
     if (!impl_) return moved_replicated();
     return impl_->request([&](Group::Impl& group) { return impl_->sync(group, std::move(done)); });
+}
+
+Request Replicated::remove(Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request(
+        [&](Group::Impl& group) { return impl_->remove(group, std::move(done)); });
+}
+
+std::uint32_t Replicated::common_version() const {
+    return impl_ ? impl_->replica().common_version() : 0;
 }
 
 bool Replicated::is_current() const {

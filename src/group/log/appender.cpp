@@ -50,6 +50,15 @@ bool is_for_machine(const consensus::Command& command) {
                               : std::holds_alternative<consensus::ControlMachine>(command);
 }
 
+bool needs_machine_versions(const consensus::Command& command) {
+    if (const auto* message = std::get_if<consensus::OrderedMessage>(&command)) {
+        return message->for_machine &&
+               consensus::AddressedCommand::is_removal(message->data.view());
+    }
+    const auto* control = std::get_if<consensus::ControlMachine>(&command);
+    return control != nullptr && control->has_version();
+}
+
 /// Returns the entry kind for `command`. Ordered messages, registry changes, client sessions and
 /// checkpoints are `application` entries, whose data witnesses do not receive. All other commands
 /// are replicated to witnesses in full.
@@ -102,6 +111,12 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     if (const auto* vote = std::get_if<consensus::CastVote>(&command)) {
         polls_.collect(*vote);
         return std::nullopt;
+    }
+    if (group_.machine->level() < consensus::level_of_machine_versions &&
+        needs_machine_versions(command)) {
+        if (auto error = raise_level(consensus::level_of_machine_versions,
+                                     io::machine_versions_unsupported()))
+            return error;
     }
     if (group_.machine->level() < consensus::level_of_machines && is_for_machine(command)) {
         if (auto error = raise_level(consensus::level_of_machines, io::machines_unsupported()))

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "group/core/checkpoint_rules.h"
+
 namespace quorate::group {
 
 namespace {
@@ -25,11 +27,12 @@ Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::s
             nullptr};
 }
 
-/// Returns whether more than half of the attached replicas have reported the checksum of `own`.
+/// Returns whether more than half of the attached replicas have reported the checksum of `own`,
+/// or an older version.
 bool agrees_with_majority(const UserMachine::Control& control,
                           const consensus::SnapshotReport& own) {
     const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
-        return each.has_snapshot && each.checksum == own.checksum;
+        return each.checksum == own.checksum || each.version < own.version;
     });
     return 2 * static_cast<std::size_t>(agreeing) > control.replicas.size();
 }
@@ -54,6 +57,8 @@ void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
         return;
     detach_removed(replicas);
     for (const io::LocalReplica& replica : replicas) {
+        if (replica.closed || replica.signals->removed) continue;
+        if (replica.version != 0 && !supports_machine_versions(group_, peers_)) continue;
         if (replica.member == context_.self) drive(replica, progress_[replica.name]);
     }
 }
@@ -63,8 +68,8 @@ void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
 void CheckpointDriver::detach_removed(std::span<const io::LocalReplica> replicas) {
     for (auto entry = progress_.begin(); entry != progress_.end();) {
         auto& [name, progress] = *entry;
-        const bool removed =
-            std::ranges::find(replicas, name, &io::LocalReplica::name) == replicas.end();
+        const auto replica = std::ranges::find(replicas, name, &io::LocalReplica::name);
+        const bool removed = replica == replicas.end() || replica->closed;
         const UserMachine* const machine =
             removed ? group_.machine->user_machines().find(name) : nullptr;
         if (machine != nullptr && machine->control->has_replica(context_.self)) {
@@ -83,12 +88,21 @@ void CheckpointDriver::detach_removed(std::span<const io::LocalReplica> replicas
 void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress) {
     const consensus::UserMachines& machines = group_.machine->user_machines();
     const UserMachine* const machine = machines.find(replica.name);
+    if (progress.replica == replica.signals &&
+        (machine == nullptr || machine->control->created_at != progress.created_at) &&
+        group_.machine->level() >= consensus::level_of_machine_versions) {
+        replica.signals->removed = true;
+        return;
+    }
     if (machine == nullptr) {
+        if (replica.signals->removing) return;
         if (!machines.check_name(replica.name) && should_propose(Step::attach, 0, progress)) {
             propose_(consensus::ControlMachine{context_.self, replica.name, Step::attach});
         }
         return;
     }
+    progress.replica = replica.signals;
+    progress.created_at = machine->control->created_at;
     const Checkpoint& checkpoint = machine->control->checkpoint;
     const std::tuple stage(checkpoint.id, checkpoint.phase, machine->upload.size(),
                            checkpoint.phase == Checkpoint::Phase::collecting &&
@@ -103,8 +117,37 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
     if (step == Step::report) {
         command.report = replica.snapshot.report;
         command.report.leads = group_.leads();
+        if (must_abstain(replica.snapshot, *machine)) command.report.has_snapshot = false;
     }
     propose_(std::move(command));
+}
+
+MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
+                                             const UserMachine::Control& control) const {
+    for (const io::FailedCommand& command : own.failed) {
+        if (std::ranges::binary_search(control.waived, command.index)) continue;
+        // A member of level 4 sends no waivers, but its report shows whether it has the same state.
+        const MemberRecord* const sender = group_.find(command.sender);
+        const consensus::SnapshotReport* const report =
+            control.checkpoint.report_of(command.sender);
+        const bool agrees =
+            sender != nullptr && sender->level < consensus::level_of_machine_versions &&
+            report != nullptr && report->has_snapshot && report->checksum == own.report.checksum;
+        if (!agrees) return command.sender;
+    }
+    return {};
+}
+
+bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
+                                    const UserMachine& machine) const {
+    const UserMachine::Control& control = *machine.control;
+    // An observer whose state never changes probably has a placeholder, in order to submit.
+    const bool is_placeholder = own.inert && context_.options.member.role == Role::observer &&
+                                (control.checkpoint.offset > 0 || own.report.state_bytes == 0);
+    const bool may_hide_state =
+        !is_urgent(machine) || control.snapshot_report.state_bytes > own.report.state_bytes;
+    return (is_placeholder && may_hide_state) || is_outdated(own, control) ||
+           find_acknowledger(own, control);
 }
 
 /// `waited` is the time since the checkpoint last advanced.
@@ -116,17 +159,24 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     const Nanos election_max = context_.timing().election_max;
     if (checkpoint.phase == Checkpoint::Phase::collecting) {
         if (!checkpoint.has_report_of(context_.self)) {
-            if (has_snapshot) return Step::report;
+            if (has_snapshot) {
+                // A submitter's waivers precede its report.
+                const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
+                const bool may_waive =
+                    group_.has(submitter) && !checkpoint.has_report_of(submitter);
+                if (may_waive && waited < checkpoint_timeout) return std::nullopt;
+                return Step::report;
+            }
             const bool blocks = !replica.valid && machine.control->has_replica(context_.self);
             return blocks ? std::optional(Step::detach) : std::nullopt;
         }
         // Without a majority, a faulty replica could overwrite the state of slow ones. But hung
         // replicas must not make the group reject commands.
-        const bool urgent = machine.commands.size() > machine.command_limit() / 4 * 3;
         const Nanos timeout =
             std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
-        return urgent || (waited >= timeout &&
-                          agrees_with_majority(*machine.control, replica.snapshot.report))
+        return is_urgent(machine) ||
+                       (waited >= timeout &&
+                        agrees_with_majority(*machine.control, replica.snapshot.report))
                    ? std::optional(Step::decide)
                    : std::nullopt;
     }
@@ -138,7 +188,7 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 has_snapshot && own.report.checksum == checkpoint.chosen->checksum &&
                 own.state.size() == checkpoint.chosen->state_bytes &&
                 own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
-            return has_bytes ? Step::upload : Step::abandon;
+            return has_bytes && may_upload(own, machine) ? Step::upload : Step::abandon;
         }
         const bool stalled = waited >= std::max(upload_timeout, 4 * election_max);
         return stalled ? std::optional(Step::abandon) : std::nullopt;
@@ -158,6 +208,17 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
         return false;
     }
     if (replica.wants_checkpoint) return true;
+    // A snapshot would drop the commands that a replica needs after its restore().
+    const UserMachine::Control& control = *machine.control;
+    if (std::ranges::any_of(control.notes, &consensus::ReplicaNote::restoring) &&
+        machine.commands.size() < machine.command_limit() / 2) {
+        return false;
+    }
+    // An older replica is waiting for a snapshot of the commands that it must not apply.
+    const auto is_too_old = [&](const auto& note) {
+        return note.version < control.required_version();
+    };
+    if (std::ranges::any_of(control.notes, is_too_old)) return true;
     const std::size_t snapshot_bytes = machine.control->snapshot.size();
     if (machine.commands.size() >= std::max(replica.snapshot_after_bytes, snapshot_bytes / 2)) {
         return true;

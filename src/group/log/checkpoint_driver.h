@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -29,6 +30,11 @@ bool supports_level(const GroupState& group, const Peers& peers, std::uint16_t n
 /// Returns whether the group can use state machines.
 inline bool supports_machines(const GroupState& group, const Peers& peers) {
     return supports_level(group, peers, consensus::level_of_machines);
+}
+
+/// Returns whether the group can use versions of state machines, and remove them.
+inline bool supports_machine_versions(const GroupState& group, const Peers& peers) {
+    return supports_level(group, peers, consensus::level_of_machine_versions);
 }
 
 class CheckpointDriver {
@@ -56,12 +62,20 @@ private:
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
         std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
+        /// The last replica that has coexisted with the machine, and the machine's `created_at`.
+        std::shared_ptr<const io::ReplicaSignals> replica;
+        std::uint64_t created_at = 0;
     };
 
     void detach_removed(std::span<const io::LocalReplica> replicas);
     void drive(const io::LocalReplica& replica, Progress& progress);
     std::optional<Step> next_step(const io::LocalReplica& replica,
                                   const consensus::UserMachine& machine, Nanos waited) const;
+    /// Returns a submitter that may have acknowledged a command for which this replica's apply()
+    /// threw, or no member if there is none.
+    MemberId find_acknowledger(const io::LocalSnapshot& own,
+                               const consensus::UserMachine::Control& control) const;
+    bool must_abstain(const io::LocalSnapshot& own, const consensus::UserMachine& machine) const;
     bool is_due(const io::LocalReplica& replica, const consensus::UserMachine& machine,
                 Nanos waited) const;
     /// Returns whether `step` is new, or must be proposed again because it may have been lost.

@@ -84,6 +84,10 @@ struct GroupLoop::Impl::Commands {
         if (command.for_machine && loop.inside_ && !supports_machines(loop.group_, loop.peers_)) {
             return context.failed(command.request, io::machines_unsupported());
         }
+        if (command.needs_versions && loop.inside_ &&
+            !supports_machine_versions(loop.group_, loop.peers_)) {
+            return context.failed(command.request, io::machine_versions_unsupported());
+        }
         loop.proposer_.send_ordered(command, deadline, staged);
     }
 

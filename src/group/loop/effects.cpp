@@ -112,6 +112,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(consensus::CommandStored& effect) const {
         if (effect.from != context.self) return;
+        loop.machine_publisher_.on_own_command(effect.request, effect.index);
         loop.proposer_.applied(effect.error
                                    ? RequestDone{effect.request, std::move(effect.error), 0, {}}
                                    : io::tagged_outcome(effect.request, effect.index,

@@ -148,6 +148,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     const bool interrupted = context_.copy_budget.is_spent();
     context_.copy_budget = CopyBudget(context_.options.copied_a_turn);
     notice_lateness();
+    leadership_.follow_replicas(mailbox_.replicas(), machine_publisher_.synced());
     leadership_.on_turn();
     for (const io::Written& written : inputs.written) {
         context_.measurements.values().disk_syncs = written.syncs;
@@ -164,7 +165,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         read_clock();
         take(event);
     }
-    mirrors_.on_turn();
+    if (!finished_) mirrors_.on_turn();
+    if (inside_ && !finished_) inside_->replica_reporter.on_turn(mailbox_.replicas());
     if (interrupted && !finished_) {
         // The previous iteration ran out of copy budget. Handle the requests that it postponed
         // before any new ones.
@@ -226,6 +228,7 @@ void GroupLoop::Impl::settle() {
     if (finished_) return;
     if (inside_) {
         const std::span<const io::LocalReplica> replicas = mailbox_.replicas();
+        inside_->replica_reporter.on_turn(replicas);
         inside_->checkpoints.on_turn(replicas);
         machine_publisher_.on_turn(inside_->syncs, replicas);
         inside_->syncs.on_turn();
@@ -258,6 +261,7 @@ void GroupLoop::Impl::settle() {
 void GroupLoop::Impl::publish_machines() {
     if (!inside_) return;
     machine_publisher_.publish(inside_->replica.applied_index(), inside_->syncs.is_synced());
+    leadership_.follow_replicas(mailbox_.replicas(), machine_publisher_.synced());
 }
 
 void GroupLoop::Impl::notice_leader() {

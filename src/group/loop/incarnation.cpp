@@ -47,6 +47,10 @@ Incarnation::Incarnation(Context& context, const GroupState& group, const Peers&
                   [&proposer](consensus::Command command) {
                       return !proposer.propose(std::move(command));
                   }),
+      replica_reporter(context, group, peers,
+                       [&proposer](consensus::Command command) {
+                           return !proposer.propose(std::move(command));
+                       }),
       replica(context, group, proposer, sync_handler, store, last_write, std::move(steps)) {}
 
 }  // namespace quorate::group

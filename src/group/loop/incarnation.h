@@ -23,6 +23,7 @@
 #include "group/log/lost_entries.h"
 #include "group/log/proposer.h"
 #include "group/log/replica.h"
+#include "group/log/replica_reporter.h"
 #include "group/log/syncs.h"
 #include "group/membership/admission.h"
 #include "group/membership/quorum_watch.h"
@@ -56,6 +57,7 @@ struct Incarnation {
     Expiry expiry;
     Admission admission;
     CheckpointDriver checkpoints;
+    ReplicaReporter replica_reporter;
     Replica replica;
     LostEntries lost_entries;
 };

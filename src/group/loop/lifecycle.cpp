@@ -278,6 +278,7 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
 void GroupLoop::Impl::finish() {
     if (finished_) return;
     withdraw_leases();
+    mirrors_.stop();
     send_farewell();
     if (inside_) watch_.report_leader_lost();
     armed_actions_.disarm_all("this member has left the group");

@@ -12,6 +12,17 @@ Nanos Leadership::hung_at() const {
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
+/// A replica that only lacks a sync does not make its member decline. No replica has one after a
+/// lost quorum, and declining would delay the election.
+void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
+    replicas_ready_ = replicas_current_ = true;
+    for (const io::LocalReplica& replica : replicas) {
+        if (!replica.required_for_lease || replica.closed) continue;
+        replicas_ready_ &= replica.ready && replica.member == context_.self;
+        replicas_current_ &= synced != 0 && replica.current_in == synced;
+    }
+}
+
 void Leadership::on_turn() {
     if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
         hung_ = hung;
@@ -19,7 +30,7 @@ void Leadership::on_turn() {
                                  "(component_timeout has expired)"
                                : "the component is responsive again");
     }
-    declines_ = hung_ || context_.now() < resigned_until_;
+    declines_ = hung_ || !replicas_ready_ || context_.now() < resigned_until_;
     report_lease();  // The lease may have expired.
     update_raft();
 }
@@ -45,7 +56,7 @@ void Leadership::update_raft() const {
 }
 
 Nanos Leadership::lease_until() const {
-    if (!group_.leads() || declines_) return base::long_ago;
+    if (!group_.leads() || declines_ || !replicas_current_) return base::long_ago;
     const Raft& raft = *group_.raft;
     // A leader must see the current registry before it acts. That requires being in the roster and
     // having applied everything that earlier leaders committed.

@@ -19,6 +19,8 @@ public:
     Leadership(Context& context, const GroupState& group, const io::Mailbox& mailbox)
         : context_(context), group_(group), mailbox_(mailbox) {}
 
+    /// Applies ReplicatedOptions::required_for_lease. `synced` is io::MachineView::synced.
+    void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;
 
@@ -49,7 +51,10 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    bool declines_ = false;  ///< True if the component is hung or has resigned.
+    // These two refer to the replicas that are required for the lease.
+    bool replicas_ready_ = true;
+    bool replicas_current_ = true;
+    bool declines_ = false;  ///< True if the component is hung, has resigned or lacks a replica.
     /// When the pause that was passed to resign() ends (CLOCK_MONOTONIC).
     Nanos resigned_until_ = base::long_ago;
     Nanos shown_until_ = base::long_ago;  ///< The end of the published lease (Moment::elapsed).

@@ -9,6 +9,9 @@ namespace quorate::group {
 
 namespace {
 
+/// Members below this level do not respond to MirrorRequest::query_term.
+constexpr std::uint16_t level_of_mirror_queries = 5;
+
 /// Returns how many blocks of `bytes` may be unacknowledged. The window lets a receiver be a few
 /// cycles late without missing the leader's last block, and limits the delay that blocks add to
 /// other frames on the link.
@@ -47,21 +50,80 @@ void Mirrors::on_turn() {
         takes_part ? FencingToken{group_.epoch(), group_.term()} : FencingToken{};
     const bool leader_changed = token != token_ || group_.leader() != leader_;
     token_ = token;
+    if (leader_ && leader_changed) former_leader_ = leader_;
     leader_ = group_.leader();
-    if (!takes_part) return;
+    if (!takes_part) return stop();
     for (OpenMirror& mirror : mirrors_) {
         if (std::exchange(mirror.epoch, token.epoch) != token.epoch) {
             mirror.channel->discard_above(token.epoch, context_.time.elapsed);
             mirror.rejected = {};
             mirror.subscribers.clear();
         }
-        if (leader_changed) mirror.ask_voters_at = base::long_ago;
+        if (leader_changed || mirror.checking_since == base::never) {
+            mirror.ask_voters_at = mirror.query_at = base::long_ago;
+            mirror.checked.clear();
+            mirror.checking_since = context_.now();
+            mirror.is_complete = false;
+        }
+        update_current(mirror);
         subscribe(mirror);
         const base::BlockVersion own = mirror.channel->own.load().version;
         if (std::exchange(mirror.published, own) == own) continue;
         std::optional<Block> copy;
         for (auto& [id, subscriber] : mirror.subscribers) offer(mirror, id, subscriber, copy);
     }
+}
+
+void Mirrors::stop() {
+    follow_component();
+    for (OpenMirror& mirror : mirrors_) {
+        mirror.is_complete = mirror.was_complete = false;
+        mirror.channel->current = false;
+    }
+}
+
+void Mirrors::update_current(OpenMirror& mirror) {
+    if (!mirror.is_complete && leader_) {
+        const auto is_open = [&](const MemberRecord& member) { return must_check(mirror, member); };
+        // A block of this term outranks all that the other members can have from earlier terms.
+        mirror.is_complete =
+            newest_seen(mirror).token == token_ || std::ranges::none_of(group_.roster(), is_open);
+        mirror.was_complete |= mirror.is_complete;
+        if (!mirror.is_complete && context_.now() >= mirror.query_at) {
+            mirror.query_at = context_.now() + context_.timing().heartbeat;
+            for (const MemberRecord& member : group_.roster()) {
+                if (is_open(member)) request(mirror, member.id);
+            }
+        }
+    }
+    const bool fits = mirror.rejected.sequence == 0 || mirror.rejected < newest_seen(mirror);
+    mirror.channel->current.store(mirror.is_complete && fits, std::memory_order_release);
+}
+
+bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) const {
+    if (member.id == context_.self || member.role == Role::witness ||
+        member.level < consensus::level_of_machines || peers_.is_dead(member.id) ||
+        std::ranges::count(mirror.checked, member.id) > 0) {
+        return false;
+    }
+    const bool is_voter = group_.raft->configuration().is_voter(member.id);
+    const bool responds = member.level >= level_of_mirror_queries;
+    const Timing& timing = context_.timing();
+    const Nanos waited = context_.now() - mirror.checking_since;
+    if (!mirror.was_complete) {
+        return (is_voter || group_.leads()) && (responds || waited < timing.election_max);
+    }
+    // This mirror has been receiving blocks, so a failed member must not delay its takeover.
+    const Peer* const peer = peers_.find(member.id);
+    const bool has_failed = member.id == former_leader_ && peer != nullptr &&
+                            peer->heard_at + timing.election_min / 2 < context_.now();
+    return is_voter && responds && !has_failed && waited < timing.election_min;
+}
+
+void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
+                              const base::BlockVersion& version) {
+    if (version > newest_seen(mirror) || std::ranges::count(mirror.checked, member) > 0) return;
+    mirror.checked.push_back(member);
 }
 
 /// Subscribes to the other voters as well as to the leader. One of them may have a newer block than
@@ -96,15 +158,28 @@ void Mirrors::request(const OpenMirror& mirror, MemberId to) {
         return;
     }
     const io::MirrorChannel& channel = *mirror.channel;
-    sender_.send_to(to, wire::MirrorRequest{
-                            base::RecyclingString(channel.name), newest_seen(mirror),
-                            static_cast<std::uint32_t>(channel.capacity), context_.time.elapsed});
+    sender_.send_to(
+        to, wire::MirrorRequest{base::RecyclingString(channel.name), newest_seen(mirror),
+                                static_cast<std::uint32_t>(channel.capacity), context_.time.elapsed,
+                                mirror.is_complete ? 0 : token_.term});
 }
 
 void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     OpenMirror* const mirror = find(request.name);
-    if (mirror == nullptr || !group_.has(from)) return;
-    Subscriber& subscriber = mirror->subscribers[from];
+    if (!group_.has(from)) return;
+    if (mirror != nullptr) serve(*mirror, from, request);
+    // A member in an earlier term may still publish or receive blocks of that term.
+    if (request.query_term == 0 || request.query_term > group_.term()) return;
+    wire::MirrorBlock response;
+    response.name = request.name;
+    response.query_term = request.query_term;
+    if (mirror != nullptr)
+        response.version = mirror->channel->newest().value_or(io::BlockHeader{}).version;
+    sender_.send_to(from, std::move(response));
+}
+
+void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest& request) {
+    Subscriber& subscriber = mirror.subscribers[from];
     subscriber.capacity = request.capacity;
     subscriber.clock_offset = request.sent - context_.time.elapsed;
     subscriber.requested_at = context_.now();
@@ -118,7 +193,7 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
     std::optional<Block> copy;
-    offer(*mirror, from, subscriber, copy);
+    offer(mirror, from, subscriber, copy);
 }
 
 void Mirrors::offer(const OpenMirror& mirror, MemberId to, Subscriber& subscriber,
@@ -152,6 +227,10 @@ void Mirrors::offer(const OpenMirror& mirror, MemberId to, Subscriber& subscribe
 void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
     OpenMirror* const mirror = find(block.name);
     if (mirror == nullptr || !group_.has(from)) return;
+    if (block.query_term != 0) {
+        if (block.query_term == token_.term) compare_version(*mirror, from, block.version);
+        return;
+    }
     // A block with a token from the future would outrank all others. If the token is genuine, the
     // block is requested again when this member learns of the term.
     if (block.version.token > FencingToken{group_.epoch(), group_.term()}) {

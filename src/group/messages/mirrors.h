@@ -26,6 +26,8 @@ public:
     /// it before handling the component's requests, so that a leader's last block precedes its
     /// hand-over.
     void on_turn();
+    /// Marks all mirrors as not current. Call it when the member stops.
+    void stop();
     void handle(MemberId from, const wire::MirrorRequest& request);
     void handle(MemberId from, const wire::MirrorBlock& block);
 
@@ -49,6 +51,12 @@ private:
         std::size_t unacknowledged = 0;     ///< the blocks received since the last acknowledgement
         Nanos ask_leader_at = base::long_ago;
         Nanos ask_voters_at = base::long_ago;
+        /// The members that are known to have no newer block in this term.
+        base::RecyclingVector<MemberId> checked = {};
+        Nanos checking_since = base::never;
+        Nanos query_at = base::long_ago;
+        bool is_complete = false;   ///< true if no member remains to be checked in this term
+        bool was_complete = false;  ///< true if that has happened since this member joined
     };
     struct Block {
         io::BlockHeader header;
@@ -59,6 +67,12 @@ private:
     OpenMirror* find(std::string_view name);
     base::BlockVersion newest_seen(const OpenMirror& mirror) const;
     void subscribe(OpenMirror& mirror);
+    void update_current(OpenMirror& mirror);
+    /// Returns whether `member` may have a newer block, and is worth waiting for.
+    bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
+    /// Records that the newest block of `member` has `version`.
+    void compare_version(OpenMirror& mirror, MemberId member, const base::BlockVersion& version);
+    void serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest& request);
     void request(const OpenMirror& mirror, MemberId to);
     /// Sends the newest block to `to` if it lacks the block and has room for it. `copy` caches the
     /// block between calls.
@@ -73,6 +87,7 @@ private:
     std::vector<OpenMirror> mirrors_;
     FencingToken token_;  ///< the epoch and term in the previous iteration; zero if not joined
     MemberId leader_;     ///< the leader in the previous iteration
+    MemberId former_leader_;
 };
 
 }  // namespace quorate::group

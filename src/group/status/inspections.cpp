@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "consensus/machine_status.h"
 #include "registry/pages.h"
 
 namespace quorate::group {
@@ -97,7 +98,11 @@ void Inspections::take_up(const Waiting& next) {
 
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                          decltype(wire::Inspection::answer) answer) {
-    sender_.send(to, reply_to, wire::Inspection{nonce, context_.options.name, std::move(answer)});
+    wire::Inspection response{nonce, context_.options.name, std::move(answer)};
+    if (group_.machine && std::holds_alternative<GroupStatus>(response.answer)) {
+        describe_machines(*group_.machine, response.machines);
+    }
+    sender_.send(to, reply_to, std::move(response));
     if (askers_.size() < max_askers || askers_.contains(reply_to)) {
         askers_[reply_to] = context_.now() + context_.timing().peer_timeout;
     }

@@ -16,6 +16,12 @@ void MachinePublisher::on_turn(Syncs& syncs, std::span<const io::LocalReplica> r
     if (has_replicas_ && is_connected() && !syncs.is_synced()) syncs.ask_for_replicas();
 }
 
+void MachinePublisher::on_own_command(std::uint64_t request, std::uint64_t index) {
+    if (submitter_ == context_.self || request <= context_.numbers_before_run()) return;
+    submitter_ = context_.self;
+    first_command_at_ = index;
+}
+
 void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     // Before the first commit, a founder may still receive carried-over machines in a snapshot.
     // Publishing its empty machines would make the replicas discard their state.
@@ -38,12 +44,20 @@ void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     if (!changed && context_.now() < check_at_) return;
     check_at_ = context_.now() + context_.timing().heartbeat;
     const bool supported = supports_machines(group_, peers_);
-    if (!changed && !wakes_replicas_ && supported == view_.supported) return;
+    const bool supports_versions = supports_machine_versions(group_, peers_);
+    if (!changed && !wakes_replicas_ && supported == view_.supported &&
+        supports_versions == view_.supports_versions) {
+        return;
+    }
     view_.incarnation = group_.incarnation();
     view_.member = context_.self;
     view_.applied = applied;
     if (synced != (view_.synced != 0)) view_.synced = synced ? ++synced_periods_ : 0;
     view_.supported = supported;
+    view_.supports_versions = supports_versions;
+    view_.is_observer = context_.options.member.role == Role::observer;
+    view_.restarted_at = submitter_ == context_.self ? first_command_at_ - 1 : applied;
+    if (context_.run <= 1) view_.restarted_at = 0;
     view_.machines = machines;
     mailbox_.publish_machines(view_);
 }

@@ -25,6 +25,11 @@ public:
     /// component, and before the state machine is destroyed. `applied` is the applied log index.
     /// This member must be in an incarnation.
     void publish(std::uint64_t applied, bool synced);
+    /// Returns MachineView::synced of the last view.
+    std::uint64_t synced() const { return view_.synced; }
+    /// Records that this member's command with the number `request` was stored at log index
+    /// `index`.
+    void on_own_command(std::uint64_t request, std::uint64_t index);
 
 private:
     bool is_connected() const { return context_.joined && watch_.has_quorum(); }
@@ -35,6 +40,8 @@ private:
     const QuorumWatch& watch_;
     io::Mailbox& mailbox_;
     io::MachineView view_;  ///< the last view that was published
+    MemberId submitter_;
+    std::uint64_t first_command_at_ = 0;  ///< the log index of its first command in this run
     std::uint64_t synced_periods_ = 0;
     std::uint64_t outcomes_ = 0;  ///< EventOutbox::indexed_outcomes() at the last publish()
     Nanos stall_ended_at_ = base::long_ago;

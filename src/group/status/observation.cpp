@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "consensus/machine_status.h"
 #include "group/status/status_publisher.h"
 
 namespace quorate::group {
@@ -197,6 +198,8 @@ void Observation::publish_metrics() {
         shown.keeps_up = raft && group_.leads() && raft->caught_up(context_.time, member.id);
     }
     metrics.peers.resize(peers);
+    group_.machine ? describe_machines(*group_.machine, metrics.machines)
+                   : metrics.machines.clear();
     if (context_.options.spec.durable) list_newcomers(metrics.newcomers);
     context_.measurements.set_drops(context_.drops, transport_.dropped());
     metrics.events_lost = context_.outbox.lost();

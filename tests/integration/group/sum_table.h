@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -22,6 +23,7 @@ struct SumTable : StateMachine {
         std::string key;
         std::int64_t value = 0;
         words >> key >> value;
+        if (unknown_keys.contains(key)) return "unknown";
         return std::to_string(sums[key] += value);
     }
     std::string snapshot() const override {
@@ -37,6 +39,7 @@ struct SumTable : StateMachine {
         std::istringstream lines{std::string(snapshot)};
         std::int64_t sum = 0;
         for (std::string key; lines >> key >> sum;) sums[key] = sum;
+        for (const std::string& key : unknown_keys) sums.erase(key);
     }
 
     /// Returns 0 for a missing key, without inserting it: that would make the replicas diverge.
@@ -44,6 +47,7 @@ struct SumTable : StateMachine {
 
     std::map<std::string, std::int64_t> sums;
     std::size_t padding = 0;  ///< the number of spaces that follow the state in a snapshot
+    std::set<std::string> unknown_keys;  ///< apply() and restore() silently ignore these
     std::vector<CommandInfo> infos;
     int restores = 0;
     std::function<void(std::string_view)> before_apply;

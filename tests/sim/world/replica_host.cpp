@@ -22,11 +22,13 @@ struct ReplicaHost::Machine final : StateMachine {
             state.chain = record.history.apply(who, view().incarnation, state.chain, command, info);
         });
         if (draws_fault(40, "nondeterminism in apply()")) taint();
-        if (draws_fault(40, "an exception in apply()")) {
-            if (host.random_.one_in(2)) {
-                taint();
-                state.corrupt |= info.sender != view().member ? 1 : 0;
-            }
+        const bool is_shared = has_shared_fault(command, info);
+        if (is_shared || draws_fault(40, "an exception in apply()")) {
+            if (!is_shared && host.random_.one_in(2)) taint();
+            const std::uint64_t before =
+                std::exchange(state.skipped, 3 * state.skipped + state.chain);
+            record.skips.try_emplace(state.skipped, before, command);
+            record.tainted = record.had_faults = true;
             record.threw_for.emplace(command);
             unreported = true;
             throw std::runtime_error("injected");
@@ -35,7 +37,8 @@ struct ReplicaHost::Machine final : StateMachine {
     }
     std::string snapshot() const override {
         if (state.chain != 0 && draws_fault(20, "an exception in snapshot()")) {
-            unreported = true;
+            // A restore that keeps failing, here in its verification, is reported only once.
+            unreported = unreported || !replica->status().retries_restore;
             throw std::runtime_error("injected");
         }
         return encode(state);
@@ -57,6 +60,7 @@ struct ReplicaHost::Machine final : StateMachine {
                 broken("a corrupt state is never used", who + " was restored to one");
             }
             record.history.observe(who, view().incarnation, restored.chain);
+            check_complete(restored);
             state = restored;
         });
         trace("is restored");
@@ -79,11 +83,26 @@ struct ReplicaHost::Machine final : StateMachine {
     /// Checks a state that the library has declared fit for reading.
     void check_usable() {
         if (state.corrupt != 0) broken("a corrupt state is never used", who + " offers one");
+        check_complete(state);
         record.history.observe(who, view().incarnation, state.chain);
         if (!record.history.includes(state.chain, furthest)) {
             broken("a replica reports lost commands", who + " silently lacks some that it had");
         }
         furthest = state.chain;
+    }
+
+    void check_complete(const State& value) const {
+        for (auto at = value.skipped; at != 0; at = record.skips.at(at).first) {
+            if (!record.acknowledged.contains(record.skips.at(at).second)) continue;
+            broken("repair keeps acknowledged commands", who + " has a state that lacks one");
+        }
+    }
+    /// Some commands throw everywhere, and others succeed only at their submitter's first attempt.
+    bool has_shared_fault(std::string_view command, const CommandInfo& info) {
+        if (!host.injects_shared_faults) return false;
+        const bool is_first =
+            info.sender == view().member && record.attempted.emplace(command).second;
+        return state.chain % 32 == 0 || (state.chain % 32 == 1 && !is_first);
     }
 
     /// The size varies, so that some uploads take several chunks.
@@ -259,6 +278,7 @@ void ReplicaHost::check_outcome(const RequestDone& tagged, const Pending& reques
     machine.history.acknowledge(in, done.index, io::tagged_member(tagged), request.command);
     if (!done.error) {
         ++succeeded;
+        machine.acknowledged.insert(request.command);
         return machine.history.check_reply(local.who, in, done.index,
                                            std::strtoull(done.data.str().c_str(), nullptr, 10));
     }

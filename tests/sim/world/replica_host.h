@@ -21,9 +21,13 @@ struct MachineRecord {
     std::string name;
     ReplicatedOptions options;
     ReplicasAgree history;
-    bool tainted = false;                  ///< true once a fault has changed a replica's state
-    bool had_faults = false;               ///< true once any fault has been injected
-    std::set<std::string> threw_for = {};  ///< the commands for which apply() has thrown
+    bool tainted = false;                     ///< true once a fault has changed a replica's state
+    bool had_faults = false;                  ///< true once any fault has been injected
+    std::set<std::string> threw_for = {};     ///< the commands for which apply() has thrown
+    std::set<std::string> acknowledged = {};  ///< the commands whose submitters got a reply
+    std::set<std::string> attempted = {};     ///< the commands that their submitters have applied
+    /// For each value of State::skipped, the previous value and the command that was skipped.
+    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> skips = {};
 };
 
 class ReplicaHost {
@@ -32,9 +36,9 @@ public:
         ReplicasAgree::Hash chain = 0;
         /// Injected faults change only this field, so that `chain` can be checked in every seed.
         std::uint64_t taint = 0;
-        /// Nonzero if an exception has left a state that must never be used: apply() threw for
-        /// another member's command, or restore() threw.
-        std::uint64_t corrupt = 0;
+        std::uint64_t corrupt = 0;  ///< nonzero if restore() threw
+        /// Identifies the commands whose effect this state lacks, because apply() threw.
+        std::uint64_t skipped = 0;
         bool operator==(const State&) const = default;
     };
 
@@ -58,6 +62,8 @@ public:
     bool is_idle() const { return requests_.empty(); }
 
     bool injects_faults = false;
+    /// If true, apply() throws for the same commands on all such hosts.
+    bool injects_shared_faults = false;
     /// If true, a retry is likely to reach the log while the first attempt is still uncommitted.
     bool retries_promptly = false;
     std::size_t succeeded = 0;        ///< the number of requests without an error

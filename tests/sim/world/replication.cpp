@@ -19,6 +19,7 @@ Replication::Replication(World& world, std::uint64_t seed)
     request_gap_ = random_.between(200ms, 1500ms);
     publish_gap_ = random_.between(10ms, 500ms);
     injects_faults_ = random_.one_in(3);
+    injects_shared_faults_ = injects_faults_ && seed % 2 == 0;
     retries_promptly_ = seed % 3 == 0;
 }
 
@@ -31,6 +32,7 @@ void Replication::begin(Process& process) {
     auto& host = hosts_[process.life];
     host = std::make_unique<ReplicaHost>(world_, process, random_.next());
     host->injects_faults = injects_faults_ && process.node == 0 && !calm_;
+    host->injects_shared_faults = injects_shared_faults_ && !calm_;
     host->retries_promptly = retries_promptly_;
     if (random_.one_in(5)) return;  // This process only stores the machines.
     for (MachineRecord& machine : machines_) {
@@ -86,7 +88,8 @@ bool Replication::take(Process& process, const Event& event) {
 
 void Replication::calm_down() {
     calm_ = true;
-    for (const auto& [life, host] : hosts_) host->injects_faults = false;
+    for (const auto& [life, host] : hosts_)
+        host->injects_faults = host->injects_shared_faults = false;
 }
 
 void Replication::converge(const std::function<void()>& settle) {
@@ -109,8 +112,6 @@ void Replication::converge(const std::function<void()>& settle) {
 std::optional<std::string> Replication::what_is_missing() {
     std::erase_if(final_round_, [&](const auto& entry) { return !world_.find(entry.first); });
     std::optional<std::string> missing;
-    const auto running = std::ranges::count_if(
-        hosts_, [&](const auto& entry) { return world_.find(entry.first) != nullptr; });
     for (const auto& [life, host] : hosts_) {
         Process* const process = world_.find(life);
         if (process == nullptr) continue;
@@ -126,11 +127,7 @@ std::optional<std::string> Replication::what_is_missing() {
         }
         round->second = host->succeeded;
         for (MachineRecord& machine : machines_) {
-            // After an exception for another member's command, only a second replica can confirm
-            // the state. Without one, the user must recreate the replica.
-            const bool is_stranded = running == 1 && !machine.threw_for.empty() &&
-                                     host->is_open(machine) && host->replica(machine).fault();
-            if (!host->is_open(machine) || is_stranded) host->open(machine);
+            if (!host->is_open(machine)) host->open(machine);
             host->sync(machine);
             host->submit(machine);
         }

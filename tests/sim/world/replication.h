@@ -45,6 +45,7 @@ private:
     Nanos publish_gap_{};
     bool injects_faults_ = false;  ///< into the replicas of node 0
     bool calm_ = false;
+    bool injects_shared_faults_ = false;
     bool retries_promptly_ = false;
     /// For each host, the value of ReplicaHost::succeeded before its last round of final requests.
     std::map<Life, std::size_t> final_round_;

@@ -233,6 +233,55 @@ TEST_F(UserMachineStorage, ReadsTheSnapshotSampleOfLevel4) {
     EXPECT_EQ(checkpoint().reports.at(1).checksum, 3u);
 }
 
+TEST_F(UserMachineStorage, PrefersANewerVersionOnlyFromLevel5) {
+    const SnapshotReport newer{.replica = {}, .checksum = 9, .version = 2};
+    EXPECT_EQ(chosen_from({with(1), with(1), newer}), 1u);
+    group.apply(RaiseLevel{level_of_machine_versions});
+    EXPECT_EQ(chosen_from({with(1), with(1), newer}), 3u);
+}
+
+TEST_F(UserMachineStorage, RemovesAMachineOnlyFromLevel5AndIgnoresItsLateSteps) {
+    EXPECT_EQ(submit("table", "")->code, ErrorCode::bad_argument);
+    group.apply(RaiseLevel{level_of_machine_versions});
+    const ControlMachine late{member(2), "table", CheckpointStep::attach, checkpoint().id};
+    EXPECT_FALSE(submit("table", ""));
+    group.apply(late);
+    EXPECT_TRUE(group.machine.user_machines().all().empty());
+}
+
+TEST_F(UserMachineStorage, ReadsTheSamplesOfLevel5) {
+    group.apply(RaiseLevel{level_of_machine_versions});
+    step(1, CheckpointStep::open);
+    const ReplicaNote note{member(1), 7, true, true, 48, "disk full"};
+    const SnapshotReport sample{.replica = member(1), .version = 7, .own_replies = 99};
+    const ControlMachine annotation{.from = member(1),
+                                    .machine = "table",
+                                    .step = CheckpointStep::abandon,
+                                    .note = note,
+                                    .waived = {2}};
+    const std::vector<Command> samples{
+        annotation,
+        ControlMachine{member(1), "table", CheckpointStep::report, checkpoint().id, sample},
+        message("a", "kept"), message("a", "removed"), message("removed", "")};
+    std::vector<std::string> written;
+    for (const Command& command : samples) written.push_back(encode(command).str());
+    for (const std::string& bytes : kept_bytes("5/machine_commands.txt", written)) {
+        group.machine.apply(++group.index, Payload(bytes));
+    }
+    const auto snapshots = kept_bytes("5/machine_snapshot.txt", {group.machine.serialize().str()});
+    const auto restored = StateMachine::restore(Payload(snapshots.at(0)));
+    ASSERT_TRUE(restored);
+    for (const StateMachine& state : {group.machine, *restored}) {
+        ASSERT_EQ(state.user_machines().all().size(), 2u);
+        EXPECT_EQ(state.user_machines().find("kept")->control->created_at, group.index - 2);
+        const UserMachine::Control& control = *state.user_machines().find("table")->control;
+        EXPECT_EQ(control.notes, std::vector{note});
+        EXPECT_EQ(control.waived, annotation.waived);
+        EXPECT_EQ(control.checkpoint.reports, std::vector{sample});
+        EXPECT_EQ(control.before_checkpoint.submitter, 7u);
+    }
+}
+
 TEST_F(UserMachineStorage, KeepsIndexesIncreasingInTheNextIncarnation) {
     fill_every_section();
     const std::uint64_t last = group.index;

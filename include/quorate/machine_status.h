@@ -1,0 +1,33 @@
+// Describes a group's replicated state machines (state_machine.h) for monitoring. Group::metrics(),
+// Inspector::status() and inspect_data() return these values. A witness knows no machines.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "quorate/id.h"
+
+namespace [[gnu::visibility("default")]] quorate {
+
+/// The condition of one replica, as its member last announced it. Quorate 0.1.0 announces nothing.
+struct ReplicaStatus {
+    MemberId id;
+    std::string name;           ///< the member's name
+    std::uint32_t version = 0;  ///< ReplicatedOptions::version
+    bool current = false;       ///< true if the replica has a valid state and keeps up
+    /// The size of the commands that the replica has yet to apply; 0 unless it is over 2 s behind.
+    std::uint64_t lag_bytes = 0;
+    std::string problem = {};  ///< empty if there is none
+};
+
+/// The stored size and the replicas of one state machine.
+struct MachineStatus {
+    std::string name;
+    std::uint64_t snapshot_bytes = 0;
+    std::uint64_t command_bytes = 0;        ///< the size of the commands since the snapshot
+    std::uint64_t command_limit_bytes = 0;  ///< the size at which further commands are rejected
+    std::vector<ReplicaStatus> replicas = {};
+};
+
+}  // namespace quorate

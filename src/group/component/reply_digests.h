@@ -1,0 +1,46 @@
+// Sums up a replica's replies since the stored snapshot, per submitter. If two replicas differ in
+// state and in the digest for one of them, the other contradicts a reply that a user has received.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "consensus/machine_commands.h"
+
+namespace quorate::group {
+
+/// Returns the SipHash-2-4 of `bytes`, with `key` as the first half of the key.
+std::uint64_t keyed_checksum(std::string_view bytes, std::uint64_t key = 0);
+
+class ReplyDigests {
+public:
+    using Sums = std::map<MemberId, std::uint64_t>;
+
+    ReplyDigests() = default;
+    explicit ReplyDigests(MemberId own) : own_(own) {}
+
+    void add(const consensus::CommandRecord& command, std::string_view reply);
+    /// Records that the replica is at `checkpoint`, and returns the digests.
+    const Sums& mark(std::uint64_t checkpoint);
+    /// Removes the replies before the last mark() if that checkpoint has produced `snapshot`.
+    void rebase(std::uint64_t snapshot);
+    /// Records that the replica has been restored from `snapshot`.
+    void restart(std::uint64_t snapshot);
+    /// Returns this member's digest. Returns 0 if it has no commands, or if a replay gave other
+    /// replies: keeping the commands would then not preserve the acknowledged results.
+    std::uint64_t claim() const;
+
+private:
+    MemberId own_;
+    Sums sums_;
+    std::uint64_t snapshot_ = 0;  ///< the snapshot at which `sums_` start
+    Sums marked_sums_;
+    std::uint64_t marked_ = 0;
+    /// This member's last command, and its digest after the first application of that command.
+    std::uint64_t last_own_ = 0;
+    std::uint64_t first_sum_ = 0;
+    bool is_reproducible_ = true;
+};
+
+}  // namespace quorate::group

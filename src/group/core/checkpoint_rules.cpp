@@ -1,0 +1,61 @@
+#include "group/core/checkpoint_rules.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+
+namespace {
+
+bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& other) {
+    if (!other.has_snapshot || other.checksum == own.report.checksum ||
+        other.version < own.report.version || other.failures != own.report.failures) {
+        return false;
+    }
+    if (own.inert && own.report.state_bytes == 0) return !own.reply_digests.empty();
+    const auto digest = own.reply_digests.find(other.replica);
+    return other.own_replies != 0 && digest != own.reply_digests.end() &&
+           digest->second != other.own_replies;
+}
+
+}  // namespace
+
+bool is_urgent(const consensus::UserMachine& machine) {
+    return machine.commands.size() > machine.command_limit() / 4 * 3;
+}
+
+bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control) {
+    return own.downgraded || own.report.version < control.before_checkpoint.submitter;
+}
+
+std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
+                                        const consensus::Checkpoint& checkpoint) {
+    if (!own.report.has_snapshot) return own.dispute;
+    std::size_t agreeing = 0;
+    for (const consensus::SnapshotReport& other : checkpoint.reports) {
+        if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
+        if (other.checksum == own.report.checksum) ++agreeing;
+    }
+    // The claimant's absence settles nothing. After a restart it may have another id, so the
+    // agreement of as many replicas as before counts too.
+    if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
+    const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
+    return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
+}
+
+bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
+    // A conversion between versions cannot be verified, so keep its source while an older replica
+    // uses it. That must not block the group after an exception, or at the commands' limit.
+    const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
+        const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
+        return other.version < own.report.version &&
+               other.version >=
+                   std::max(control.snapshot_report.version, control.required_version()) &&
+               (report == nullptr || report->checksum != own.report.checksum);
+    };
+    return own.report.failures > 0 || machine.commands.size() > machine.command_limit() / 2 ||
+           std::ranges::none_of(control.notes, needs_stored_snapshot);
+}
+
+}  // namespace quorate::group

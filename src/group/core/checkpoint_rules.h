@@ -1,0 +1,29 @@
+// The checks that keep a checkpoint from destroying the last copy of an acknowledged command
+// (docs/internals/protocol.md, User state machines). Each replica applies them to its own snapshot,
+// and then abstains or declines to upload, so they need no support from the other members.
+//
+// Pure functions. `own` is this replica's snapshot for the machine's latest checkpoint.
+#pragma once
+
+#include <optional>
+
+#include "io/machine_exchange.h"
+
+namespace quorate::group {
+
+/// Returns whether the stored commands are so close to their limit that a checkpoint must not wait.
+bool is_urgent(const consensus::UserMachine& machine);
+
+/// Returns whether `own` would replace commands or a snapshot that only a newer version may
+/// replace.
+bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control);
+
+/// Returns evidence that `own` lacks the effect of an acknowledged command, or nullopt if there is
+/// none. The checkpoint must have been decided.
+std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
+                                        const consensus::Checkpoint& checkpoint);
+
+/// Returns whether `own`, which the checkpoint has chosen, may replace the stored data.
+bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine);
+
+}  // namespace quorate::group

@@ -1,0 +1,152 @@
+#include "group/log/replica_reporter.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::group {
+
+namespace {
+
+constexpr Nanos replica_lag_limit = std::chrono::seconds(2);
+constexpr std::string_view stalled_replica =
+    "stalled: committed commands have been waiting for over 2 s; check that the component calls "
+    "dispatch()";
+/// A repair takes milliseconds, so monitoring would otherwise never see a divergence.
+constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
+constexpr std::string_view repaired_replica =
+    "diverged from the other replicas within the last minute, and was restored";
+constexpr std::size_t max_waivers_per_entry = 8192;
+
+/// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.
+std::string printable_problem(std::string_view text) {
+    std::string problem(text.substr(0, consensus::ReplicaNote::max_problem_bytes));
+    if (base::count_printable(problem)) return problem;
+    std::ranges::replace_if(
+        problem, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+    return problem;
+}
+
+}  // namespace
+
+void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
+    if (!context_.joined || !group_.leader()) return;
+    for (const io::LocalReplica& replica : replicas) {
+        Tracked& tracked = tracked_[replica.name];
+        if (tracked.signals != replica.signals) {
+            tracked = {};
+            tracked.signals = replica.signals;
+            tracked.note = {context_.self, replica.version};
+            withdrawal_due_ = base::long_ago;
+        }
+        log_errors(replica, tracked);
+        const auto* const machine = group_.machine->user_machines().find(replica.name);
+        if (machine == nullptr || replica.signals->removed) continue;
+        if (replica.member == context_.self) propose_waivers(replica, *machine->control, tracked);
+        if (replica.closed) continue;
+        update_note(replica, *machine, tracked);
+        const consensus::ReplicaNote* const known = machine->control->note_of(context_.self);
+        if ((known != nullptr && *known == tracked.note) || !take_attempt(tracked.note_due))
+            continue;
+        consensus::ControlMachine command = annotation(replica.name);
+        command.note = tracked.note;
+        propose_(std::move(command));
+    }
+    if (tracked_.size() > replicas.size() || take_attempt(withdrawal_due_))
+        withdraw_notes(replicas);
+}
+
+void ReplicaReporter::warn(const std::string& text) const {
+    if (!context_.logs(LogModule::group, LogLevel::warning)) return;
+    context_.log(LogModule::group, LogLevel::warning, text);
+}
+
+void ReplicaReporter::log_errors(const io::LocalReplica& replica, Tracked& tracked) {
+    if (replica.errors == tracked.logged_errors || !take_attempt(tracked.log_due)) return;
+    tracked.logged_errors = replica.errors;
+    warn(printable_problem(replica.last_error->message));
+    if (replica.last_error->code == ErrorCode::diverged) {
+        tracked.diverged_until = context_.now() + divergence_shown_for;
+    }
+}
+
+void ReplicaReporter::update_note(const io::LocalReplica& replica,
+                                  const consensus::UserMachine& machine, Tracked& tracked) {
+    consensus::ReplicaNote& note = tracked.note;
+    const bool follows = replica.member == context_.self;
+    const std::uint64_t cursor =
+        follows ? replica.signals->cursor.load(std::memory_order_relaxed) : 0;
+    const std::uint64_t end = machine.commands.end();
+    if (cursor >= tracked.target || context_.now() >= tracked.target_due) {
+        note.cursor = cursor < tracked.target ? std::optional(cursor) : std::nullopt;
+        tracked.target = end;
+        tracked.target_due = context_.now() + replica_lag_limit;
+    }
+    if (follows && replica.restoring) tracked.restored_at = end;
+    const bool restoring =
+        follows && (replica.restoring || (replica.valid && cursor < tracked.restored_at));
+    if (restoring && !note.restoring) tracked.note_due = base::long_ago;
+    note.restoring = restoring;
+    note.current = follows && replica.ready && !note.cursor;
+    note.version =
+        replica.version != 0 && supports_machine_versions(group_, peers_) ? replica.version : 0;
+
+    std::string_view problem = replica.problem;
+    if (problem.empty() && note.cursor) {
+        problem = restoring ? "restoring the state has taken over 2 s" : stalled_replica;
+    }
+    if (problem.empty() && context_.now() < tracked.diverged_until) problem = repaired_replica;
+    if (problem == tracked.problem) return;
+    tracked.problem = problem;
+    note.problem = printable_problem(problem);
+    if (problem == stalled_replica) {
+        warn("state machine \"" + replica.name + "\": " + note.problem);
+    }
+}
+
+/// Each proposal starts at the first missing waiver, so the last one implies all others.
+void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
+                                      const consensus::UserMachine::Control& control,
+                                      Tracked& tracked) {
+    const auto is_missing = [&](std::uint64_t index) {
+        return index >= control.snapshot_id && !std::ranges::binary_search(control.waived, index);
+    };
+    if (replica.waived.empty() || !is_missing(replica.waived.back())) return;
+    if (!take_attempt(tracked.waivers_due) && tracked.last_waived == replica.waived.back()) return;
+    tracked.last_waived = replica.waived.back();
+    consensus::ControlMachine command = annotation(replica.name);
+    for (const std::uint64_t index : replica.waived) {
+        if (is_missing(index)) command.waived.push_back(index);
+        if (command.waived.size() == max_waivers_per_entry) break;
+    }
+    propose_(std::move(command));
+}
+
+void ReplicaReporter::withdraw_notes(std::span<const io::LocalReplica> replicas) {
+    const auto find = [&](std::string_view name) {
+        return std::ranges::find(replicas, name, &io::LocalReplica::name);
+    };
+    std::erase_if(tracked_, [&](const auto& entry) { return find(entry.first) == replicas.end(); });
+    for (const consensus::UserMachine& machine : group_.machine->user_machines().all()) {
+        if (machine.control->note_of(context_.self) == nullptr) continue;
+        const auto replica = find(machine.name());
+        if (replica != replicas.end() && !replica->closed) continue;
+        consensus::ControlMachine command = annotation(machine.name());
+        command.closed = true;
+        propose_(std::move(command));
+    }
+}
+
+consensus::ControlMachine ReplicaReporter::annotation(std::string_view machine) const {
+    return {context_.self, std::string(machine), consensus::ControlMachine::Step::abandon};
+}
+
+bool ReplicaReporter::take_attempt(Nanos& due) const {
+    if (context_.now() < due) return false;
+    due = context_.now() + context_.timing().election_max;
+    return true;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,64 @@
+// Announces the condition and the waivers of this member's replicas through annotations
+// (docs/internals/protocol.md, User state machines), and logs their problems.
+//
+// Like CheckpointDriver, it repeats a proposal until the replicated state reflects it. A replica
+// that keeps up causes no proposals. Lives as long as an incarnation.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "group/log/checkpoint_driver.h"
+
+namespace quorate::group {
+
+class ReplicaReporter {
+public:
+    ReplicaReporter(Context& context, const GroupState& group, const Peers& peers,
+                    CheckpointDriver::Propose propose)
+        : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
+
+    /// Also call it before handling the component's requests, so that a replica's version precedes
+    /// its commands, and its waivers precede the member's Leave.
+    void on_turn(std::span<const io::LocalReplica> replicas);
+
+private:
+    struct Tracked {
+        std::shared_ptr<const io::ReplicaSignals> signals;
+        consensus::ReplicaNote note;  ///< the note that the group should have
+        std::string problem;          ///< note.problem before it was made printable
+        Nanos note_due = base::long_ago;
+        std::uint64_t last_waived = 0;  ///< the last index in the last proposal of waivers
+        Nanos waivers_due = base::long_ago;
+        std::uint64_t restored_at = 0;  ///< the end of the commands when restore() returned
+        /// The replica lags if it has not reached the offset `target` at the time `target_due`.
+        std::uint64_t target = 0;
+        Nanos target_due = base::long_ago;
+        std::uint64_t logged_errors = 0;
+        Nanos log_due = base::long_ago;
+        Nanos diverged_until = base::long_ago;
+    };
+
+    void warn(const std::string& text) const;
+    void log_errors(const io::LocalReplica& replica, Tracked& tracked);
+    void update_note(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                     Tracked& tracked);
+    void propose_waivers(const io::LocalReplica& replica,
+                         const consensus::UserMachine::Control& control, Tracked& tracked);
+    void withdraw_notes(std::span<const io::LocalReplica> replicas);
+    consensus::ControlMachine annotation(std::string_view machine) const;
+    /// Returns whether the time `due` has come, and if so, sets it to that of the next attempt.
+    bool take_attempt(Nanos& due) const;
+
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    const CheckpointDriver::Propose propose_;
+    std::map<std::string, Tracked> tracked_;
+    Nanos withdrawal_due_ = base::never;  ///< never until this member has had a replica
+};
+
+}  // namespace quorate::group

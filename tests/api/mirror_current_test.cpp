@@ -1,0 +1,65 @@
+// Mirror::is_current() in restarts, failovers and program updates.
+#include <array>
+
+#include "table_group.h"
+
+namespace quorate::testing {
+namespace {
+
+class MirrorCurrent : public ::testing::Test {
+protected:
+    MirrorCurrent() {
+        plant.start_all();
+        plant.cluster.elect(plant.host(0));
+        active.emplace(plant.group(0), "pid", block.size());
+    }
+    bool becomes_current(const Mirror& mirror) {
+        return plant.await([&] { return mirror.is_current(); });
+    }
+
+    TableGroup plant{3};
+    const std::array<std::byte, 16> block{};
+    std::optional<Mirror> active;
+};
+
+TEST_F(MirrorCurrent, LearnsThatNoBlockExistsFromMembersWithoutAMirror) {
+    EXPECT_FALSE(active->is_current());
+    ASSERT_TRUE(becomes_current(*active));
+    EXPECT_FALSE(active->info());
+    plant.host(0).leave_group(plant.group(0));
+    EXPECT_TRUE(plant.await([&] { return !active->is_current(); }));
+}
+
+TEST_F(MirrorCurrent, ALeaderThatOpensItsMirrorLateWaitsForTheStandbysBlock) {
+    ASSERT_TRUE(active->publish(block));
+    plant.cluster.elect(plant.host(1));
+    const Mirror late(plant.group(1), "pid", block.size());
+    ASSERT_TRUE(becomes_current(late));
+    EXPECT_TRUE(late.info());
+}
+
+TEST_F(MirrorCurrent, IsNotCurrentWhileTheNewestBlockExceedsItsCapacity) {
+    const Mirror small(plant.group(1), "pid", 8);
+    ASSERT_TRUE(active->publish(std::span(block).first(8)));
+    ASSERT_TRUE(becomes_current(small));
+    ASSERT_TRUE(active->publish(block));
+    plant.cluster.elect(plant.host(1));
+    EXPECT_FALSE(becomes_current(small));
+    ASSERT_TRUE(small.problem());
+}
+
+TEST_F(MirrorCurrent, ASilentLeaderDoesNotDelayTheTakeover) {
+    const Mirror first(plant.group(1), "pid", 16);
+    const Mirror second(plant.group(2), "pid", 16);
+    ASSERT_TRUE(active->publish(block));
+    ASSERT_TRUE(becomes_current(first) && becomes_current(second));
+    plant.cluster.isolate(plant.host(0));
+    ASSERT_TRUE(plant.await(
+        [&] { return plant.group(1).fencing_token() || plant.group(2).fencing_token(); }));
+    const Duration elected = plant.cluster.now();
+    ASSERT_TRUE(becomes_current(plant.group(1).fencing_token() ? first : second));
+    EXPECT_LT(plant.cluster.now() - elected, 5ms);
+}
+
+}  // namespace
+}  // namespace quorate::testing

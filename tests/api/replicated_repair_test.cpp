@@ -1,0 +1,220 @@
+// Automatic repair never destroys the last copy of an acknowledged command.
+#include <stdexcept>
+#include <utility>
+
+#include "table_group.h"
+
+namespace quorate::testing {
+namespace {
+
+class ReplicatedRepair : public ::testing::Test {
+protected:
+    static void reject_pumps(std::string_view command) {
+        if (command.starts_with("pumps")) throw std::runtime_error("disk full");
+    }
+    /// Runs for several checkpoints, each of which could store a wrong snapshot.
+    void pass_checkpoints() { plant.cluster.run_for(20s); }
+    void start(const ReplicatedOptions& options = {}) {
+        plant.start_replicas(options);
+        ASSERT_TRUE(plant.submit(0, "valves 1").ok());
+        pass_checkpoints();
+    }
+    /// Lets member 0 acknowledge a command before the others apply it.
+    void acknowledge_alone(const std::string& command) {
+        for (const std::size_t i : {1, 2}) plant.cluster.hang(plant.host(i));
+        ASSERT_TRUE(plant.submit(0, command).ok());
+        plant.cluster.hang(plant.host(0));
+        for (const std::size_t i : {1, 2}) plant.cluster.resume(plant.host(i));
+    }
+    void expect_in_doubt(std::size_t i, const std::string& reason) {
+        EXPECT_FALSE(plant[i].replicated.is_current());
+        const std::string problem = plant[i].replicated.problem().value_or(Error{}).message;
+        EXPECT_NE(problem.find(reason), std::string::npos) << problem;
+    }
+    void expect_pumps(std::int64_t sum) {
+        pass_checkpoints();
+        ASSERT_TRUE(plant.await_agreement());
+        EXPECT_EQ(plant[1].table.sum("pumps"), sum);
+        EXPECT_FALSE(plant[1].replicated.problem());
+        EXPECT_EQ(plant.group(1).metrics().machines.at(0).command_bytes, 0u);
+    }
+    void replace_all(const ReplicatedOptions& options = {}) {
+        for (std::size_t i = 0; i < 3; ++i) plant.add_replica(i, options);
+    }
+
+    TableGroup plant{3};
+};
+
+TEST_F(ReplicatedRepair, FollowersThatThrowOnceDoNotOutvoteABusySubmitter) {
+    start();
+    for (const std::size_t i : {1, 2}) {
+        plant[i].table.before_apply = [first = true](std::string_view command) mutable {
+            if (std::exchange(first, false)) reject_pumps(command);
+        };
+    }
+    acknowledge_alone("pumps 11");
+    pass_checkpoints();
+    EXPECT_TRUE(plant[1].replicated.is_current());
+    plant.cluster.resume(plant.host(0));
+    expect_pumps(11);
+}
+
+TEST_F(ReplicatedRepair, FollowersKeepADepartedSubmittersCommandUntilTheyCanApplyIt) {
+    start();
+    for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
+    acknowledge_alone("pumps 11");
+    plant.stop(0);
+    pass_checkpoints();
+    expect_in_doubt(1, "disk full");
+    for (const std::size_t i : {1, 2}) plant[i].table.before_apply = nullptr;
+    expect_pumps(11);
+}
+
+TEST_F(ReplicatedRepair, AProgramThatThrowsOnAcknowledgedCommandsKeepsThem) {
+    plant.start_replicas();
+    plant.submit_many(0, "pumps 1", 20);
+    replace_all();
+    for (std::size_t i = 0; i < 3; ++i) plant[i].table.before_apply = reject_pumps;
+    pass_checkpoints();
+    expect_in_doubt(0, "apply() threw");
+    replace_all();
+    expect_pumps(20);
+}
+
+TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsSubmitterExits) {
+    start();
+    for (std::size_t i = 0; i < 3; ++i) plant[i].table.before_apply = reject_pumps;
+    plant.cluster.elect(plant.host(1));
+    ASSERT_FALSE(plant.group(0).await(plant[0].replicated.submit("pumps 1")));
+    plant.stop(0);
+    expect_pumps(0);
+}
+
+TEST_F(ReplicatedRepair, ALossyRestoreDoesNotOverwriteTheSnapshot) {
+    start();
+    ASSERT_TRUE(plant.submit(0, "pumps 50").ok());
+    pass_checkpoints();
+    for (const std::size_t i : {1, 2}) plant.add_replica(i).table.unknown_keys = {"pumps"};
+    ASSERT_TRUE(plant.submit(0, "valves 1").ok());
+    pass_checkpoints();
+    expect_in_doubt(1, "differs from the snapshot");
+    replace_all();
+    expect_pumps(50);
+}
+
+TEST_F(ReplicatedRepair, ALossyConversionDoesNotOverwriteTheSnapshotOfAnOlderReplica) {
+    start();
+    ASSERT_TRUE(plant.submit(0, "pumps 50").ok());
+    pass_checkpoints();
+    for (const std::size_t i : {1, 2})
+        plant.add_replica(i, {.version = 2}).table.unknown_keys = {"pumps"};
+    ASSERT_TRUE(plant.submit(0, "valves 1").ok());
+    pass_checkpoints();
+    plant.cluster.hang(plant.host(0));
+    pass_checkpoints();
+    plant.cluster.resume(plant.host(0));
+    replace_all();
+    expect_pumps(50);
+}
+
+TEST_F(ReplicatedRepair, EmptyMachinesDoNotOutvoteTheHolderOfTheState) {
+    for (const Role role : {Role::observer, Role::member}) {
+        TableGroup mixed(3);
+        if (role == Role::observer) mixed.spec.size = 1;
+        mixed.adjust = [role](CoordinatorOptions& options) {
+            if (options.component != "host-0") options.role = role;
+        };
+        for (std::size_t i = 0; i < 3; ++i) mixed.start(i);
+        mixed.add_replica(0);
+        for (const std::size_t i : {1, 2}) mixed.add_replica(i).table.unknown_keys = {"pumps"};
+        ASSERT_TRUE(mixed.await_agreement());
+        for (const std::size_t i : {1, 2}) {
+            mixed.submit_many(i, "pumps 1", 10);
+            mixed.cluster.run_for(20s);
+        }
+        EXPECT_FALSE(mixed[1].replicated.is_current());
+        mixed.add_replica(0);
+        ASSERT_TRUE(mixed.await([&] { return mixed[0].replicated.is_current(); }));
+        EXPECT_EQ(mixed[0].table.sum("pumps"), 20);
+    }
+}
+
+TEST_F(ReplicatedRepair, ReplicasThatIgnoreACommandDoNotOutvoteItsSubmitter) {
+    start();
+    for (const std::size_t i : {1, 2}) plant[i].table.unknown_keys = {"pumps"};
+    ASSERT_EQ(plant.submit(0, "pumps 11").data.view(), "11");
+    pass_checkpoints();
+    EXPECT_EQ(plant[0].table.sum("pumps"), 11);
+    plant.remove_replica(0);
+    pass_checkpoints();
+    expect_in_doubt(1, "lacks the result of a command");
+    replace_all();
+    expect_pumps(11);
+}
+
+TEST_F(ReplicatedRepair, ASubmitterWithIrreproducibleRepliesIsRestoredFromTheMajority) {
+    start();
+    plant[0].table.before_apply = [&, noise = 0](std::string_view) mutable {
+        plant[0].table.sums["pumps"] += ++noise;
+    };
+    ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
+    expect_pumps(1);
+    EXPECT_TRUE(plant[0].has_error(ErrorCode::diverged));
+    EXPECT_EQ(plant[1].changes, std::vector{true});
+}
+
+TEST_F(ReplicatedRepair, OlderReplicasDoNotOverruleAnAbsentNewerOne) {
+    start({.version = 1});
+    for (const std::size_t i : {1, 2}) plant[i].table.unknown_keys = {"pumps"};
+    plant.add_replica(0, {.version = 2});
+    acknowledge_alone("pumps 11");
+    plant.stop(0);
+    pass_checkpoints();
+    EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "data of a newer version"));
+    for (const std::size_t i : {1, 2}) plant.add_replica(i, {.version = 2});
+    expect_pumps(11);
+}
+
+TEST_F(ReplicatedRepair, AnOlderProgramReplacesNeitherNewerCommandsNorANewerSnapshot) {
+    plant.start_replicas({.version = 2});
+    ASSERT_TRUE(plant.await([&] { return plant[0].replicated.common_version() == 2; }));
+    plant.submit_many(0, "pumps 1", 20);
+    for (const bool has_snapshot : {false, true}) {
+        replace_all({.version = 1});
+        for (std::size_t i = 0; i < 3; ++i) plant[i].table.unknown_keys = {"pumps"};
+        pass_checkpoints();
+        if (!has_snapshot) expect_in_doubt(0, "need version 2");
+        EXPECT_EQ(plant.submit(0, "valves 1").ok(), has_snapshot);
+        pass_checkpoints();
+        replace_all({.version = 2});
+        expect_pumps(20);
+    }
+}
+
+TEST_F(ReplicatedRepair, ARollingUpdateChangesTheFormatAndThenTheCommonVersion) {
+    start({.version = 1});
+    for (std::size_t i = 0; i < 3; ++i) {
+        EXPECT_EQ(plant[0].replicated.common_version(), 1u);
+        plant.add_replica(i, {.version = 2}).table.padding = 3;
+        for (std::size_t k = 0; k < 3; ++k) ASSERT_TRUE(plant.submit(k, "pumps 1").ok());
+        pass_checkpoints();
+        for (std::size_t k = 0; k < 3; ++k) {
+            EXPECT_TRUE(plant[k].replicated.is_current());
+            EXPECT_TRUE(plant[k].errors.empty()) << plant[k].errors.front().message;
+        }
+    }
+    EXPECT_EQ(plant[0].replicated.common_version(), 2u);
+    expect_pumps(9);
+}
+
+TEST_F(ReplicatedRepair, UncomparedReplicasStartFromTheSameState) {
+    plant.start_all();
+    replace_all({.compare_snapshots = false});
+    plant[0].table.sums["pumps"] = 100;
+    ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
+    ASSERT_TRUE(plant.await_agreement());
+    EXPECT_TRUE(plant[0].has_error(ErrorCode::diverged) || plant[1].has_error(ErrorCode::diverged));
+}
+
+}  // namespace
+}  // namespace quorate::testing
