@@ -318,16 +318,25 @@ class Coordinator(_Closing):
         spec, dispatcher = _with(GroupSpec, spec, agreed), self._dispatcher
         with contextlib.nullcontext() if self.get_group(type, instance) else dispatcher.joining():
             made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
-            made._set_up(self, f"{type}.{instance}", options)
-            joined = self._groups.setdefault(made._name, made)
-            if joined is made:
-                joined.on_refused(None)
-                joined.on_left(None)
+            joined = self._register(made, f"{type}.{instance}", options)
             joined._events.received_left, joined._outcomes.refusal = False, None
             if options.component_timeout:
                 # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
                 dispatcher.longest_sleep = min(dispatcher.longest_sleep, options.component_timeout / 4)
         return joined
+
+    def prepare_group(self, type: str, instance: str) -> Group:
+        """Returns the Group that join_group() will return, without joining it, so that handlers can be set first."""
+        return self._register(_native.Coordinator_prepare_group(self, type, instance), f"{type}.{instance}", self._member)
+
+    def _register(self, made: Group, name: str, options: MemberOptions) -> Group:
+        """Returns the only Group object for `name`, which is `made` if there was none."""
+        made._set_up(self, name, options)
+        group = self._groups.setdefault(name, made)
+        if group is made:
+            group.on_refused(None)
+            group.on_left(None)
+        return group
 
     def leave_group(self, group: Group) -> Request:
         return _leave(lambda: _native.Coordinator_leave_group(self, group), group)

@@ -133,6 +133,19 @@ struct Leave {
     low @1 :UInt64;
   }
   reason @2 :Departure;
+  # How many unreplicated messages the member has sent to each receiver in this run. These fields
+  # change no replicated state, so members below level 5 can ignore them.
+  run @3 :UInt64;
+  sent @4 :List(SentCount);
+}
+
+struct SentCount {
+  receiver :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  receiverRun @2 :UInt64;
+  messages @3 :UInt64;
 }
 
 struct OrderedMessage {

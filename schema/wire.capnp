@@ -422,6 +422,8 @@ struct Farewell {
   # If such departures cost a volatile group its quorum, the remaining members carry the registry
   # over to the next incarnation. Always false in a leaderless group.
   clean @1 :Bool;
+  # How many unreplicated messages the sender has sent to the receiver; 0 from a sender below level 5.
+  messages @2 :UInt64;
 }
 
 # ---- queries from non-members (quorate status, members, watch, elections) ----

@@ -31,7 +31,8 @@ OptionGroups member_options() {
         ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding the group); or witness (a Raft voter that stores no application data and never leads)");
     all.add("Leadership").add_options()
         ("priority", none(), "leadership priority, 0 to 255; the leader hands over to an up-to-date member with a higher priority (default: 0, or 1 for quorate run)")
-        ("component-timeout", text("0"), "give up leadership after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
+        ("drop-stale-leader-messages", po::bool_switch(), "drop unordered messages that arrive from a leader after it has been replaced")
+        ("component-timeout", text("0"), "give up leadership and locks after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
     all.add("Network and discovery").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
         ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: derived from --listen)")
@@ -157,6 +158,7 @@ void take_leadership(const Values& values, MemberOptions& member) {
     if (values.has("priority")) {
         member.priority = static_cast<std::uint8_t>(number_in(values, "priority", 0, 255));
     }
+    member.drop_stale_leader_messages = values.map["drop-stale-leader-messages"].as<bool>();
     member.component_timeout =
         std::chrono::milliseconds(number_in(values, "component-timeout", 0, 86'400'000));
 }

@@ -62,6 +62,7 @@ struct CoordinatorOptions {
     bool autoreply = MemberOptions{}.autoreply;
     Duration component_timeout = MemberOptions{}.component_timeout;
     bool keeps_lease = MemberOptions{}.keeps_lease;
+    bool drop_stale_leader_messages = MemberOptions{}.drop_stale_leader_messages;
 
     /// The same, as join_group() takes it.
     MemberOptions member() const;
@@ -107,7 +108,11 @@ public:
     /// host, the system looks it up first, which may take seconds when name servers don't answer;
     /// digits, an interface or * need no look-up. With `data_dir` the data is read from disk first:
     /// the more there is, the longer it takes. The reference stays valid as long as the coordinator
-    /// lives. A group that was left can be joined again; its handlers stay set.
+    /// lives. A group that was left can be joined again; its handlers, subscriptions and properties
+    /// stay set (docs/how-to/messages.md).
+    ///
+    /// Any thread may call it, and dispatch() does not wait for it. Set the handlers first, through
+    /// prepare_group(). The call must return before the coordinator is destroyed.
     ///
     /// Errors: bad_argument (a name, the spec or an option is unusable, or the group is joined
     /// already with another spec; the sentence says which), cannot_bind, left (it is being left:
@@ -119,6 +124,12 @@ public:
     /// The same with options for this group alone, for instance a listening port of its own.
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec, const MemberOptions& options);
+
+    /// Returns the Group that join_group() will return for this name, without joining it. The
+    /// component's thread can thus set its handlers before another thread joins. Until then, requests
+    /// fail with `left`. The first call for a name allocates memory and opens a file descriptor.
+    /// Errors: bad_argument (an invalid name), not_permitted (no file descriptors left).
+    JoinResult prepare_group(const std::string& type, const std::string& instance);
 
     /// The group if it was joined and has not been left, else null. Never blocks.
     Group* get_group(const std::string& type, const std::string& instance) const;

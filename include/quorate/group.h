@@ -165,6 +165,7 @@ public:
 
     /// To one member. If `to` is none: to the sender of the last direct message that was dispatched
     /// here. Done: handed to its link. Further error: unknown_member.
+    /// Beware that `ids[name]` on a map yields such a null id for an absent member: use find().
     Request send_to_member(MemberId to, Payload data, Completion done = {});
     Request send_to_member(MemberId to, std::string text, Completion done = {}) {
         return send_to_member(to, detail::for_request(std::move(text)), std::move(done));
@@ -223,12 +224,14 @@ public:
         return publish(topic, detail::for_request(bytes), std::move(done));
     }
     /// From now on this member gets the News whose topic begins with `topic`; empty: all.
+    /// The subscription also applies after this Group is left and joined again.
     Request subscribe(std::string topic, Completion done = {});
     Request unsubscribe(std::string topic, Completion done = {});  ///< takes a subscribe() back
 
     /// Shows a small value beside this member's name, as long as it is a member (in every incarnation). An empty value
     /// removes it. At most 16, names up to 64 bytes, values up to 1 KiB. All members, this one included, get MemberChanged
     /// when they know the new value. In a coordinated group it is agreed on.
+    /// The property is set again when this Group is left and joined again.
     Request set_property(std::string name, std::string value, Completion done = {});
 
     /// Asks all members that have a vote, this one included, about `topic` (up to 64 KiB). Done:

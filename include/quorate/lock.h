@@ -13,6 +13,9 @@
 // (docs/concepts/guarantees.md). Check held() immediately before you act, or change the registry in
 // a transaction that includes `held(lock)`.
 //
+// With MemberOptions::component_timeout, a hung component also loses the lock, or its position in
+// the queue. It queues again when it resumes.
+//
 // recipes/contenders.h lists a lock's holders and waiters. recipes/lock_within.h waits for a lock
 // with a timeout.
 //

@@ -62,8 +62,9 @@ enum class DropCause : std::uint8_t {
     rate_limited,       ///< more questions from outside than are answered
     several_parts,      ///< a ZeroMQ message of several parts, which no member sends
     link_full,          ///< outgoing: the link to a member was full, or its endpoint unusable
+    stale_leader,       ///< messages of a replaced leader (MemberOptions::drop_stale_leader_messages)
 };
-inline constexpr std::size_t drop_causes = 15;
+inline constexpr std::size_t drop_causes = 16;
 std::string_view to_string(DropCause cause);
 
 /// How late actions were done, and how many were missed.

@@ -169,6 +169,7 @@ struct MemberOptions {
     /// the lease up, hands leadership on, and takes no lease until the next call. Waiting inside of
     /// dispatch() counts as life. A component that polls a descriptor, or pulls its events, calls
     /// dispatch() that often all the same. At most 24 h; 0: never.
+    /// A hung component also loses its registry locks, and queues for them again when it resumes.
     Duration component_timeout = {};
     /// For a component that needs time to stop acting. No other member gets the lease before the last
     /// GroupStatus::lease_until, unless this component resigns or leaves. So LeaseChanged warns of a
@@ -181,6 +182,10 @@ struct MemberOptions {
     /// already holds is renewed until the component calls Group::resign(), and GroupStatus::successor names the
     /// waiting member. No new lease begins while there is a successor. Requires keeps_lease.
     bool waits_for_resign = false;
+    /// Drops a message that its sender sent as the leader if this member already knows of a later term. It covers
+    /// send(), send_to_member(), publish() and ask(), but neither answers nor ordered messages. Each dropped message
+    /// counts as DropCause::stale_leader, and causes no MessagesLost. Set it on the receivers.
+    bool drop_stale_leader_messages = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

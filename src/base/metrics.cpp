@@ -48,6 +48,8 @@ std::string_view to_string(DropCause cause) {
             return "several_parts";
         case DropCause::link_full:
             return "link_full";
+        case DropCause::stale_leader:
+            return "stale_leader";
     }
     return "unknown";
 }

@@ -38,6 +38,13 @@ struct Writer {
         auto leave = root.initLeave();
         write_id(leave.getMember(), command.member);
         leave.setReason(to_schema<schema_log::Departure>(command.reason));
+        leave.setRun(command.run);
+        auto sent = leave.initSent(static_cast<unsigned>(command.sent.size()));
+        for (unsigned i = 0; i < sent.size(); ++i) {
+            write_id(sent[i].getReceiver(), command.sent[i].receiver);
+            sent[i].setReceiverRun(command.sent[i].receiver_run);
+            sent[i].setMessages(command.sent[i].messages);
+        }
     }
     void operator()(const OrderedMessage& command) {
         auto ordered = root.initOrdered();
@@ -152,6 +159,7 @@ struct Writer {
 };
 
 struct Measure {
+    std::size_t operator()(const Leave& command) const { return 1 + 4 * command.sent.size(); }
     std::size_t operator()(const Join& command) const { return words_of(command.member); }
     std::size_t operator()(const OrderedMessage& command) const {
         return words_for(command.data.size());
@@ -191,6 +199,13 @@ const char* read(schema_log::MemberRecord::Reader reader, Join& command) {
 const char* read(schema_log::Leave::Reader reader, Leave& command) {
     command.member = read_id<MemberId>(reader.getMember());
     if (!command.member) return "missing member id in a Leave command";
+    command.run = reader.getRun();
+    const auto sent = reader.getSent();
+    if (sent.size() > StateMachine::max_roster) return "too many receivers in a Leave command";
+    for (const auto each : sent) {
+        command.sent.push_back(
+            {read_id<MemberId>(each.getReceiver()), each.getReceiverRun(), each.getMessages()});
+    }
     return read_enum(reader.getReason(), Departure::lost, command.reason)
                ? nullptr
                : "unknown reason in a Leave command";

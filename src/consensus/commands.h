@@ -56,10 +56,18 @@ bool is_property(const Property& property);
 struct Join {
     MemberRecord member;
 };
+/// The number of unreplicated messages that a member has sent to one run of a receiver.
+struct SentCount {
+    MemberId receiver;
+    std::uint64_t receiver_run = 0;
+    std::uint64_t messages = 0;
+};
 /// Leaves the roster: said by itself (left), or found out by the leader (lost). Frees no seat.
 struct Leave {
     MemberId member;
     Departure reason = Departure::left;
+    std::uint64_t run = 0;             ///< the run of `member` that `sent` refers to
+    std::vector<SentCount> sent = {};  ///< lets receivers detect the loss of the last messages
 };
 /// An ordered message.
 struct OrderedMessage {

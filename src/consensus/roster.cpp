@@ -82,7 +82,7 @@ void StateMachine::take(std::uint64_t index, const Leave& command, Effects& effe
         std::find_if(roster_.begin(), roster_.end(),
                      [&](const MemberRecord& member) { return member.id == command.member; });
     if (known == roster_.end()) return;
-    effects.push_back(RosterLeft{*known, command.reason});
+    effects.push_back(RosterLeft{*known, command.reason, command.run, command.sent});
     roster_.erase(known);
     end_session(index, command.member, command.reason);
     close_polls_without(index, command.member, effects);

@@ -110,6 +110,8 @@ struct RosterJoined {
 struct RosterLeft {
     MemberRecord member;
     Departure reason = Departure::left;
+    std::uint64_t run = 0;             ///< as in Leave
+    std::vector<SentCount> sent = {};  ///< as in Leave
 };
 struct RosterMoved {
     MemberRecord member;

@@ -23,6 +23,9 @@
 
 namespace quorate::io {
 
+/// The bound on revoked lock tokens while the component is hung.
+inline constexpr std::uint64_t all_locks = ~std::uint64_t{0};
+
 struct MirrorChannel;
 
 // ---- what the component asks for; `request` comes back in RequestDone ----
@@ -210,6 +213,8 @@ public:
     /// Makes visible with which session this member's locks go (0: none), and until when nobody
     /// else is given them (Moment::elapsed).
     virtual void publish_session(std::uint64_t /*session*/, base::Nanos /*until*/) {}
+    /// Invalidates this member's locks whose token is at most `up_to`, which may be all_locks.
+    virtual void publish_revoked_locks(std::uint64_t /*up_to*/) {}
     /// Tells whoever serves clients what has led to that tree, and makes it visible to them.
     virtual void tell_clients(ClientNews, const registry::Tree&) {}
     /// Makes visible what is known of the group's own time; only where actions are timed by it.

@@ -390,6 +390,7 @@ struct Writer {
         auto to = body.initFarewell();
         to.setTerm(m.term);
         to.setClean(m.clean);
+        to.setMessages(m.messages);
     }
     void operator()(const Beacon& m) {
         auto to = body.initBeacon();

@@ -248,7 +248,8 @@ struct Properties {
 /// The sender is leaving for good; its id will not come back.
 struct Farewell {
     std::uint64_t term = 0;
-    bool clean = false;  ///< no fault makes it go: whoever stays keeps the registry
+    bool clean = false;          ///< no fault makes it go: whoever stays keeps the registry
+    std::uint64_t messages = 0;  ///< the final value of AppMessages::before
 };
 
 /// On the beacon address: a hint where to say Hello.

@@ -179,7 +179,8 @@ Body FrameReader::body(capn::Frame::Body::Reader source) const {
         case capn::Frame::Body::APP_MESSAGES:
             return app_messages(source.getAppMessages());
         case capn::Frame::Body::FAREWELL:
-            return Farewell{source.getFarewell().getTerm(), source.getFarewell().getClean()};
+            return Farewell{source.getFarewell().getTerm(), source.getFarewell().getClean(),
+                            source.getFarewell().getMessages()};
         case capn::Frame::Body::BEACON:
             return beacon(source.getBeacon());
         case capn::Frame::Body::OTHER_DEPLOYMENT:

@@ -97,7 +97,8 @@ MemberOptions CoordinatorOptions::member() const {
             .real_time = real_time,
             .autoreply = autoreply,
             .component_timeout = component_timeout,
-            .keeps_lease = keeps_lease};
+            .keeps_lease = keeps_lease,
+            .drop_stale_leader_messages = drop_stale_leader_messages};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)
@@ -119,12 +120,20 @@ Group* Coordinator::Impl::find(const std::string& name) const {
 }
 
 JoinResult Coordinator::Impl::find_or_make(const std::string& name) {
+    const std::lock_guard lock(add_mutex_);
     if (Group* group = find(name)) return *group;
     if (!fork_) fork_.emplace();
+    watches_fork_ = true;
     std::unique_ptr<Group> fresh(new Group(std::make_unique<Group::Impl>(name, *platform_)));
     if (!watch_.add(fresh->impl_->events_wait())) return io::no_descriptors(name);
-    groups_.push_back(std::move(fresh));
-    return *groups_.back();
+    return *groups_.push_back(std::move(fresh));
+}
+
+JoinResult Coordinator::Impl::prepare(const std::string& type, const std::string& instance) {
+    if (auto problem = find_problem_in_name(type)) return *problem;
+    if (auto problem = find_problem_in_name(instance)) return *problem;
+    if (const auto misuse = platform_->check_request()) return *misuse;
+    return find_or_make(type + "." + instance);
 }
 
 JoinResult Coordinator::Impl::join(const std::string& type, const std::string& instance,
@@ -139,6 +148,7 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
     const JoinResult found = find_or_make(name);
     if (!found) return found;
     Group& group = *found;
+    const std::lock_guard lock(join_mutex_);
     switch (group.impl_->stage()) {
         case Group::Impl::Stage::inside: {
             const auto difference = group.impl_->find_difference_in(spec);
@@ -192,14 +202,17 @@ std::size_t Coordinator::Impl::dispatch_all(std::size_t max_events) {
     std::size_t handled = 0;
     std::size_t budget = max_events;
     const std::size_t first = max_events == group::InprocMailbox::all_events ? 0 : first_group_;
-    const auto dispatch_group = [&](std::size_t i) {
-        const bool had_budget = budget > 0;
-        handled += groups_[i]->impl_->dispatch(budget);
-        if (had_budget && budget == 0) first_group_ = i + 1;
+    const auto dispatch_groups = [&](std::size_t from, std::size_t to) {
+        std::size_t i = 0;
+        for (auto group = groups_.begin(); i < to && group != groups_.end(); ++group, ++i) {
+            if (i < from) continue;
+            const bool had_budget = budget > 0;
+            handled += (*group)->impl_->dispatch(budget);
+            if (had_budget && budget == 0) first_group_ = i + 1;
+        }
     };
-    // By number: handlers may join further groups meanwhile.
-    for (std::size_t i = first; i < groups_.size(); ++i) dispatch_group(i);
-    for (std::size_t i = 0; i < first; ++i) dispatch_group(i);
+    dispatch_groups(first, SIZE_MAX);
+    dispatch_groups(0, first);
     if (in_child()) return handled;  // a handler has forked
     for (const auto& [group, served] : served_) served->turn();
     return handled;
@@ -253,6 +266,11 @@ JoinResult Coordinator::join_group(const std::string& type, const std::string& i
                                    const GroupSpec& spec, const MemberOptions& options) {
     if (impl_->in_child()) return Group::Impl::forked();
     return impl_->join(type, instance, spec, options);
+}
+
+JoinResult Coordinator::prepare_group(const std::string& type, const std::string& instance) {
+    if (impl_->in_child()) return Group::Impl::forked();
+    return impl_->prepare(type, instance);
 }
 
 Group* Coordinator::get_group(const std::string& type, const std::string& instance) const {

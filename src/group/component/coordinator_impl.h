@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "base/hidden.h"
 #include "group/component/group_impl.h"
@@ -25,15 +24,16 @@ public:
 
     JoinResult join(const std::string& type, const std::string& instance, const GroupSpec& spec,
                     const MemberOptions& member);
+    JoinResult prepare(const std::string& type, const std::string& instance);
     Group* find(const std::string& name) const;
     std::size_t dispatch(Duration timeout, std::size_t max_events);
     const CoordinatorOptions& options() const { return options_; }
     group::Platform& platform() const { return *platform_; }
     int descriptor() const { return watch_.get(); }
-    bool in_child() const { return fork_ && fork_->in_child(); }
+    bool in_child() const { return watches_fork_ && fork_->in_child(); }
 
     // ---- for a simulated host ----
-    const std::vector<std::unique_ptr<Group>>& groups() const { return groups_; }
+    const group::AppendOnlyList<std::unique_ptr<Group>>& groups() const { return groups_; }
     /// Returns whether dispatch(), await() or next_event() is on the stack.
     bool is_in_call() const;
     /// Returns whether dispatch() may have something to do.
@@ -55,9 +55,12 @@ private:
     /// Detects fork(). It is set when the first group is joined; until then a forked child can
     /// safely use this Coordinator.
     std::optional<io::ForkWatch> fork_;
+    std::atomic<bool> watches_fork_{false};  ///< true once fork_ is set
     CoordinatorOptions options_;
     const std::shared_ptr<group::Platform> platform_;  ///< outlives the groups
-    std::vector<std::unique_ptr<Group>> groups_;       ///< only grows, so references stay valid
+    group::AppendOnlyList<std::unique_ptr<Group>> groups_;
+    io::Mutex add_mutex_;   ///< serializes additions to groups_
+    io::Mutex join_mutex_;  ///< serializes joins, which share the platform's ports and beacons
     /// The index in groups_ at which the next dispatch with an event limit starts
     std::size_t first_group_ = 0;
     std::map<const Group*, std::unique_ptr<group::Served>> served_;

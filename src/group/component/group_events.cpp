@@ -43,7 +43,10 @@ Result<> Group::Impl::join(group::LoopOptions options) {
     published_.set_silent_since(clock_.monotonic());
     published_.group_time().set({});
     const GroupSpec spec = options.spec;
-    const MemberOptions member = options.member;
+    MemberOptions member = options.member;
+    options.retained = retained_;
+    missed_wake_up_ = false;
+    max_outstanding_ = member.mailbox_commands;
     auto outstanding = reserve_requests(member.mailbox_commands);
     if (!outstanding) return outstanding.error();
     auto queue_full = std::make_shared<const Error>(
@@ -54,14 +57,16 @@ Result<> Group::Impl::join(group::LoopOptions options) {
     if (!started) return started.error();
     std::lock_guard lock(mutex_);
     spec_ = spec;
-    options_ = member;
     clock_options_.store({member.clock, member.clock_error});
     real_time_worker_ = is_real_time_worker(member.real_time.group);
+    std::swap(options_, member);
     queue_full_ = std::move(queue_full);
     outstanding_ = std::move(*outstanding);
     thread_ = std::move(*started);
     if (serves_clients_) thread_->mailbox().push(std::make_unique<io::ClientRequests>());
     stage_ = Stage::inside;
+    running_ = true;
+    if (missed_wake_up_) events_wait_.raise();
     return Done{};
 }
 
@@ -84,8 +89,7 @@ void Group::Impl::free_state() {
 }
 
 void Group::Impl::show_life(bool waits) {
-    // No lock: only this thread writes the options.
-    if (options_.component_timeout == Duration::zero()) return;
+    if (running_ && options_.component_timeout == Duration::zero()) return;
     published_.set_silent_since(waits ? base::never : clock_.monotonic());
 }
 
@@ -153,13 +157,15 @@ bool Group::Impl::pulled_events_wait() {
 void Group::Impl::collect(std::size_t enough) {
     // A handler has forked, and the child has returned from it. libzmq reports EINTR forever there.
     if (is_defunct()) return;
-    if (thread_) {
-        const std::size_t before = pending_.size();
-        thread_->mailbox().collect(pending_, mutex_, enough);
-        not_told_ |= pending_.size() > before;
-    } else {
+    if (!running_) {
         events_wait_.lower();
+        // Either a concurrent join() sees this flag, or this thread sees that the join is complete.
+        missed_wake_up_ = true;
+        if (!running_) return;
     }
+    const std::size_t before = pending_.size();
+    thread_->mailbox().collect(pending_, mutex_, enough);
+    not_told_ |= pending_.size() > before;
 }
 
 /// To be called at the end of whatever collects, so that the descriptor tells of what was left.
@@ -197,6 +203,7 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
         } else if (std::holds_alternative<Left>(event)) {
             close();
             replicas_.member_left();
+            mark_outside();
         }
         return taken;
     }
@@ -261,6 +268,13 @@ void Group::Impl::close() {
     std::lock_guard lock(mutex_);
     emptied.swap(outstanding_);
     ended.swap(thread_);  // it said Left as its last word: there is nothing to wait for
+    running_ = false;
+}
+
+/// Allows the next join(), which may start on another thread at once. So call it only when nothing
+/// of the previous worker remains to be cleaned up.
+void Group::Impl::mark_outside() {
+    std::lock_guard lock(mutex_);
     stage_ = Stage::outside;
 }
 

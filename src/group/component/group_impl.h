@@ -8,6 +8,7 @@
 // what belongs to the component's thread: pending events, handlers, descriptors.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -109,8 +110,10 @@ public:
     /// Returns whether await() or next_event() is on the stack. They run the component's callbacks.
     bool is_in_call() const { return calls_ > 0; }
 
-    // ---- for the Coordinator; component's thread ----
+    /// Starts a worker. Any thread may call it while stage() is `outside`, but only one at a time.
     Result<> join(group::LoopOptions options);
+
+    // ---- for the Coordinator; component's thread ----
     enum class Stage { outside, inside, leaving };
     Stage stage() const;
     /// `stays_member`: as stop_group() has it.
@@ -225,6 +228,7 @@ private:
     std::optional<Answered> take_completion(RequestId request, PollId poll);
     VoteCallback take_vote_callback(RequestId request);
     void close();
+    void mark_outside();
     void show_pending();
     struct CountedCall {
         explicit CountedCall(Impl& impl) : calls(++impl.calls_) {}
@@ -263,6 +267,16 @@ private:
     group::Actuator actuator_;
     group::WakeFlag events_wait_{platform_.descriptors()};  ///< in the mailbox, or pending
 
+    const std::shared_ptr<group::RetainedSettings> retained_ =
+        std::make_shared<group::RetainedSettings>();
+    /// True from the end of join() until close(). The component's thread may then read options_,
+    /// outstanding_ and thread_ without the lock.
+    std::atomic<bool> running_{false};
+    /// True if collect() may have discarded a wake-up from a worker that join() was starting.
+    std::atomic<bool> missed_wake_up_{false};
+    /// A copy of options_.mailbox_commands, which the replicas may read during join().
+    std::atomic<std::size_t> max_outstanding_{MemberOptions{}.mailbox_commands};
+
     mutable io::Mutex mutex_;
     // guarded by mutex_:
     Stage stage_ = Stage::outside;
@@ -273,9 +287,10 @@ private:
     bool real_time_worker_ = false;
     std::shared_ptr<const Error> queue_full_;  ///< built in advance: a refusal must not allocate
     std::unique_ptr<group::OutstandingRequests> outstanding_;  ///< null unless there is a thread_
-    /// Replaced on the component's thread alone. It ends before what was sent, which it reads.
+    /// Set by join(), and reset by close(). It ends before what was sent, which it reads.
     std::unique_ptr<group::GroupRunner> thread_;
     MemberId last_direct_from_;
+    bool serves_clients_ = false;  ///< the worker is to tell what happens
 
     // the component's thread's own:
     group::EventHandlers handlers_;
@@ -283,8 +298,7 @@ private:
     bool not_told_ = false;  ///< some came since the registry was followed
     base::Nanos told_at_ = base::long_ago;
     bool pulled_ = false;
-    int calls_ = 0;                ///< the number of CountedCalls
-    bool serves_clients_ = false;  ///< the worker is to tell what happens
+    int calls_ = 0;  ///< the number of CountedCalls
     const std::shared_ptr<Link> link_ = std::make_shared<Link>(this);
     group::Replicas replicas_{replica_backend()};
     bool favours_replicas_ = false;  ///< alternates, to share an odd dispatch budget

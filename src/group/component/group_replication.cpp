@@ -16,8 +16,7 @@ group::ReplicaBackend Group::Impl::replica_backend() {
             .wake_worker = [this] { wake_worker(); },
             .wake = [this] { events_wait_.raise(); },
             .never = [this] { return find_why_never("state machine"); },
-            // No lock: only the component's thread writes the options.
-            .max_outstanding = [this] { return options_.mailbox_commands; },
+            .max_outstanding = [this] { return max_outstanding_.load(); },
             .name_of =
                 [this](MemberId id) {
                     const auto status = published();

@@ -94,8 +94,9 @@ Error no_poll() {
 }  // namespace
 
 Error Group::Impl::has_left() {
-    return {ErrorCode::left,
-            "this member has left the group or is leaving it: join the group again"};
+    return {
+        ErrorCode::left,
+        "this member has left the group, is leaving it, or has not joined it: call join_group()"};
 }
 
 Error Group::Impl::forked() {
@@ -199,9 +200,9 @@ group::ServingBackend Group::Impl::serving_backend() {
     return {.published = published_,
             .ask =
                 [this](io::ClientRequests requests) {
-                    serves_clients_ = true;
                     auto owned = std::make_unique<io::ClientRequests>(std::move(requests));
                     std::lock_guard lock(mutex_);
+                    serves_clients_ = true;
                     if (thread_) thread_->mailbox().push(std::move(owned));
                 },
             .collect =

@@ -93,9 +93,9 @@ public:
 
     bool held() const {
         const std::uint64_t session = session_.load();
-        return session != 0 && backend_->usable() && is_confirmed(session);
+        return session != 0 && backend_->usable() && !is_revoked() && is_confirmed(session);
     }
-    std::uint64_t token() const { return held() ? token_ : 0; }
+    std::uint64_t token() const { return held() ? token_.load() : 0; }
     bool is_blocked() const { return is_blocked_; }
     /// Returns the path for a transaction to check: the holder's node, or a nonexistent path if the
     /// lock is not held.
@@ -110,6 +110,7 @@ private:
     MemberId own_id() const {
         return backend_->usable() ? backend_->published.summary().id : MemberId{};
     }
+    bool is_revoked() const { return token_.load() <= backend_->session().revoked(); }
     bool is_confirmed(std::uint64_t session) const {
         const group::PublishedSession& shown = backend_->session();
         const base::Nanos until = shown.until(session);
@@ -143,7 +144,7 @@ private:
     /// While it is this contender's turn to hold the lock, the id of the session that owns the
     /// contender's node. Otherwise 0.
     std::atomic<std::uint64_t> session_{0};
-    std::uint64_t token_ = 0;
+    std::atomic<std::uint64_t> token_{0};
     /// The token last reported to `granted`; 0 after a loss or release.
     std::uint64_t reported_token_ = 0;
 };

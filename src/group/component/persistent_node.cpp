@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "group/component/registry_impl.h"
+#include "io/mailbox.h"
 #include "registry/path.h"
 
 namespace quorate::group {
@@ -99,6 +100,9 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
+    // A component that only pulls events counts as hung, and its new node would be removed at once.
+    if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
+        return false;
     // If another component holds the path, wait until its node is removed.
     const bool taken = !how_.numbered && backend_->tree().find(how_.path) != nullptr;
     if (taken) {

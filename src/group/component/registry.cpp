@@ -358,12 +358,13 @@ bool Registry::Impl::publish_watched_paths() {
     return true;
 }
 
-/// Returns true if, since the last call, the session's id has changed, or the session's lease has
-/// expired or become valid. Locks must then be rechecked, because a lock is held only while that
-/// lease is valid.
+/// Returns true if, since the last call, the session's id has changed, locks were revoked, or the
+/// lease has expired or become valid. Locks must then be rechecked, because a lock is held only
+/// while that lease is valid.
 bool Registry::Impl::session_has_changed() {
     const std::uint64_t number = backend_->usable() ? published_.session().session() : 0;
-    const std::pair now(number, backend_->elapsed() < published_.session().until(number));
+    const std::tuple now(number, backend_->elapsed() < published_.session().until(number),
+                         published_.session().revoked());
     return std::exchange(checked_session_, now) != now;
 }
 

@@ -31,10 +31,9 @@ inline constexpr const char* not_in_the_group =
 
 struct Context {
     Context(LoopOptions its_options, io::Clock& its_clock, io::Mailbox& mailbox)
-        : options(std::move(its_options)),
-          clock(its_clock),
-          outbox(mailbox),
-          random(options.seed) {}
+        : options(std::move(its_options)), clock(its_clock), outbox(mailbox), random(options.seed) {
+        if (!options.retained) options.retained = std::make_shared<RetainedSettings>();
+    }
 
     /// The member's options. spec.size and spec.timing are updated at run time.
     LoopOptions options;

@@ -49,6 +49,7 @@ void Measurements::set_drops(const DropCounters& drops, const io::UnseenDrops& u
     set(DropCause::unknown_key, unseen.unknown_key);
     set(DropCause::stale, drops.stale);
     set(DropCause::overflow, drops.overflow);
+    set(DropCause::stale_leader, drops.stale_leader);
     set(DropCause::rate_limited, rate_limited_);
     set(DropCause::several_parts, unseen.several_parts);
     set(DropCause::link_full, link_full_);

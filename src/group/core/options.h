@@ -3,7 +3,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/drift.h"
 #include "consensus/state_machine.h"
@@ -58,6 +61,13 @@ inline CompactionLimits compaction_for(const MemberOptions& member) {
     return limits;
 }
 
+/// The settings that a component makes through requests, and that survive leaving and rejoining.
+/// The successive loops of one Group share them. Only the running loop accesses them.
+struct RetainedSettings {
+    std::set<std::string, std::less<>> topics;  ///< The subscribed topic prefixes.
+    std::vector<Property> properties;           ///< Sorted by name.
+};
+
 struct LoopOptions {
     std::string group;       ///< The group's name, as TYPE.INSTANCE.
     std::string name;        ///< The component's name.
@@ -93,6 +103,9 @@ struct LoopOptions {
     /// The newest protocol level that this member supports.
     std::uint16_t level = consensus::newest_level;
     LoopProbe probe;
+    /// How long a leaving member waits for its last messages to be read (messages/message_drain.h).
+    base::Nanos drain_timeout = std::chrono::seconds(1);
+    std::shared_ptr<RetainedSettings> retained = {};  ///< Null starts with no settings.
 };
 
 /// The number of dropped frames, by cause. A dropped batch of application messages may count once
@@ -115,6 +128,8 @@ struct DropCounters {
     std::uint64_t stale = 0;
     /// Input that was dropped because a bounded queue or member list was full.
     std::uint64_t overflow = 0;
+    /// Messages that were dropped because of MemberOptions::drop_stale_leader_messages.
+    std::uint64_t stale_leader = 0;
 };
 
 }  // namespace quorate::group

@@ -133,6 +133,7 @@ struct GroupLoop::Impl::Commands {
                 "a witness cannot change the registry: it stores no copy of the registry");
             return;
         }
+        if (loop.inside_) loop.inside_->lock_revoker.note_identities(command);
         loop.proposer_.change_registry(command);
     }
 
@@ -262,6 +263,8 @@ struct GroupLoop::Impl::Commands {
             return;
         }
         loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
+        loop.messages_.flush();
+        loop.drain_.begin(loop.messages_);
         loop.leadership_.release();
         if (loop.inside_) loop.inside_->session_lease.withdraw();
         if (loop.founding_.is_under_way())

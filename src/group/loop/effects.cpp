@@ -38,6 +38,7 @@ struct GroupLoop::Impl::Effects {
         context.membership_changed();
         loop.inside_->admission.entered(member.id);
         loop.meet(member);
+        loop.messages_.on_member_joined(member.id);
         if (member.id == context.self) {
             loop.report_joined();
             return;
@@ -58,6 +59,7 @@ struct GroupLoop::Impl::Effects {
         context.membership_changed();
         loop.inside_->admission.left(member.id);
         loop.poll_recorder_.left_roster(member);
+        loop.notice_run(member.id, effect.run);
         loop.detection_.forget(member.id);
         if (effect.reason == Departure::left) loop.peers_.mark_left(member.id);
         if (member.id == context.self) {
@@ -68,6 +70,7 @@ struct GroupLoop::Impl::Effects {
             return;
         }
         if (context.joined) {
+            loop.messages_.on_member_left(effect);
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
         // Close the link to the departed member. The transport still sends the frames that are

@@ -206,6 +206,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             if (loop.context_.is_leaderless()) loop.leaderless_.shows(from.sender, m.all);
         }
         void operator()(const wire::Farewell& m) {
+            loop.messages_.on_farewell(from, m);
             if (m.clean) loop.peers_.mark_left(from.sender);
             if (loop.context_.is_leaderless())
                 loop.leaderless_.remove_member(from.sender, Departure::left);
@@ -222,6 +223,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
 }
 
 void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::HelloReply& reply) {
+    if (drain_.acknowledge(from.sender, reply.nonce)) return;
     if (reply.standing.retimings > 0 || context_.retimed.ever) {
         const bool fresh = introductions_.asked_at(reply) != base::long_ago;
         if (fresh) timings_.consider(from.sender, reply, joining_.is_under_way());

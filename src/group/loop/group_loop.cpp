@@ -82,7 +82,11 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                    enter(std::move(snapshot), std::move(machine), withhold_until);
                }),
       leaving_(context_, group_, watch_,
-               [this](const consensus::Command& command) { proposer_.propose(command); }),
+               [this](consensus::Leave leave) {
+                   leave.run = context_.run;
+                   leave.sent = messages_.sent_counts();
+                   proposer_.propose(std::move(leave));
+               }),
       messages_(context_, group_, peers_, sender_,
                 [this](MemberId from, const wire::AppMessage& message) {
                     if (message.address == wire::AppMessage::Address::news) {
@@ -222,13 +226,14 @@ void GroupLoop::Impl::settle() {
     }
     detection_.on_turn();
     if (!inside_ && !context_.leaving) look_for_group();
-    if (context_.leaving && leaving_.on_turn()) finish();
+    if (context_.leaving) continue_leaving();
     if (finished_) return;
     if (inside_) {
         const std::span<const io::LocalReplica> replicas = mailbox_.replicas();
         inside_->checkpoints.on_turn(replicas);
         machine_publisher_.on_turn(inside_->syncs, replicas);
         inside_->syncs.on_turn();
+        inside_->lock_revoker.on_turn(leadership_.is_hung());
         inside_->session_lease.on_turn();
         inside_->member_sessions.on_turn();
         inside_->client_sessions.on_turn();

@@ -36,6 +36,9 @@ Incarnation::Incarnation(Context& context, const GroupState& group, const Peers&
                     }),
       member_sessions(context, group, sender, session_lease,
                       [this](const consensus::Command& command) { appender.append(command); }),
+      lock_revoker(
+          context, group, mailbox,
+          [&proposer](consensus::Command command) { proposer.propose(std::move(command)); }),
       client_sessions(context, group,
                       [this](const consensus::Command& command) { appender.append(command); }),
       leadership_transfer(context),

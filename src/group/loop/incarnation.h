@@ -28,6 +28,7 @@
 #include "group/membership/quorum_watch.h"
 #include "group/sessions/client_session_manager.h"
 #include "group/sessions/expiry.h"
+#include "group/sessions/lock_revoker.h"
 #include "group/sessions/member_sessions.h"
 #include "group/voting/own_votes.h"
 #include "group/voting/poll_manager.h"
@@ -51,6 +52,7 @@ struct Incarnation {
     SyncHandler sync_handler;
     SessionLease session_lease;
     MemberSessionManager member_sessions;
+    LockRevoker lock_revoker;
     ClientSessionManager client_sessions;
     LeadershipTransfer leadership_transfer;
     Expiry expiry;

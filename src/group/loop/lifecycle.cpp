@@ -177,7 +177,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
-        sender_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
+        sender_.send_to(id, farewell_to(id, group_.inheritance.has_value()));
     }
     watch_.report_leader_lost();
     observation_.elections().left(now());
@@ -275,6 +275,16 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
     finish();
 }
 
+void GroupLoop::Impl::continue_leaving() {
+    if (drain_.on_turn()) {
+        if (leaving_.on_turn()) finish();
+    } else if (drain_.is_slow()) {
+        // The component has stopped acting, so a slow receiver must not delay its successor.
+        publisher_.withdraw_lease();
+        leadership_.resign(leaving_.next_deadline() - now());
+    }
+}
+
 void GroupLoop::Impl::finish() {
     if (finished_) return;
     withdraw_leases();
@@ -308,18 +318,24 @@ void GroupLoop::Impl::finish() {
     publisher_.publish();
 }
 
+wire::Farewell GroupLoop::Impl::farewell_to(MemberId id, bool clean) const {
+    return {group_.term(), clean, messages_.sent_to(id).count};
+}
+
 void GroupLoop::Impl::send_farewell() {
-    if (context_.is_leaderless()) return leaderless_.send_farewell();
+    if (context_.is_leaderless()) {
+        return leaderless_.send_farewell([this](MemberId id) { return farewell_to(id, false); });
+    }
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
-    const wire::Farewell farewell{group_.term(), context_.leaving};
     // If this member's Leave is committed, all members learn of it from the log. Then only the
     // voters need a Farewell, which lets them hold the next election without delay.
     const bool leave_committed = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
         if (leave_committed && !configuration.is_voter(member.id)) continue;
-        sender_.send(member.id, sender_.endpoint_of(member), farewell);
+        sender_.send(member.id, sender_.endpoint_of(member),
+                     farewell_to(member.id, context_.leaving));
     }
     for (const MemberId& id : configuration.distinct_voters()) {
         // Also notify evicted voters, unless they have been silent: flushing a link to a silent
@@ -327,7 +343,7 @@ void GroupLoop::Impl::send_farewell() {
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {
-            sender_.send_to(id, farewell);
+            sender_.send_to(id, farewell_to(id, context_.leaving));
         }
     }
 }

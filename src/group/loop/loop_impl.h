@@ -25,6 +25,7 @@
 #include "group/membership/leaving.h"
 #include "group/membership/properties.h"
 #include "group/membership/timings.h"
+#include "group/messages/message_drain.h"
 #include "group/messages/messages.h"
 #include "group/messages/mirrors.h"
 #include "group/messages/news.h"
@@ -125,9 +126,11 @@ private:
     bool is_overruled();
     void give_way_to(MemberId leader);
     void refuse(const std::string& why, MemberId by = {});
+    void continue_leaving();
     void finish();
     void withdraw_leases();
     void send_farewell();
+    wire::Farewell farewell_to(MemberId id, bool clean) const;
     void leave_incarnation();
     void reset_identity();
 
@@ -161,6 +164,8 @@ private:
 
     // ---- services for the component ----
     Messages messages_;
+    MessageDrain drain_{context_, group_, peers_, sender_,
+                        [this] { return introductions_.make_hello(); }};
     Questions questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
     Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};

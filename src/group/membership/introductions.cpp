@@ -151,11 +151,17 @@ Nanos Introductions::next_deadline() const {
     return next;
 }
 
-wire::Hello Introductions::hello_for(HelloTarget& greeting) {
-    greeting.nonce = context_.random.next();
-    greeting.sent_at = context_.now();
-    wire::Hello hello{sender_.introduction(), {}, context_.options.spec, greeting.nonce, {}};
+wire::Hello Introductions::make_hello() {
+    wire::Hello hello{
+        sender_.introduction(), {}, context_.options.spec, context_.random.next(), {}};
     write_standing(hello.standing);
+    return hello;
+}
+
+wire::Hello Introductions::hello_for(HelloTarget& greeting) {
+    wire::Hello hello = make_hello();
+    greeting.nonce = hello.nonce;
+    greeting.sent_at = context_.now();
     hello.contacts = contacts_for(greeting.answered ? greeting.owner : MemberId{});
     return hello;
 }

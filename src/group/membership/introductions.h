@@ -45,6 +45,8 @@ public:
     /// Replies to a Hello from an outdated run of a durable member. The reply carries the latest
     /// known run, from which the sender can detect that its data directory is an old copy.
     void reply_to_outdated_run(const wire::Header& from, const wire::Hello& hello);
+    /// Returns a Hello with a new nonce and no contacts.
+    wire::Hello make_hello();
     void greeted(const wire::Header& from, const wire::Hello& hello);
     /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.
     const Peer* answered(const wire::Header& from, const wire::HelloReply& reply);

@@ -99,9 +99,10 @@ void LeaderlessGroup::show(MemberRecord& member, const std::vector<Property>& pr
     context_.outbox.post(MemberChanged{member.id, member.name, properties});
 }
 
-void LeaderlessGroup::send_farewell() {
+void LeaderlessGroup::send_farewell(const std::function<wire::Farewell(MemberId)>& farewell_to) {
     for (const MemberRecord& member : group_.members_met) {
-        if (member.id != context_.self) sender_.send(member.id, member.endpoint, wire::Farewell{});
+        if (member.id != context_.self)
+            sender_.send(member.id, member.endpoint, farewell_to(member.id));
     }
 }
 

@@ -31,7 +31,7 @@ public:
     /// Stores the properties of `id` and notifies the component if they changed. If `id` is not a
     /// member yet, the notification follows when it joins.
     void shows(MemberId id, const std::vector<Property>& properties);
-    void send_farewell();
+    void send_farewell(const std::function<wire::Farewell(MemberId)>& farewell_to);
 
 private:
     void show(MemberRecord& member, const std::vector<Property>& properties);

@@ -21,6 +21,8 @@ public:
 
     void on_turn();
     Nanos next_deadline() const;
+    /// Returns whether the component has exceeded component_timeout, as of on_turn().
+    bool is_hung() const { return hung_; }
 
     /// Records that the component no longer relies on the lease that was published to it.
     void release();

@@ -18,7 +18,7 @@ public:
     /// `propose` makes one attempt to submit a command. This class calls it repeatedly until the
     /// command is applied.
     Leaving(Context& context, const GroupState& group, const QuorumWatch& watch,
-            std::function<void(const consensus::Command&)> propose)
+            std::function<void(consensus::Leave)> propose)
         : context_(context), group_(group), watch_(watch), propose_(std::move(propose)) {}
 
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
@@ -47,7 +47,7 @@ private:
     Context& context_;
     const GroupState& group_;
     const QuorumWatch& watch_;
-    std::function<void(const consensus::Command&)> propose_;
+    std::function<void(consensus::Leave)> propose_;
     std::optional<UnderWay> under_way_;
 };
 

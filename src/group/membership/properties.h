@@ -40,10 +40,10 @@ private:
     FrameSender& sender_;
     LeaderlessGroup& leaderless_;
     const Propose propose_;
-    std::vector<Property> own_;  ///< This member's properties, sorted by name.
-    /// True once set() has succeeded. It stays true after the last property is removed, so that the
+    std::vector<Property>& own_ = context_.options.retained->properties;
+    /// True once a property is set. It stays true after the last property is removed, so that the
     /// empty list is still sent to peers.
-    bool has_any_ = false;
+    bool has_any_ = !own_.empty();
     Nanos again_at_ = base::long_ago;
 };
 

@@ -38,6 +38,7 @@ MessageOrder::Place MessageOrder::place(const wire::Header& from, const wire::Ap
     sender.heard_at = now;
     if (messages.before > sender.next) return hold(sender, from, messages, now);
     if (messages.before < sender.next) {
+        if (sender.departed) return Place::late;
         // Frame sequence numbers only increase, so a newer frame with a lower message count means
         // that the sender has restarted its count.
         const bool restarted = messages.sequence > sender.sequence;
@@ -116,13 +117,39 @@ MemberId MessageOrder::give_up_waiting(Nanos now) {
     if (held_frames_ == 0) return {};
     for (auto& [id, sender] : senders_) {
         if (sender.held.empty() || now < sender.give_up_at) continue;
-        const std::uint64_t first = sender.held.begin()->first;
-        add_lost(sender, first - sender.next);
-        sender.next = first;
+        skip_gap(id);
         sender.give_up_at = now + gap_timeout_;
         return id;
     }
     return {};
+}
+
+bool MessageOrder::skip_gap(MemberId id) {
+    const auto known = senders_.find(id);
+    if (known == senders_.end() || known->second.held.empty()) return false;
+    Sender& sender = known->second;
+    const std::uint64_t first = sender.held.begin()->first;
+    add_lost(sender, first - sender.next);
+    sender.next = first;
+    return true;
+}
+
+void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
+    if (count == 0) return;
+    Sender& sender = sender_of(id);
+    if (count <= sender.next) return;
+    // As in place(), a forgotten sender's messages may have been delivered.
+    if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
+    sender.next = count;
+}
+
+void MessageOrder::set_departed(MemberId id, bool departed) {
+    if (departed != has_departed(id)) sender_of(id).departed = departed;
+}
+
+bool MessageOrder::has_departed(MemberId id) const {
+    const auto known = senders_.find(id);
+    return known != senders_.end() && known->second.departed;
 }
 
 void MessageOrder::on_local_stall(Nanos now) {
@@ -160,12 +187,13 @@ MessageOrder::Sender& MessageOrder::sender_of(MemberId id) {
 }
 
 void MessageOrder::forget_one() {
-    const auto oldest = std::min_element(
-        senders_.begin(), senders_.end(),
-        [](const auto& a, const auto& b) { return a.second.heard_at < b.second.heard_at; });
+    // Prefer a departed sender, whose count is no longer needed to detect losses.
+    const auto oldest = std::ranges::min_element(senders_, {}, [](const auto& each) {
+        return std::pair(!each.second.departed, each.second.heard_at);
+    });
+    forgot_ |= !oldest->second.departed;
     drop_all(oldest->second);
     senders_.erase(oldest);
-    forgot_ = true;
 }
 
 void MessageOrder::drop(Sender& sender, std::map<std::uint64_t, Held>::iterator held) {
@@ -194,6 +222,11 @@ SentMessages::Receiver& SentMessages::to(MemberId id) {
             [](const auto& a, const auto& b) { return a.second.last < b.second.last; }));
     }
     return receivers_[id];
+}
+
+SentMessages::Receiver SentMessages::peek(MemberId id) const {
+    const auto known = receivers_.find(id);
+    return known != receivers_.end() ? known->second : Receiver{};
 }
 
 void SentMessages::add(Receiver& receiver, std::size_t messages, Nanos now) {

@@ -64,6 +64,16 @@ public:
     /// Returns and resets the number of the sender's lost messages that have not been reported yet.
     std::uint64_t take_lost(MemberId sender);
 
+    /// Counts the messages before the sender's first held frame as lost. The caller then drains
+    /// next_held(). Returns false if no frame is held.
+    bool skip_gap(MemberId sender);
+    /// Counts as lost those of the sender's first `count` messages that have not arrived. No frame
+    /// of the sender may be held.
+    void skip_to(MemberId sender, std::uint64_t count);
+    /// Records whether the sender has left the roster voluntarily. Its count cannot restart then.
+    void set_departed(MemberId sender, bool departed);
+    bool has_departed(MemberId sender) const;
+
     /// Forgets a sender that has restarted, because the new process restarts its message count.
     void forget(MemberId sender);
     /// Forgets all senders. Call when this member takes a new id, because senders count their
@@ -77,6 +87,7 @@ private:
         std::uint64_t sequence = 0;  ///< The sequence number of the last accepted frame.
         std::uint64_t lost = 0;      ///< The number of lost messages not yet reported.
         Nanos heard_at = base::long_ago;
+        bool departed = false;
         /// When to count the missing messages as lost. Postponed whenever a missing frame arrives.
         Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
@@ -130,6 +141,8 @@ public:
     void set_soon(Nanos soon) { soon_ = soon; }
 
     Receiver& to(MemberId id);
+    /// Returns a copy of the record for `id`, which is empty if nothing was sent to that member.
+    Receiver peek(MemberId id) const;
     /// Records that the link to `receiver` accepted `messages` more messages.
     void add(Receiver& receiver, std::size_t messages, Nanos now);
     /// Call when member `id` is heard again after being silent from time `since`. Schedules another

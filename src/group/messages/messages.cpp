@@ -150,6 +150,15 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
     return all;
 }
 
+std::vector<consensus::SentCount> Messages::sent_counts() const {
+    std::vector<consensus::SentCount> counts;
+    for (const MemberRecord& member : group_.roster()) {
+        const std::uint64_t count = sent_.peek(member.id).count;
+        if (count > 0) counts.push_back({member.id, sender_.addressed_run_of(member.id), count});
+    }
+    return counts;
+}
+
 void Messages::arrived(const wire::Header& from, const wire::AppMessages& messages) {
     if (from.receiver_run != context_.run) {
         // The messages were addressed to this member before its restart.
@@ -184,6 +193,12 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
                       [&](const auto& waiting) { return waiting.header.sender == from.sender; }));
     if (acquainted && of_sender == 0) {
         deliver(from.sender, messages, lost);
+        return;
+    }
+    if (!acquainted && context_.joined && order_.has_departed(from.sender)) {
+        // The sender's Leave overtook these messages without counting them, as below level 5.
+        context_.drops.unknown_sender += messages.messages.size();
+        deliver(from.sender, {}, lost + messages.messages.size());
         return;
     }
     // The sender may have applied its own or this member's Join entry before this member has. Queue
@@ -225,13 +240,41 @@ void Messages::admit_waiting() {
             const auto behind = std::find_if(next, waiting.end(), [&](const auto& later) {
                 return later.header.sender == each.header.sender;
             });
+            const Peer* peer = peers_.find(each.header.sender);
             if (behind != waiting.end()) {
                 behind->lost += lost;
+            } else if (ours && context_.joined && peer != nullptr && peer->sent_farewell) {
+                deliver(each.header.sender, {}, lost);  // There will be no next frame.
             } else {
                 order_.add_lost(each.header.sender, lost);
             }
         }
     }
+}
+
+void Messages::on_farewell(const wire::Header& from, const wire::Farewell& farewell) {
+    if (from.incarnation != group_.incarnation()) return;
+    while (order_.skip_gap(from.sender)) take_held(from.sender);
+    if (from.receiver_run == context_.run) order_.skip_to(from.sender, farewell.messages);
+    take_in_order(from, {});
+}
+
+void Messages::on_member_left(const consensus::RosterLeft& left) {
+    const MemberId id = left.member.id;
+    // An evicted member may return with its missing frames. A restarted member has a new count.
+    const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
+    if (left.reason != Departure::left || restarted) return;
+    // take_held() would queue these frames, because their sender is no longer in the roster.
+    while (order_.skip_gap(id)) {
+        while (const auto held = order_.next_held(id))
+            deliver(id, held->messages, order_.take_lost(id));
+    }
+    for (const consensus::SentCount& sent : left.sent) {
+        if (sent.receiver == context_.self && sent.receiver_run == context_.run)
+            order_.skip_to(id, sent.messages);
+    }
+    deliver(id, {}, order_.take_lost(id));
+    order_.set_departed(id, true);
 }
 
 void Messages::heard_again(MemberId id, Nanos since) {
@@ -257,6 +300,7 @@ void Messages::reset() {
     waiting_.clear();
     waiting_bytes_ = 0;
     last_direct_from_ = {};
+    newest_leader_term_ = 0;
 }
 
 /// Expires the queued frames that have waited too long, and stops waiting for missing frames that
@@ -277,7 +321,24 @@ void Messages::on_heartbeat() {
 void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost) {
     if (context_.options.member.role == Role::witness) return;
     if (lost > 0) context_.outbox.post(MessagesLost{from, lost});
-    for (const wire::AppMessage& message : messages.messages) deliver(from, messages, message);
+    const bool stale =
+        context_.options.member.drop_stale_leader_messages && is_from_replaced_leader(messages);
+    for (const wire::AppMessage& message : messages.messages) {
+        // An answer is no command: this member has requested it from that particular sender.
+        if (stale && message.address != wire::AppMessage::Address::answer) {
+            ++context_.drops.stale_leader;
+        } else {
+            deliver(from, messages, message);
+        }
+    }
+}
+
+/// Records the frame's term, and returns whether it was sent by the leader of an older term. Epochs
+/// need no comparison, because frames of other incarnations are never delivered.
+bool Messages::is_from_replaced_leader(const wire::AppMessages& messages) {
+    if (!messages.from_leader) return false;
+    newest_leader_term_ = std::max(newest_leader_term_, messages.term);
+    return messages.term < std::max(newest_leader_term_, group_.term());
 }
 
 void Messages::deliver(MemberId from, const wire::AppMessages& sent,

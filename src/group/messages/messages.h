@@ -45,6 +45,10 @@ public:
     /// Returns when this member last sent a message to the whole group, or long_ago if it never
     /// has.
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
+    /// Returns the number of messages sent to `id`, and the time of the last.
+    SentMessages::Receiver sent_to(MemberId id) const { return sent_.peek(id); }
+    /// Returns the message counts for this member's Leave entry.
+    std::vector<consensus::SentCount> sent_counts() const;
 
     // ---- receiving ----
     void arrived(const wire::Header& from, const wire::AppMessages& messages);
@@ -61,6 +65,11 @@ public:
     /// messages to `id` may have been lost, schedules a frame with the message count, so that `id`
     /// can detect the loss.
     void heard_again(MemberId id, Nanos since);
+    /// These two deliver the held frames of a departing sender, and report its missing messages.
+    /// Call them before posting MemberLeft.
+    void on_farewell(const wire::Header& from, const wire::Farewell& farewell);
+    void on_member_left(const consensus::RosterLeft& left);
+    void on_member_joined(MemberId id) { order_.set_departed(id, false); }
     /// Call after this process was paused. Restarts the waits for missing frames.
     void on_local_stall() { order_.on_local_stall(context_.now()); }
     /// Recomputes the timeouts from context.timing().
@@ -97,6 +106,7 @@ private:
     bool send_to_one(MemberId to, wire::AppMessages messages);
     void take_in_order(const wire::Header& from, const wire::AppMessages& messages);
     void take_held(MemberId sender);
+    bool is_from_replaced_leader(const wire::AppMessages& messages);
     void deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost = 0);
     void deliver(MemberId from, const wire::AppMessages& sent, const wire::AppMessage& message);
 
@@ -113,6 +123,9 @@ private:
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
     MemberId last_direct_from_;
+    /// The highest term of a leader's message. Such a message can arrive before Raft learns of the
+    /// term.
+    raft::Term newest_leader_term_ = 0;
 };
 
 }  // namespace quorate::group

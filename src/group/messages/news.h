@@ -33,7 +33,7 @@ private:
 
     Context& context_;
     Messages& messages_;
-    std::set<std::string, std::less<>> topics_;
+    std::set<std::string, std::less<>>& topics_ = context_.options.retained->topics;
 };
 
 }  // namespace quorate::group

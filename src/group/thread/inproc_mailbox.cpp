@@ -254,6 +254,10 @@ void InprocMailbox::publish_session(std::uint64_t session, base::Nanos until) {
     if (!runs_on && published_.is_watched()) tell_of_news();
 }
 
+void InprocMailbox::publish_revoked_locks(std::uint64_t up_to) {
+    if (published_.session().set_revoked(up_to) && published_.is_watched()) tell_of_news();
+}
+
 void InprocMailbox::tell_clients(io::ClientNews news, const registry::Tree& tree) {
     published_.clients().publish(std::move(news), tree, [this](io::ClientNews&& sent) {
         send_up(std::make_unique<io::ClientNews>(std::move(sent)).release());

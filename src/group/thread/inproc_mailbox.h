@@ -78,6 +78,7 @@ public:
     }
     void publish_registry(const registry::Tree& tree) override;
     void publish_session(std::uint64_t session, base::Nanos until) override;
+    void publish_revoked_locks(std::uint64_t up_to) override;
     void tell_clients(io::ClientNews news, const registry::Tree& tree) override;
     void publish_machines(const io::MachineView& view) override {
         wakes_component_ |= published_.replication().publish_view(view);

@@ -50,8 +50,15 @@ public:
         return session_.load() == session ? until : base::long_ago;
     }
 
+    /// Returns the highest lock token that is revoked (sessions/lock_revoker.h). Read it before
+    /// until(), because it is reset between two sessions.
+    std::uint64_t revoked() const { return revoked_.load(); }
+    /// Returns whether the value has changed. Only the worker may call it.
+    bool set_revoked(std::uint64_t up_to) { return revoked_.exchange(up_to) != up_to; }
+
 private:
     std::atomic<std::uint64_t> session_{0};
+    std::atomic<std::uint64_t> revoked_{0};
     std::atomic<std::int64_t> until_{base::long_ago.count()};
 };
 

@@ -96,9 +96,10 @@ WakeSet::~WakeSet() {
 }
 
 bool WakeSet::watch(int fd) {
+    const std::lock_guard lock(mutex_);
     if (epoll_ < 0) epoll_ = open_inheritable_epoll();
     if (epoll_ < 0) return false;
-    if (!std::exchange(used_, true)) owner_ = Descriptor(epoll_);
+    if (!std::exchange(used_, true)) owner_ = Descriptor(epoll_.load());
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.fd = fd;

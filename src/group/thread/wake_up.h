@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "group/thread/append_only_list.h"
 #include "io/descriptor.h"
 #include "io/mutex.h"
 
@@ -94,9 +95,9 @@ private:
 };
 
 /// A set of flags and descriptors that one thread waits for together. Other threads may only call
-/// get(). An empty set stays usable in a forked child, because a program may construct its
-/// Coordinator before it daemonizes. If the process forks after the first add(), the set's epoll
-/// descriptor is closed in the child, like any other Descriptor.
+/// get() and add a flag. An empty set stays usable in a forked child, because a program may
+/// construct its Coordinator before it daemonizes. If the process forks after the first add(), the
+/// set's epoll descriptor is closed in the child, like any other Descriptor.
 class WakeSet {
 public:
     explicit WakeSet(Descriptors descriptors = Descriptors::real);
@@ -121,14 +122,14 @@ private:
     bool watch(int fd);
 
     const Descriptors descriptors_;
-    int epoll_;
+    std::atomic<int> epoll_;
     Descriptor owner_;  ///< owns epoll_ from the first add() on
     bool used_ = false;
     bool has_descriptors_ = false;
     const std::shared_ptr<Sleeper> sleeper_ = std::make_shared<Sleeper>();
     mutable io::Mutex mutex_;                  ///< serializes add() with the first get()
     mutable std::atomic<bool> polled_{false};  ///< get() has been called
-    std::vector<const WakeFlag*> flags_;
+    AppendOnlyList<const WakeFlag*> flags_;
 };
 
 /// Blocks until one of `fds` is ready, a signal arrives, or CLOCK_MONOTONIC reaches `deadline`.

@@ -49,7 +49,7 @@ TEST(LeaderlessGroup, SaysFarewellToAllOthers) {
     Guest here;
     here.meets(2);
     here.meets(3);
-    here.company.send_farewell();
+    here.company.send_farewell([](MemberId) { return wire::Farewell{}; });
     EXPECT_EQ(here.sent<wire::Farewell>().size(), 2u);
 }
 

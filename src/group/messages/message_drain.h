@@ -1,0 +1,50 @@
+// Delays a clean leave until the receivers have read this member's unreplicated messages. Otherwise
+// the Leave entry, which travels through the leader, could overtake them.
+//
+// A Hello is queued behind the messages on each link, so its reply acknowledges them. Members of
+// every protocol level reply to a Hello. Used only by the loop's thread.
+#pragma once
+
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "group/messages/messages.h"
+
+namespace quorate::group {
+
+class MessageDrain {
+public:
+    /// Returns a Hello with a new nonce.
+    using MakeHello = std::function<wire::Hello()>;
+    MessageDrain(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
+                 MakeHello make_hello)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          sender_(sender),
+          make_hello_(std::move(make_hello)) {}
+
+    /// Starts waiting for the recent receivers of `messages`, which must have been flushed.
+    void begin(const Messages& messages);
+    /// Sends the Hellos that are due. Returns true once every receiver has replied or is gone, or
+    /// LoopOptions::drain_timeout has passed.
+    bool on_turn();
+    /// Handles a HelloReply. Returns false if it does not belong to the drain.
+    bool acknowledge(MemberId from, std::uint64_t nonce);
+    /// Returns whether a heartbeat has passed since begin().
+    bool is_slow() const { return context_.now() >= began_at_ + context_.timing().heartbeat; }
+
+private:
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    FrameSender& sender_;
+    const MakeHello make_hello_;
+    std::vector<MemberId> pending_;
+    std::optional<std::uint64_t> nonce_;  ///< Shared by all Hellos, so that a slow reply counts.
+    Nanos began_at_{};
+    Nanos send_at_{};
+};
+
+}  // namespace quorate::group

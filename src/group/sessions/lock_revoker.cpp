@@ -1,0 +1,73 @@
+#include "group/sessions/lock_revoker.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::group {
+
+namespace {
+/// A removal is proposed like an external client's change, which needs no request number of the
+/// component. No client waits for this nonce.
+constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
+}  // namespace
+
+LockRevoker::LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox,
+                         Propose propose)
+    : context_(context), group_(group), mailbox_(mailbox), propose_(std::move(propose)) {
+    mailbox_.publish_revoked_locks(
+        0);  // This incarnation's tokens may be lower than the last one's.
+}
+
+void LockRevoker::note_identities(const io::SendTransaction& change) {
+    const auto creates_lock = [](const registry::Part& part) {
+        const auto* create = std::get_if<registry::Create>(&part);
+        return create != nullptr && create->lifetime == registry::Lifetime::lock;
+    };
+    if (change.identities.empty() || std::ranges::none_of(change.parts, creates_lock)) return;
+    for (const std::string& identity : change.identities) {
+        std::erase(identities_, identity);
+        if (identities_.size() == consensus::max_identities) identities_.erase(identities_.begin());
+        identities_.push_back(identity);
+    }
+}
+
+void LockRevoker::on_turn(bool hung) {
+    if (std::exchange(hung_, hung) != hung) {
+        mailbox_.publish_revoked_locks(hung ? io::all_locks : revoked_);
+        check_at_ = context_.now();
+        retry_delay_ = {};
+    }
+    if (context_.now() < check_at_) return;
+    if (remove_revoked()) {
+        // A proposal can be lost. Back off, because an access list may refuse it permanently.
+        const Timing& timing = context_.timing();
+        retry_delay_ = std::clamp<Nanos>(2 * retry_delay_, timing.heartbeat, timing.peer_timeout);
+        check_at_ = context_.now() + retry_delay_;
+    } else if (!hung) {
+        check_at_ = base::never;
+    }
+}
+
+bool LockRevoker::remove_revoked() {
+    if (!group_.has(context_.self, context_.run)) return false;
+    const registry::Registry& nodes = group_.machine->registry();
+    const auto own = nodes.locks().find(group_.session_of(context_.self));
+    if (own == nodes.locks().end()) return false;
+    const std::uint64_t before = revoked_;
+    bool found = false;
+    for (const std::string& path : own->second) {
+        const std::uint64_t token = nodes.tree().find(path)->created_at;
+        if (hung_) revoked_ = std::max(revoked_, token);
+        if (token > revoked_) continue;
+        found = true;
+        // One transaction per node, so that one failure does not roll back the other removals.
+        propose_(consensus::ChangeRegistry{.from = context_.self,
+                                           .parts = {registry::Remove{path}},
+                                           .visit = revocation_nonce,
+                                           .identities = identities_});
+    }
+    if (revoked_ != before) context_.log_info("releasing the locks of the unresponsive component");
+    return found;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,45 @@
+// Releases the registry locks of a component that has exceeded MemberOptions::component_timeout.
+//
+// The revoker first publishes a bound on the revoked tokens, which makes Lock::held() false, and
+// only then proposes to remove the lock nodes. A revoked token stays invalid after the component
+// resumes, because its removal may still be in flight. The session and its other nodes remain.
+//
+// Each incarnation has its own instance. Used only by the loop's thread.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+
+namespace quorate::group {
+
+class LockRevoker {
+public:
+    using Propose = std::function<void(consensus::Command)>;
+    LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox, Propose propose);
+
+    /// Remembers the identities with which `change` creates a lock node, because the access list of
+    /// the node's parent may require them for the removal.
+    void note_identities(const io::SendTransaction& change);
+    /// Call in every loop iteration. `hung` is whether the component is unresponsive now.
+    void on_turn(bool hung);
+
+private:
+    /// Proposes the removal of each revoked lock node. Returns false if there is none.
+    bool remove_revoked();
+
+    Context& context_;
+    const GroupState& group_;
+    io::Mailbox& mailbox_;
+    const Propose propose_;
+    std::vector<std::string> identities_;  ///< The most recently used identity is last.
+    bool hung_ = false;
+    std::uint64_t revoked_ = 0;  ///< The highest token whose node was proposed for removal.
+    Nanos check_at_ = base::never;
+    Nanos retry_delay_{};
+};
+
+}  // namespace quorate::group
