@@ -327,7 +327,8 @@ class Coordinator(_Closing):
 
     def prepare_group(self, type: str, instance: str) -> Group:
         """Returns the Group that join_group() will return, without joining it, so that handlers can be set first."""
-        return self._register(_native.Coordinator_prepare_group(self, type, instance), f"{type}.{instance}", self._member)
+        made: Group = _native.Coordinator_prepare_group(self, type, instance)
+        return self._register(made, f"{type}.{instance}", self._member)
 
     def _register(self, made: Group, name: str, options: MemberOptions) -> Group:
         """Returns the only Group object for `name`, which is `made` if there was none."""

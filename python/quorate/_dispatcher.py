@@ -32,8 +32,6 @@ SHORT_SLEEP = 0.005
 _PAUSE_AFTER_JOIN = 0.05
 # How long close() waits for outstanding registry writes, in seconds.
 _LAST_WRITES = 1.0
-# The head start, in seconds, of the messages that exit functions have sent, before the members leave.
-_LAST_MESSAGES = 0.05
 
 
 def _can_run_threads() -> bool:
@@ -383,17 +381,3 @@ def supervise(dispatcher: Dispatcher) -> None:
     _failures.arm()
     _failures.dispatchers[id(dispatcher)] = dispatcher
     _watchdog.add(dispatcher)
-
-
-def _wait_for_last_messages() -> None:
-    has_peers = False
-    for reference in _failures.dispatchers.valuerefs():
-        if dispatcher := reference():
-            with contextlib.suppress(quorate.Error):  # the Coordinator is closed
-                has_peers |= any(group.size() > 1 for group in list(dispatcher.coordinator._groups.values()))
-    if has_peers:
-        # Unordered messages are not acknowledged, and a receiver drops those that the sender's departure overtakes.
-        _green.sleep(_LAST_MESSAGES)
-
-
-_exit.register(_wait_for_last_messages)
