@@ -91,8 +91,11 @@ void play_file(const char* path, Verdict (*run)(std::uint64_t, const RunOptions&
         if (line.empty() || line.front() == '#' || ++number % one_of != 0) continue;
         std::uint64_t seed = 0;
         ASSERT_TRUE(std::istringstream(line) >> seed) << line;
-        const Verdict verdict = run(seed, {});
-        EXPECT_TRUE(verdict.ok()) << verdict.describe() << "\nthe file says: " << line;
+        for (const bool plain : {true, false}) {
+            const Verdict verdict = run(seed, {.plain_messages = plain});
+            EXPECT_TRUE(verdict.ok()) << verdict.describe() << (plain ? " (--plain-messages)" : "")
+                                      << "\nthe file says: " << line;
+        }
     }
 }
 
@@ -105,7 +108,7 @@ TEST(Seeds, those_of_durable_groups_that_once_failed_keep_all_rules) {
 }
 
 TEST(Seeds, ALeaderlessGroupSettlesAfterAMessageToAFormerAddressIsLost) {
-    const Verdict verdict = run_default_seed(27002842, {});
+    const Verdict verdict = run_default_seed(27002842, {.plain_messages = true});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 

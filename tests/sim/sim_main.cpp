@@ -26,6 +26,7 @@ struct Arguments {
     sim::Range range;
     std::optional<std::uint64_t> seed;
     bool trace = false;
+    bool plain_messages = false;
     bool groups = true;
     bool defaults = true;
     bool durable = true;
@@ -38,7 +39,8 @@ struct Arguments {
                  "quorate_sim: %s\n"
                  "usage: quorate_sim [--world groups|default|durable|core|all] [--seeds N] "
                  "[--first S] [--jobs J]\n"
-                 "                   [--require-coverage] [--only-machines] | --seed S [--trace]\n",
+                 "                   [--require-coverage] [--only-machines] | --seed S [--trace] "
+                 "[--plain-messages]\n",
                  problem.c_str());
     std::exit(64);
 }
@@ -71,6 +73,10 @@ Arguments parse(int argc, char** argv) {
             arguments.trace = true;
             continue;
         }
+        if (option == "--plain-messages") {
+            arguments.plain_messages = true;
+            continue;
+        }
         if (option == "--require-coverage") {
             arguments.require_coverage = true;
             continue;
@@ -97,6 +103,7 @@ Arguments parse(int argc, char** argv) {
     if (arguments.range.jobs < 1 || arguments.range.jobs > 256) usage("--jobs is 1 to 256");
     if (arguments.range.count < 1) usage("--seeds is at least 1");
     if (arguments.trace && !arguments.seed) usage("--trace goes with --seed");
+    if (arguments.plain_messages && !arguments.seed) usage("--plain-messages requires --seed");
     return arguments;
 }
 
@@ -117,7 +124,8 @@ bool run_groups(const Arguments& arguments, const char* world,
                 sim::Verdict (*run_one)(std::uint64_t, const sim::RunOptions&)) {
     const auto begin = std::chrono::steady_clock::now();
     if (!arguments.seed) return summarize(world, run_all(arguments.range), begin);
-    const auto verdict = run_one(*arguments.seed, {.trace = arguments.trace});
+    const auto verdict = run_one(
+        *arguments.seed, {.trace = arguments.trace, .plain_messages = arguments.plain_messages});
     if (!verdict.ok()) std::printf("%s\n", verdict.describe().c_str());
     return summarize(world, verdict.counters, begin);
 }

@@ -29,6 +29,7 @@ public:
 
     /// The component gives it up, before its node is removed.
     void released(Life life) { released_.insert(life); }
+    bool holds(Life life) const { return held_.contains(life); }
     void died(Life life);
     /// After a turn. `end`: when its session is confirmed no longer, in simulated time.
     void looked(Life life, IncarnationId incarnation, const registry::Tree& shown,

@@ -24,6 +24,27 @@ void LossesTold::told(MemberId receiver, MemberId sender, std::uint64_t count) {
     flows_[{receiver, sender}].told += count;
 }
 
+void LossesTold::may_drop(std::string_view message) {
+    droppable_.insert(name_of(message));
+}
+
+bool LossesTold::may_be_dropped(const std::string& name) const {
+    return name.starts_with('l') || name.starts_with('a') || droppable_.contains(name);
+}
+
+void LossesTold::left(MemberId receiver, MemberId sender) {
+    const auto found = flows_.find({receiver, sender});
+    if (found == flows_.end() || excused_.contains(receiver)) return;
+    const Flow& flow = found->second;
+    if (flow.parted || flow.former > 0) return;
+    const auto required = static_cast<std::uint64_t>(std::ranges::count_if(
+        flow.under_way, [this](const std::string& each) { return !may_be_dropped(each); }));
+    if (flow.told >= required && flow.told <= flow.under_way.size() + flow.untold) return;
+    broken("messages arrive before a clean leave, or are reported lost",
+           brief(receiver) + " lacks " + std::to_string(required) + " messages of " +
+               brief(sender) + ", but MessagesLost reported " + std::to_string(flow.told));
+}
+
 void LossesTold::parted(MemberId receiver, MemberId sender) {
     for (auto& [way, flow] : flows_) {
         flow.parted |= way.first == receiver && (!sender || way.second == sender);
@@ -48,9 +69,9 @@ void LossesTold::received(MemberId receiver, MemberId sender, std::string_view m
                    " that was not under way: " + name_of(message));
     }
     const auto missing = static_cast<std::uint64_t>(arrived - flow.under_way.begin());
-    const auto untold = static_cast<std::uint64_t>(std::count_if(
-        flow.under_way.begin(), arrived,
-        [](const std::string& each) { return each.starts_with('l') || each.starts_with('a'); }));
+    const auto untold = static_cast<std::uint64_t>(
+        std::count_if(flow.under_way.begin(), arrived,
+                      [this](const std::string& each) { return may_be_dropped(each); }));
     const std::uint64_t passed = std::min<std::uint64_t>(flow.former, missing + 1);
     flow.former -= passed;
     if (flow.parted || passed > 0) {

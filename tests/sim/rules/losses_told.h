@@ -25,6 +25,11 @@ public:
     void taken(MemberId sender, MemberId receiver, std::string_view message);
     void received(MemberId receiver, MemberId sender, std::string_view message);
     void told(MemberId receiver, MemberId sender, std::uint64_t count);
+    /// Records that a receiver may drop `message` silently (drop_stale_leader_messages).
+    void may_drop(std::string_view message);
+    /// Checks, at the MemberLeft event of a clean leave, that every message has arrived or was
+    /// reported lost.
+    void left(MemberId receiver, MemberId sender);
     void excuse(MemberId receiver) { excused_.insert(receiver); }
     /// `receiver` has learned that it, or that `sender` (none: everybody), was not in the roster.
     void parted(MemberId receiver, MemberId sender = {});
@@ -34,6 +39,8 @@ public:
     void starts_again(MemberId member);
 
 private:
+    bool may_be_dropped(const std::string& name) const;
+
     struct Flow {
         std::deque<std::string> under_way;
         std::uint64_t told = 0;    ///< since the last that arrived
@@ -43,6 +50,7 @@ private:
     };
     std::map<std::pair<MemberId, MemberId>, Flow> flows_;  ///< by receiver and sender
     std::set<MemberId> excused_;
+    std::set<std::string> droppable_;
 };
 
 }  // namespace quorate::sim

@@ -99,6 +99,8 @@ private:
         std::deque<std::pair<Nanos, raft::Index>> commits;
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
+        /// The highest term of a leader's message, for each id that this process has had.
+        std::map<MemberId, raft::Term> newest_message_terms;
         bool told_of_lease = false;
         bool releases_lease = false;  ///< a Resign or LeaveGroup may still be in the backlog
         Nanos lease_until = base::long_ago;
@@ -175,6 +177,7 @@ private:
     void told(Process&, const Seats&);
     void take_turns(Process& process, bool lost);
     static void look_at_alive(const Process& process, std::uint32_t size, std::uint32_t alive);
+    void check_not_stale(Process& process, raft::Term term, bool ordered);
     void look_at_token(const Process& process, std::uint64_t epoch, raft::Term term,
                        MemberId sender) const;
     void told(Process&, const Split&);

@@ -79,6 +79,9 @@ void Referee::told(Process& process, const MemberLeft& event) {
                     event.reason == Departure::lost ? MembershipOrder::Change::lost
                                                     : MembershipOrder::Change::left,
                     event.id);
+    // taken() records no messages in a run with replayed frames.
+    if (event.reason == Departure::left && !profile_.replays)
+        losses_.left(process.loop->id(), event.id);
     losses_.parted(process.loop->id(), event.id);
 }
 
@@ -193,6 +196,9 @@ void Referee::taken(const Payload& bytes) {
     if (former) return;
     for (const wire::AppMessage& message : messages->messages) {
         losses_.taken(frame->header.sender, frame->header.receiver, message.data.view());
+        if (messages->from_leader && profile_.member.drop_stale_leader_messages) {
+            losses_.may_drop(message.data.view());
+        }
     }
 }
 
@@ -201,6 +207,7 @@ void Referee::told(Process& process, const quorate::Message& event) {
     if (is_leaderless()) leaderless_.heard(process.life, process.loop->id(), event.from);
     if (event.ordered) ++watch(process).ordered_received;
     if (event.from_leader) look_at_token(process, event.epoch, event.term, event.from);
+    if (event.from_leader) check_not_stale(process, event.term, event.ordered);
     // What goes through the log is applied once, whoever sends its frames again.
     if (!event.ordered) return received(process, event.from, event.data);
     senders_.received(process.life, event.data.view());
@@ -209,6 +216,17 @@ void Referee::told(Process& process, const quorate::Message& event) {
 void Referee::told(Process& process, const MessageToLeader& event) {
     ++counters_.messages;
     received(process, event.from, event.data);
+}
+
+void Referee::check_not_stale(Process& process, raft::Term term, bool ordered) {
+    if (!profile_.member.drop_stale_leader_messages) return;
+    raft::Term& newest = watch(process).newest_message_terms[process.loop->id()];
+    if (!ordered && term < newest) {
+        broken("no message of a leader arrives after one of its successor",
+               process.label() + " received term " + std::to_string(term) + " after term " +
+                   std::to_string(newest));
+    }
+    newest = std::max(newest, term);
 }
 
 void Referee::look_at_token(const Process& process, std::uint64_t epoch, raft::Term term,
@@ -225,6 +243,7 @@ void Referee::look_at_token(const Process& process, std::uint64_t epoch, raft::T
 void Referee::told(Process& process, const MessageToMember& event) {
     ++counters_.messages;
     if (event.from_leader) look_at_token(process, event.epoch, event.term, event.from);
+    if (event.from_leader) check_not_stale(process, event.term, false);
     received(process, event.from, event.data);
 }
 

@@ -285,8 +285,17 @@ void Referee::look_at_registry(Process& process) {
                      machine->registry().changed_at());
     }
     views_.shown(process.life, shown.registry());
+    const registry::Node* own = LocksHeld::find_own(shown.registry(), shown.session());
+    const bool revoked = own != nullptr && own->created_at <= shown.revoked_locks();
     locks_.looked(process.life, watch(process).incarnation, shown.registry(), shown.session(),
-                  process.clock.when_elapsed(shown.session_until()), scheduler_.now());
+                  revoked ? base::long_ago : process.clock.when_elapsed(shown.session_until()),
+                  scheduler_.now());
+    const Nanos timeout = profile_.member.component_timeout;
+    const bool hung = timeout > Nanos{0} &&
+                      shown.component_silent_since() < process.clock.now().monotonic - timeout;
+    if (hung && locks_.holds(process.life)) {
+        broken("a hung component holds no lock", process.label() + " still holds it");
+    }
 }
 
 /// What Raft says may let another lead before this turn ends: the component must not read a lease

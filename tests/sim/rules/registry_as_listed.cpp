@@ -78,6 +78,12 @@ void RegistryAsListed::change(Group& group, const consensus::StateMachine& machi
     }
     const auto session = machine.sessions().find(command.from);
     if (session == machine.sessions().end()) return;
+    if (command.visit != 0) {  // Such a change has neither a session nor a request number.
+        group.list.apply(
+            command.parts,
+            {.at = machine.change_number(index), .session = 0, .identities = command.identities});
+        return;
+    }
     consensus::SeenRequests seen = machine.seen_requests();
     const bool repeated =
         seen.apply(command.from, {command.request, command.settled_below, command.again}, index)

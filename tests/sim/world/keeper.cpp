@@ -83,6 +83,7 @@ void Keeper::look() {
     const std::uint64_t session = process->mailbox.session();
     const Nanos until = process->mailbox.session_until();
     group::PublishedSession& shown = published_.session();
+    if (shown.set_revoked(process->mailbox.revoked_locks())) published_.set_news();
     const Nanos former = shown.until(session);
     if (shown.session() == session && former == until) return;
     shown.show(session, until);
@@ -138,7 +139,8 @@ void Keeper::contend() {
 /// By what its member shows: its own node is the first, and its session is confirmed.
 bool Keeper::comes_first() const {
     const registry::Node* first = LocksHeld::find_first(backend_->tree());
-    return first != nullptr && backend_->elapsed() < backend_->session().until(first->session);
+    return first != nullptr && first->created_at > backend_->session().revoked() &&
+           backend_->elapsed() < backend_->session().until(first->session);
 }
 
 void Keeper::granted(std::uint64_t token) {

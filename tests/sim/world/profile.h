@@ -62,6 +62,7 @@ struct Profile {
     std::uint32_t observers = 0;  ///< the last nodes
     bool beacon = true;
     bool resigns = false;      ///< components resign now and then, and change their priorities
+    bool drains = true;        ///< a leaving member waits until its messages are read
     bool preferences = false;  ///< members differ in their wish to lead
     /// Each machine's first process is of the first version, and all after it are of this one.
     bool updates = false;

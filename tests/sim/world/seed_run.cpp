@@ -114,7 +114,8 @@ std::string Verdict::describe() const {
 namespace {
 
 template <class SettlingRule>
-Verdict run_world(const Profile& profile, std::uint64_t seed, const RunOptions& options) {
+Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options) {
+    if (options.plain_messages) profile.drains = profile.member.drop_stale_leader_messages = false;
     Verdict verdict;
     verdict.seed = seed;
     const base::CheckHandler before = base::set_check_handler(on_check);

@@ -18,6 +18,9 @@ namespace quorate::sim {
 
 struct RunOptions {
     bool trace = false;  ///< tell the story on standard output
+    /// Members leave without waiting for their messages, and deliver those of replaced leaders.
+    /// Either feature changes a seed's schedule, and most pinned seeds need the one without them.
+    bool plain_messages = false;
 };
 
 struct Verdict {

@@ -41,6 +41,7 @@ public:
         session_ = session;
         session_until_ = until;
     }
+    void publish_revoked_locks(std::uint64_t up_to) override { revoked_locks_ = up_to; }
     void publish_group_time(const base::GroupTime& time) override {
         known_time_ = time;
         group_time_.set(time);
@@ -63,6 +64,7 @@ public:
     std::uint64_t session() const { return session_; }
     /// Moment::elapsed until which it is confirmed.
     Nanos session_until() const { return session_until_; }
+    std::uint64_t revoked_locks() const { return revoked_locks_; }
     const group::SharedGroupTime& group_time() const { return group_time_; }
     /// What was published of it last.
     const base::GroupTime& known_time() const { return known_time_; }
@@ -79,6 +81,7 @@ private:
     group::ClientsFeed clients_;
     group::ReplicationFeed replication_;
     std::uint64_t session_ = 0;
+    std::uint64_t revoked_locks_ = 0;
     Nanos session_until_ = base::long_ago;
     base::GroupTime known_time_;
     group::SharedGroupTime group_time_;

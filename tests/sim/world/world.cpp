@@ -71,6 +71,7 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
     options.spec.size = size_;
     options.member = profile_.member;
     options.compaction = profile_.compaction;
+    if (!profile_.drains) options.drain_timeout = {};
     options.crowd = profile_.crowd;
     options.busy_rate = profile_.busy_rate;
     options.applied_a_turn = profile_.applied_a_turn;
