@@ -112,6 +112,13 @@ TEST(Commands, OfLevel1AreReadAsTheyWereMeant) {
     expect_read_as_meant("1/commands.txt", kinds_of_level_1());
 }
 
+TEST(Commands, DecodeTheMessageCountsInALeaveOfLevel5) {
+    Leave leave{member(2), Departure::left, 3, {{member(1), 4, 41}, {member(3), 5, 42}}};
+    expect_read_as_meant("5/messages_commands.txt", {leave});
+    leave.sent.resize(100'000);
+    EXPECT_TRUE(is_refused(leave));
+}
+
 TEST(Commands, OfLevel2AreReadAsTheyWereMeant) {
     expect_read_as_meant("2/commands.txt", kinds_of_level_2());
 }

@@ -23,6 +23,10 @@ TEST(Protocol, FramesOfLevel1AreReadAsTheyWereMeant) {
     expect_frames_read_as_meant("1/frames.txt", all_bodies());
 }
 
+TEST(Protocol, DecodesTheMessageCountInAFarewellOfLevel5) {
+    expect_frames_read_as_meant("5/messages_frames.txt", {Farewell{3, true, 41}});
+}
+
 TEST(Protocol, FramesOfLevel4AreReadAsTheyWereMeant) {
     expect_frames_read_as_meant("4/frames.txt", bodies_of_level_4());
 }

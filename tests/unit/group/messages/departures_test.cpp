@@ -1,0 +1,58 @@
+// Frames that arrive after their sender has left the roster or lost the leadership.
+#include <gtest/gtest.h>
+
+#include "group/messages/messages.h"
+#include "tests/unit/group/among_others.h"
+
+namespace quorate::group {
+namespace {
+
+struct LateReceiver : AmongOthers {
+    LateReceiver() : AmongOthers(3) { enter(); }
+    /// Receives the sender's first message, which is a leader's unless `term` is 0.
+    void receive(std::uint64_t sender, raft::Term term = 0) {
+        wire::AppMessages frame;
+        frame.sequence = 1;
+        frame.from_leader = term != 0;
+        frame.term = term;
+        frame.messages.emplace_back();
+        messages.arrived(from(sender), frame);
+    }
+    void remove(std::uint64_t id, Departure reason) {
+        known.machine->apply(1, consensus::encode(consensus::Leave{consensus::member(id), reason}));
+        messages.on_member_left({consensus::record(id), reason});
+    }
+    Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
+};
+
+TEST(LateMessages, AreReportedLostAfterALeaveWithoutCounts) {
+    LateReceiver here;
+    here.remove(3, Departure::left);
+    here.receive(3);
+    EXPECT_EQ(here.told<MessagesLost>().size(), 1U);
+}
+
+TEST(LateMessages, OfAnEvictedMemberAreReportedLostAfterItsFarewell) {
+    LateReceiver here;
+    here.remove(3, Departure::lost);
+    here.receive(3);
+    here.messages.on_farewell(here.from(3), {.clean = true, .messages = 2});
+    here.peers.mark_dead(consensus::member(3), true, here.context.now());
+    here.pass(here.context.timing().peer_timeout);
+    here.messages.on_heartbeat();
+    const auto lost = here.told<MessagesLost>();
+    ASSERT_EQ(lost.size(), 1U);
+    EXPECT_EQ(lost[0].count, 2U);
+}
+
+TEST(LateMessages, OfAReplacedLeaderAreDroppedBeforeRaftLearnsOfTheNewTerm) {
+    LateReceiver here;
+    here.context.options.member.drop_stale_leader_messages = true;
+    here.receive(2, here.known.term() + 2);
+    here.receive(3, here.known.term() + 1);
+    EXPECT_EQ(here.told<Message>().size(), 1U);
+    EXPECT_EQ(here.context.drops.stale_leader, 1U);
+}
+
+}  // namespace
+}  // namespace quorate::group
