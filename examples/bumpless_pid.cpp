@@ -84,6 +84,7 @@ int main(int argc, char** argv) {
     if (!options.seeds.empty()) options.beacon.clear();
     const bool is_plant = options.component == "plant";
     if (is_plant) options.role = quorate::Role::observer;  // An observer never holds the lease.
+    options.drop_stale_leader_messages = true;
     quorate::Coordinator coordinator{options};
     quorate::Group& group = coordinator.join_group("bumpless_pid", "A", {.size = 3});
     std::printf("%s listens at %s\n", argv[name], group.status().endpoint.c_str());
