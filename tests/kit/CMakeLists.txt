@@ -5,6 +5,12 @@ quorate_test(kit_test SOURCES ${kit_tests} LINK quorate::testing LABELS kit)
 file(GLOB example_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/tests/*_test.cpp)
 quorate_test(example_components_test SOURCES ${example_tests} LINK quorate::testing LABELS kit)
 
+# The C++ code of the page on messages.
+set(page ${PROJECT_SOURCE_DIR}/docs/how-to/messages.md)
+add_custom_command(OUTPUT messages_guide.cpp DEPENDS ${page} VERBATIM
+                   COMMAND sed -n -e "/^```cpp/,/^```/!d" -e "/^```/!w messages_guide.cpp" ${page})
+quorate_test(messages_guide SOURCES messages_guide.cpp LINK quorate::testing own_network LABELS kit)
+
 # The C++ code of the guide, once as printed and once with the guide's fix.
 set(guide ${PROJECT_SOURCE_DIR}/docs/how-to/testing.md)
 add_custom_command(OUTPUT guide_bug.cpp guide_fixed.cpp DEPENDS ${guide} guide.py VERBATIM
