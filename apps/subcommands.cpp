@@ -24,6 +24,8 @@ constexpr Subcommand subcommand_table[] = {
      members_manual},
     {querying_heading, "elections", "list recent elections with their cause, votes and duration",
      elections_command, elections_manual},
+    {querying_heading, "polls", "list recent votes and timed actions with their ballots",
+     polls_command, polls_manual},
     {querying_heading, "watch", "poll a member and print changes in its group", watch_command,
      watch_manual},
     {querying_heading, "page", "serve a live web page for a group", page_command, page_manual},

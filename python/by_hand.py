@@ -496,6 +496,20 @@ class Group(_Object):
         given = _with(ActionOptions, options, fields)
         return self._vote(lambda *calls: _native.Group_request_action(self, topic, at, given, *calls), done, on_result)
 
+    def request_action_in(
+        self,
+        topic: bytes | str,
+        delay: float,
+        options: ActionOptions | None = None,
+        done: Callable[[RequestDone], object] | None = None,
+        on_result: Callable[[VoteResult], object] | None = None,
+        **fields: Any,
+    ) -> Request:
+        given = _with(ActionOptions, options, fields)
+        return self._vote(
+            lambda *calls: _native.Group_request_action_in(self, topic, delay, given, *calls), done, on_result
+        )
+
     def _vote(
         self,
         submit: Callable[..., Request],

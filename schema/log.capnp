@@ -124,6 +124,9 @@ struct Command {
     # Holds the log index of the Retime entry.
     finishRetime @19 :UInt64;
     controlMachine @20 :ControlMachine;  # requires protocol level 4
+    # A poll with `minYes`; requires protocol level 5. It is a separate command so that an older
+    # leader rejects it instead of ignoring the minimum.
+    openPollWithMinimum @21 :OpenPoll;
   }
 }
 
@@ -308,6 +311,7 @@ struct OpenPoll {
   topic @8 :Data;  # the question to vote on; arbitrary application data
   action @9 :ActionTerms;  # when to act, and how precisely; set only if `subject` is `action`
   stamp @10 :Stamp;        # for an action: the leader's timestamp, on the action's clock
+  minYes @11 :UInt32;      # the number of yes votes that the poll needs; only in openPollWithMinimum
 }
 
 # A timestamp from the leader, as an interval: the clock reading, widened on both sides by the
@@ -316,7 +320,7 @@ struct Stamp {
   earliestNs @0 :Int64;
   latestNs @1 :Int64;
   # For the group clock: the total clock error that leader changes may have introduced up to this
-  # timestamp (Tick.strayedNs in wire.capnp).
+  # timestamp (Tick.strayedNs in wire.capnp). In a CloseAction: up to the action's request.
   strayedNs @2 :Int64;
 }
 
@@ -326,7 +330,7 @@ struct ActionTerms {
   marginNs @2 :Int64;
   clock @3 :ActionClock;
   # For the group clock: the Stamp.strayedNs of the CloseAction that closed the action's poll with
-  # the outcome yes; 0 until then.
+  # the outcome yes. Until then, the requester's value at the time of the request, or 0 if unknown.
   strayedNs @4 :Int64;
 }
 
@@ -510,6 +514,7 @@ struct Poll {
   topicBytes @8 :UInt32;
   electorate @9 :List(Ballot);    # sorted by voter id
   action @10 :ActionTerms;
+  minYes @11 :UInt32;
 }
 
 struct Ballot {
@@ -536,4 +541,5 @@ struct PollResult {
   unsynchronised @8 :List(Id);
   cancelled @9 :Bool;
   action @10 :ActionTerms;  # the terms of the agreed action; null if the poll agreed on none
+  minYesUnreachable @11 :Bool;
 }

@@ -230,6 +230,7 @@ struct VoteReply {
   # Minimum time for which the voter will support no other leader; 0 means the receiver's
   # election_min.
   promisedForNs @6 :Int64;
+  clock @7 :ClockReport;        # set if the voter knows the group clock
 
   enum Refusal {
     none @0;
@@ -286,6 +287,18 @@ struct Tick {
   strayedNs @1 :Int64;          # accumulated error that new leaders may have introduced when taking over the clock
   askedNs @2 :Int64;
   heardNs @3 :Int64;
+  takesReports @4 :Bool;        # the leader advances its clock to a later time in AppendReply.clock
+}
+
+# A member's estimate of the group clock when it sent the frame. Added with protocol level 5; older
+# members ignore it.
+struct ClockReport {
+  timeNs @0 :Int64;
+  errorNs @1 :Int64;
+  strayedNs @2 :Int64;
+  # The term of the leader whose clock the sender measured. If it is 0, the report shows only that
+  # the time is at least timeNs - errorNs.
+  term @3 :UInt64;
 }
 
 struct AppendReply {
@@ -301,6 +314,7 @@ struct AppendReply {
   rawNs @9 :Int64;              # the sender's CLOCK_MONOTONIC_RAW; 0 if not reported
   declines @10 :Bool;           # the sender declines to become the leader
   promisedForNs @11 :Int64;     # see VoteReply.promisedForNs
+  clock @12 :ClockReport;       # set while the leader's group clock is behind the sender's
 }
 
 struct InstallSnapshot {
@@ -567,6 +581,7 @@ struct PollRecord {
   woke @21 :Bool;
   latenessNs @22 :Int64;  # how late the member woke up to act; valid only if `woke` is true
   reason @23 :Text;
+  minYes @24 :UInt32;           # applies to all polls, as does `reason`
 
   enum Fate { none @0; armed @1; done @2; missed @3; cancelled @4; }
 
@@ -574,6 +589,7 @@ struct PollRecord {
     voter @0 :Log.Id;
     voterName @1 :Text;
     answer @2 :Answer;
+    lateAnswer @3 :Answer;      # the responding member's own vote, if it was not counted
 
     enum Answer { none @0; yes @1; no @2; unsynchronised @3; gone @4; }
   }

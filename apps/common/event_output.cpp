@@ -170,6 +170,7 @@ Json describe(const VoteResult& e) {
               {"yes", e.yes_votes},     {"no", e.no_votes},     {"electorate", e.electorate},
               {"index", e.index}};
     for (const MemberId& id : e.unsynchronised) json["unsynchronised"].push_back(id.hex());
+    if (e.min_yes_unreachable) json["min_yes_unreachable"] = true;
     return json;
 }
 Json describe(const ActionDue& e) {

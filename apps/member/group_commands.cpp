@@ -90,14 +90,16 @@ void GroupSession::execute(const CommandName& name, const command::Unlock& comma
     registry_.unlock(command.path, replying(name));
 }
 void GroupSession::execute(const CommandName& name, const command::RequestVote& command) {
-    expect(name,
-           group_.request_vote(command.topic, {.kind = command.kind, .timeout = command.timeout}));
+    expect(name, group_.request_vote(command.topic, {.kind = command.kind,
+                                                     .timeout = command.timeout,
+                                                     .min_yes = command.min_yes}));
 }
 void GroupSession::execute(const CommandName& name, const command::RequestAction& command) {
     const Duration at = group_.action_time() + command.in;
     expect({.name = name, .at = at},
-           group_.request_action(command.topic, at,
-                                 {.kind = command.kind, .timeout = command.timeout}));
+           group_.request_action(
+               command.topic, at,
+               {.kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes}));
 }
 void GroupSession::execute(const CommandName& name, const command::Cancel& command) {
     const auto poll = polls_.find(command.poll);

@@ -58,19 +58,35 @@ std::optional<Duration> read_milliseconds(std::string_view word) {
     return std::chrono::milliseconds(*number);
 }
 
+constexpr const char* bad_min_yes = "expects min-yes=N, where N is 1 to 4294967295";
+
+/// Consumes the optional argument min-yes=N. Returns 0 if it is absent, and nullopt if it is
+/// invalid.
+std::optional<std::uint32_t> read_min_yes(Words& words) {
+    constexpr std::string_view prefix = "min-yes=";
+    if (!Words(words).next().starts_with(prefix)) return 0U;
+    const auto number = read_number(words.next().substr(prefix.size()), 4'294'967'295);
+    if (!number) return std::nullopt;
+    return static_cast<std::uint32_t>(*number);
+}
+
 MemberCommand parse_request_vote(Words words) {
     const auto kind = read_kind(words.next());
+    const auto min_yes = read_min_yes(words);
+    if (!min_yes) return command::Bad{bad_min_yes};
     const auto timeout = read_milliseconds(words.next());
     auto topic = read_text(words);
     if (!kind || !timeout || !topic) {
         return command::Bad{
             "expects majority|consensus TIMEOUT_MS TOPIC, where TIMEOUT_MS is 1 to 86400000"};
     }
-    return command::RequestVote{*kind, *timeout, std::move(*topic)};
+    return command::RequestVote{*kind, *timeout, std::move(*topic), *min_yes};
 }
 
 MemberCommand parse_request_action(Words words) {
     const auto kind = read_kind(words.next());
+    const auto min_yes = read_min_yes(words);
+    if (!min_yes) return command::Bad{bad_min_yes};
     const auto timeout = read_milliseconds(words.next());
     const auto in = read_milliseconds(words.next());
     auto topic = read_text(words);
@@ -79,7 +95,7 @@ MemberCommand parse_request_action(Words words) {
             "expects majority|consensus TIMEOUT_MS IN_MS TOPIC, where both times are 1 to 86400000 "
             "and IN_MS (the delay until the action) is greater than TIMEOUT_MS"};
     }
-    return command::RequestAction{*kind, *timeout, *in, std::move(*topic)};
+    return command::RequestAction{*kind, *timeout, *in, std::move(*topic), *min_yes};
 }
 
 /// An id, or as many of its first digits as tell it apart.
@@ -236,10 +252,10 @@ constexpr Command command_table[] = {
     {{"lock", "PATH", "queue for the lock at PATH"}, parse_path<command::Lock>},
     {{"unlock", "PATH", "release the lock at PATH, or leave its queue"},
      parse_path<command::Unlock>},
-    {{"request-vote", "majority|consensus TIMEOUT_MS TOPIC",
-      "ask all members except witnesses to vote on TOPIC"},
+    {{"request-vote", "majority|consensus [min-yes=N] TIMEOUT_MS TOPIC",
+      "ask the present members except witnesses to vote on TOPIC"},
      parse_request_vote},
-    {{"request-action", "majority|consensus TIMEOUT_MS IN_MS TOPIC",
+    {{"request-action", "majority|consensus [min-yes=N] TIMEOUT_MS IN_MS TOPIC",
       "propose that the members act together, IN_MS from now"},
      parse_request_action},
     {{"cancel", "POLL", "cancel a scheduled action"}, parse_cancel},

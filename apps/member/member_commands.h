@@ -99,12 +99,14 @@ struct RequestVote {
     Voting kind = Voting::majority;
     Duration timeout{};
     std::string topic;
+    std::uint32_t min_yes = 0;
 };
 struct RequestAction {
     Voting kind = Voting::majority;
     Duration timeout{};
     Duration in{};  ///< from now
     std::string topic;
+    std::uint32_t min_yes = 0;
 };
 struct Cancel {
     Written poll;

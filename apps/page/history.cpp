@@ -58,7 +58,7 @@ Json describe_poll(const PollRecord& poll) {
     Json ballots = Json::array();
     for (const PollBallot& ballot : sorted) {
         ballots.push_back({{"name", name_of(ballot.voter_name, ballot.voter)},
-                           {"answer", to_string(ballot.answer)}});
+                           {"answer", to_string(ballot.late ? PollAnswer::none : ballot.answer)}});
     }
     return {{"poll", poll.poll.hex()},
             {"topic", as_text(poll.topic) + (poll.topic_bytes > poll.topic.size() ? "…" : "")},

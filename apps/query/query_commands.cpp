@@ -118,6 +118,20 @@ int elections_command(const Arguments& arguments) {
                    });
 }
 
+int polls_command(const Arguments& arguments) {
+    return inspect("polls", polls_manual, arguments,
+                   [](Inspector& inspector, const auto& options) -> Result<> {
+                       const auto answer = inspector.polls();
+                       if (!answer) return answer.error();
+                       if (options.json) {
+                           print(describe_polls(*answer));
+                       } else {
+                           std::cout << readable_polls(*answer);
+                       }
+                       return Done{};
+                   });
+}
+
 int history_command(const Arguments& arguments) {
     return inspect("history", history_manual, arguments,
                    [](Inspector& inspector, const auto& options) -> Result<> {

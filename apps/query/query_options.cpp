@@ -367,6 +367,15 @@ Manual elections_manual() {
         "  quorate elections --group plant.A\n");
 }
 
+Manual polls_manual() {
+    return query_manual(
+        "polls",
+        "Lists the recent votes and timed actions that a running member has seen, oldest\n"
+        "first, with the requester, ballots and outcome of each.\n",
+        "  # Show who requested each vote, and who objected:\n"
+        "  quorate polls --group plant.A\n");
+}
+
 namespace {
 
 constexpr const char* start_example_pair =

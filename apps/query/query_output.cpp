@@ -319,6 +319,77 @@ std::string readable_elections(const InspectedElections& inspected) {
     return text.str();
 }
 
+std::vector<Json> describe_polls(const InspectedPolls& inspected) {
+    std::vector<Json> all;
+    for (const PollRecord& poll : inspected.polls) {
+        Json ballots = Json::array();
+        for (const PollBallot& ballot : poll.ballots) {
+            ballots.push_back({{"voter", ballot.voter.hex()},
+                               {"voter_name", ballot.voter_name},
+                               {"answer", to_string(ballot.answer)},
+                               {"late", ballot.late}});
+        }
+        Json line{{"group", inspected.group},
+                  {"seen_by", inspected.id.hex()},
+                  {"poll", poll.poll.hex()},
+                  {"subject", to_string(poll.subject)},
+                  {"topic", describe_bytes(poll.topic)},
+                  {"topic_bytes", poll.topic_bytes},
+                  {"requester", id_or_null(poll.requester)},
+                  {"requester_name", poll.requester_name},
+                  {"kind", to_string(poll.kind)},
+                  {"min_yes", poll.min_yes},
+                  {"opened_ns", poll.opened_ns},
+                  {"took_us", poll.took.count() / 1000},
+                  {"outcome", poll.outcome ? to_string(*poll.outcome) : "open"},
+                  {"yes", poll.yes_votes},
+                  {"no", poll.no_votes},
+                  {"electorate", poll.electorate},
+                  {"reason", poll.reason},
+                  {"ballots", std::move(ballots)}};
+        if (poll.subject == Subject::action) {
+            line["at_ns"] = poll.at.count();
+            line["clock"] = to_string(poll.clock);
+            line["tolerance_us"] = poll.tolerance.count() / 1000;
+            line["fate"] = to_string(poll.fate);
+            line["lateness_us"] = poll.lateness ? Json(poll.lateness->count() / 1000) : Json();
+        }
+        all.push_back(std::move(line));
+    }
+    return all;
+}
+
+std::string readable_polls(const InspectedPolls& inspected) {
+    if (inspected.polls.empty()) return "this member has seen no polls\n";
+    std::ostringstream text;
+    for (const PollRecord& poll : inspected.polls) {
+        text << wall_time(poll.opened_ns)
+             << (poll.subject == Subject::action ? "  action " : "  vote ")
+             << apps::short_id(poll.poll.hex()) << ' '
+             << without_controls(describe_bytes(poll.topic).dump())
+             << (poll.topic_bytes > poll.topic.size() ? "...: " : ": ")
+             << (poll.outcome ? to_string(*poll.outcome) : "open") << '\n';
+        // A member that has restarted or lagged may know only the agreed action.
+        if (poll.requester) {
+            text << "    requested by " << who(poll.requester_name, poll.requester) << ": "
+                 << to_string(poll.kind) << " of " << poll.electorate;
+            if (poll.min_yes > 0) text << ", min_yes " << poll.min_yes;
+            text << "; " << poll.yes_votes << " yes, " << poll.no_votes << " no\n";
+        }
+        for (const PollBallot& ballot : poll.ballots) {
+            text << "    " << who(ballot.voter_name, ballot.voter) << ": "
+                 << to_string(ballot.answer)
+                 << (ballot.late ? " (too late to be counted)\n" : "\n");
+        }
+        if (poll.fate != ActionFate::none) {
+            text << "    action at " << inspected.name << ": " << to_string(poll.fate)
+                 << (poll.lateness ? ", " + in_ms(*poll.lateness) + " late\n" : "\n");
+        }
+        if (!poll.reason.empty()) text << "    reason: " << without_controls(poll.reason) << '\n';
+    }
+    return text.str();
+}
+
 std::string readable_history(const standby::Switchovers& history) {
     if (history.empty()) return "no switch-overs are recorded\n";
     std::string text;

@@ -27,6 +27,10 @@ std::vector<Json> describe_elections(const InspectedElections& inspected);
 std::string readable_elections(const InspectedElections& inspected);
 std::string readable_history(const standby::Switchovers& history);
 
+/// `polls`: one object or one paragraph per poll, oldest first.
+std::vector<Json> describe_polls(const InspectedPolls& inspected);
+std::string readable_polls(const InspectedPolls& inspected);
+
 /// A node's data; null where they are withheld.
 Json describe_data(const InspectedNode& node);
 

@@ -141,7 +141,7 @@ public:
 
     /// As leave_group(), but a durable member keeps its place and its seat. It takes them again when
     /// it is started with the same data directory. A volatile member leaves. The Coordinator's
-    /// destructor does the same.
+    /// destructor does the same. A durable member's armed actions stay pending until it starts again.
     Request stop_group(Group& group);
 
     /// Serves ZooKeeper's clients from this group's registry, in dispatch(), until the coordinator ends.

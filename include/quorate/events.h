@@ -199,6 +199,8 @@ struct VoteResult {
     /// `topic` is empty, and `poll` is none unless it was opened. After unknown_outcome the poll may have
     /// opened all the same, and then has a result of its own.
     std::optional<Error> error = {};
+    /// True if the outcome is no because too few members could still vote yes to reach VoteOptions::min_yes.
+    bool min_yes_unreachable = false;
     bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };
 

@@ -74,17 +74,22 @@ using VoteCallback = std::function<void(const VoteResult&)>;
 struct VoteOptions {
     Voting kind = Voting::majority;
     Duration timeout = std::chrono::seconds(1);  ///< 1 ms to 24 h; a vote that is still open then has failed
+    /// The poll passes only with at least this many yes votes, whatever its kind. Without it, only the
+    /// members that are present when the poll opens count, so a vote can pass without evicted objectors.
+    /// The request fails with `refused` while the group has a member of version 0.1.0.
+    std::uint32_t min_yes = 0;
 };
 
 struct ActionOptions {
     Voting kind = Voting::majority;
     Duration timeout = std::chrono::seconds(1);  ///< of the vote; ends before the moment
     /// How far from the agreed moment a member may act. A member whose clock error may exceed this
-    /// votes no. A member that wakes up later than this does not act. Above 0, up to 1 h.
+    /// votes no. A member that wakes up too late to stay within it does not act. Above 0, up to 1 h.
     Duration tolerance = std::chrono::milliseconds(100);
     /// The action must be decided this long before the moment, and can be called off until then. 0:
     /// a heartbeat.
     Duration margin{};
+    std::uint32_t min_yes = 0;  ///< as in VoteOptions
 };
 
 class Registry;
@@ -236,6 +241,7 @@ public:
 
     /// Asks all members that have a vote, this one included, about `topic` (up to 64 KiB). Done:
     /// the poll is open, and its id in RequestDone::poll. The outcome comes as VoteResult.
+    /// Only the members that are present count: see VoteOptions::min_yes.
     Request request_vote(std::string topic, VoteOptions options = {}, Completion done = {});
     template <ByteView Topic>
     Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {},
@@ -268,7 +274,8 @@ public:
     /// It is not all or nothing: a member that is cut off after the decision can't be told that the
     /// action was called off, and can't tell the others that it did not act. Errors at once:
     /// bad_argument (also if the vote's timeout would end at `at` or later); by RequestDone:
-    /// clock_unsynchronised (this member's own clock), too_late, would_block.
+    /// clock_unsynchronised (this member's own clock, or the group clock has jumped since the last call
+    /// of action_time()), too_late, would_block.
     Request request_action(std::string topic, Duration at, ActionOptions options = {},
                            Completion done = {});
     template <ByteView Topic>
@@ -280,6 +287,21 @@ public:
     /// still take place after the errors unknown_outcome and left.
     Request request_action(std::string_view topic, Duration at, ActionOptions options,
                            Completion done, VoteCallback on_result);
+
+    /// Requests an action that is due `delay` after this call, and is otherwise like request_action().
+    /// `delay` must exceed the vote's timeout. VoteRequest::at has the scheduled time.
+    ///
+    ///   feeder.request_action_in("close breaker 7", 500ms, {.timeout = 300ms, .min_yes = 4});
+    Request request_action_in(std::string topic, Duration delay, ActionOptions options = {},
+                              Completion done = {});
+    template <ByteView Topic>
+    Request request_action_in(const Topic& topic, Duration delay, ActionOptions options = {},
+                              Completion done = {}, VoteCallback on_result = {}) {
+        return request_action_in(detail::view_of(topic), delay, options, std::move(done), std::move(on_result));
+    }
+    /// `on_result` receives the result of the action's vote, as in request_action().
+    Request request_action_in(std::string_view topic, Duration delay, ActionOptions options,
+                              Completion done, VoteCallback on_result);
 
     /// Calls an action off, through the log. Any member may do so, until the action's margin before
     /// its moment. Done: it is off. Members that had it armed get ActionCancelled; if the vote was
@@ -403,7 +425,7 @@ public:
     /// The spec that this member came with, but with the size and the timing that are agreed on now.
     GroupSpec spec() const;
     /// The present time on the clock that MemberOptions::clock selects, since that clock's epoch. The group's own clock is
-    /// 0 until a leader is heard, and never goes back within an incarnation, unless a leader had to begin anew
+    /// 0 until a leader is heard, and does not go back while a running member knows it
     /// (docs/concepts/real_time.md).
     Duration action_time() const;
     /// The bound on that clock's error now; nothing if it isn't known.

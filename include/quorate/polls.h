@@ -22,7 +22,7 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// A member's vote in a poll, as counted by the group.
+/// A member's vote in a poll.
 enum class PollAnswer : std::uint8_t {
     none,            ///< the member has not voted, or did not vote before the poll was decided or timed out
     yes,
@@ -37,6 +37,8 @@ struct PollBallot {
     MemberId voter;
     std::string voter_name;  ///< the voter's member name; empty if it is no longer known
     PollAnswer answer = PollAnswer::none;
+    /// True if the vote came too late to be counted. Only the voter's own record shows such a vote.
+    bool late = false;
     bool operator==(const PollBallot&) const = default;
 };
 
@@ -78,7 +80,8 @@ struct PollRecord {
     /// For actions: how long after `at` this member woke up; empty if it has not woken up for the
     /// action
     std::optional<Duration> lateness;
-    std::string reason;  ///< a readable explanation if the action was missed
+    std::string reason;  ///< a readable explanation if the action was missed, or `min_yes` was unreachable
+    std::uint32_t min_yes = 0;  ///< VoteOptions::min_yes
     bool operator==(const PollRecord&) const = default;
 };
 

@@ -203,6 +203,9 @@ public:
     void set_clock_drift(Coordinator& host, double rate);
     /// Steps the host's wall clock, on which timed actions run by default.
     void step_clock(Coordinator& host, Duration by);
+    /// Sets whether the host has a time service, as it initially does. Without one, its wall clock has
+    /// no error bound, so timed actions need ActionClock::group or MemberOptions::clock_error.
+    void set_time_service(Coordinator& host, bool running);
 
     /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws
     /// Failure if the host does not get the lease.

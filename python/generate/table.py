@@ -24,7 +24,7 @@ BY_HAND = {"Error", "Request", "Id"}
 
 # Functions whose second overload only appends parameters to the first. Each becomes one Python function in which the
 # appended parameters are optional.
-EXTENDED = {"Group::request_vote", "Group::request_action"}
+EXTENDED = {"Group::request_vote", "Group::request_action", "Group::request_action_in"}
 
 # Structs that are ordered field by field, like operator<=> in C++.
 ORDERED = {"FencingToken"}

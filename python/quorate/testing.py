@@ -488,6 +488,10 @@ class Cluster:
         """Steps the host's wall clock, on which timed actions run by default."""
         self._call(_kit.step_clock, self._of(host).number, "by", by)
 
+    def set_time_service(self, host: quorate.Coordinator, running: bool) -> None:
+        """Sets whether the host has a time service. Without one, its wall clock has no error bound."""
+        self._call(_kit.set_time_service, self._of(host).number, "running", running)
+
     def elect(self, host: quorate.Coordinator, group: str = "") -> None:
         """Transfers the leadership of `group` to `host`, and runs until it holds the lease, or raises Failure."""
         self._call(_kit.elect, self._of(host).number, "group", group)

@@ -11,7 +11,16 @@
 
 namespace quorate::base {
 
+/// A reading of the group clock that the component has obtained.
+struct GroupTimeReading {
+    Nanos time{};
+    Nanos taken_at{};  ///< Moment::elapsed
+};
+
 struct GroupTime {
+    /// The largest backward correction that readers see as a pause instead of a step.
+    static constexpr Nanos longest_standstill = std::chrono::seconds(1);
+
     /// The incarnation that the clock belongs to; empty if not yet known.
     IncarnationId incarnation;
     std::uint64_t term = 0;  ///< the term of the leader whose clock is followed

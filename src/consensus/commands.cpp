@@ -58,7 +58,8 @@ struct Writer {
         ordered.setData(as_data(command.data.view()));
     }
     void operator()(const OpenPoll& command) {
-        auto open = root.initOpenPoll();
+        auto open = command.min_yes > 0 ? root.initOpenPollWithMinimum() : root.initOpenPoll();
+        open.setMinYes(command.min_yes);
         write_id(open.getPoll(), command.poll);
         write_id(open.getRequester(), command.requester);
         open.setRequest(command.request);
@@ -375,6 +376,12 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
             return read(root.getOrdered(), bytes, command.emplace<OrderedMessage>());
         case schema::OPEN_POLL:
             return read(root.getOpenPoll(), command.emplace<OpenPoll>());
+        case schema::OPEN_POLL_WITH_MINIMUM: {
+            OpenPoll& open = command.emplace<OpenPoll>();
+            open.min_yes = root.getOpenPollWithMinimum().getMinYes();
+            if (open.min_yes == 0) return "missing min_yes in an OpenPoll command";
+            return read(root.getOpenPollWithMinimum(), open);
+        }
         case schema::CAST_VOTE:
             return read(root.getCastVote(), command.emplace<CastVote>());
         case schema::EXPIRE_POLL:

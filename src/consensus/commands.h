@@ -24,6 +24,8 @@ namespace quorate::consensus {
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
 inline constexpr std::uint16_t newest_level = 5;
+/// The level that adds OpenPoll::min_yes.
+inline constexpr std::uint16_t level_of_min_yes = 5;
 /// From which on a group can change its timing.
 inline constexpr std::uint16_t level_of_retiming = 3;
 /// The level that adds user state machines.
@@ -96,7 +98,7 @@ struct ActionTerms {
     base::Nanos tolerance{};
     base::Nanos margin{};
     ActionClock clock = ActionClock::realtime;
-    base::Nanos strayed{};  ///< of the stamp with which it was agreed on
+    base::Nanos strayed{};  ///< the requester's base::GroupTime::strayed, to which `at` refers
     /// Whether what is in the log at `stamp` is there in time, for certain.
     bool leaves_time(const Stamp& stamp) const { return stamp.latest < at - margin; }
     /// Whether, for certain, nobody will act any more who has not by now.
@@ -113,7 +115,10 @@ struct OpenPoll {
     base::Nanos timeout{};
     std::optional<ActionTerms> action = {};
     Stamp stamp = {};  ///< actions: the leader's, on their clock
+    std::uint32_t min_yes = 0;
 };
+/// Returns the error for a poll with `min_yes` in a group that cannot adopt level_of_min_yes.
+Error min_yes_unsupported();
 struct CastVote {
     PollId poll;
     MemberId voter;

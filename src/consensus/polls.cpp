@@ -31,6 +31,12 @@ bool has_vote(const MemberRecord& member) {
 
 }  // namespace
 
+Error min_yes_unsupported() {
+    return {ErrorCode::refused,
+            "min_yes needs protocol level 5, but a member of the group runs an older version of "
+            "Quorate: upgrade all members"};
+}
+
 bool Poll::count(const CastVote& vote) {
     if (!waits_for(vote.voter)) return false;
     Ballot& ballot = electorate.at(vote.voter);
@@ -47,13 +53,21 @@ std::uint32_t Poll::no_votes() const {
     return count_ballots(*this, [](const Ballot& b) { return b.choice == Ballot::Choice::no; });
 }
 
+bool Poll::can_reach_min_yes() const {
+    const auto may_be_yes = [](const Ballot& b) {
+        return b.choice == Ballot::Choice::yes || b.is_open();
+    };
+    return min_yes == 0 || count_ballots(*this, may_be_yes) >= min_yes;
+}
+
 std::optional<Outcome> Poll::certain() const {
+    if (!can_reach_min_yes()) return Outcome::no;
     const std::size_t all = electorate.size();
     const std::size_t yes = yes_votes();
     const std::size_t undecided = count_ballots(*this, [](const Ballot& b) { return b.is_open(); });
     switch (kind) {
         case Voting::majority:
-            if (yes > all / 2) return Outcome::yes;
+            if (yes > all / 2 && yes >= min_yes) return Outcome::yes;
             if (yes + undecided <= all / 2) return Outcome::no;
             break;
         case Voting::consensus:
@@ -101,6 +115,12 @@ std::optional<Error> StateMachine::find_problem_in(const OpenPoll& command) cons
 }
 
 void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects) {
+    if (command.min_yes > 0 && level_ < level_of_min_yes) {
+        // An older member cannot decode the entry, so it must not change the state.
+        effects.push_back(
+            PollRejected{command.poll, command.requester, command.request, min_yes_unsupported()});
+        return;
+    }
     if (command.action) forget_past_actions(command.action->clock, command.stamp);
     if (auto problem = find_problem_in(command)) {
         effects.push_back(
@@ -115,12 +135,15 @@ void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects
     poll.timeout = command.timeout;
     poll.action = command.action;
     poll.opened_at = index;
+    poll.min_yes = command.min_yes;
     for (const MemberRecord& member : roster_) {
         if (has_vote(member)) poll.electorate.emplace(member.id, Ballot{});
     }
     const Poll& opened = polls_.emplace(poll.id, std::move(poll)).first->second;
-    effects.push_back(PollOpened{opened.id, command.request});
-    if (const auto outcome = opened.certain()) settle(index, opened, *outcome, effects);
+    const auto outcome = opened.certain();
+    effects.push_back(PollOpened{opened.id, command.request,
+                                 outcome ? std::make_shared<const Poll>(opened) : nullptr});
+    if (outcome) settle(index, opened, *outcome, effects);
 }
 
 std::optional<Error> StateMachine::find_problem_in(const CastVote& command) const {
@@ -154,8 +177,9 @@ void StateMachine::take(std::uint64_t index, const CastVote& command, Effects& e
     }
     Poll& poll = polls_.at(command.poll);
     const bool waited = poll.waits_for_stamp();
-    (void)poll.count(command);  // else it says the same once more
-    effects.push_back(VoteCounted{command.poll, command.voter});
+    VoteCounted counted{command.poll, command.voter};
+    if (poll.count(command)) counted.ballot = poll.electorate.at(command.voter);
+    effects.push_back(counted);
     if (waited) return;
     if (const auto outcome = poll.certain()) settle(index, poll, *outcome, effects);
 }
@@ -200,6 +224,7 @@ void StateMachine::close_poll(std::uint64_t index, const Poll& poll, Outcome out
     closed.no_votes = poll.no_votes();
     closed.electorate = static_cast<std::uint32_t>(poll.electorate.size());
     closed.index = index;
+    closed.min_yes_unreachable = !poll.can_reach_min_yes();
     for (const auto& [voter, ballot] : poll.electorate) {
         closed.voters.push_back(voter);
         if (ballot.unsynchronised) closed.unsynchronised.push_back(voter);

@@ -45,6 +45,7 @@ void write_poll(schema_log::Poll::Builder builder, const Poll& poll) {
     write_id(builder.getId(), poll.id);
     write_id(builder.getRequester(), poll.requester);
     builder.setOpenedAt(poll.opened_at);
+    builder.setMinYes(poll.min_yes);
     builder.setTimeoutNs(poll.timeout.count());
     builder.setKind(to_schema<schema_log::Voting>(poll.kind));
     if (poll.action) {
@@ -67,6 +68,7 @@ bool read_poll(schema_log::Poll::Reader reader, Poll& poll) {
     poll.id = read_id<PollId>(reader.getId());
     poll.requester = read_id<MemberId>(reader.getRequester());
     poll.opened_at = reader.getOpenedAt();
+    poll.min_yes = reader.getMinYes();
     poll.timeout = base::Nanos(reader.getTimeoutNs());
     if (!poll.id || reader.getTopicBytes() > StateMachine::max_topic_bytes) return false;
     Subject subject{};
@@ -100,6 +102,7 @@ void write_result(schema_log::PollResult::Builder builder, const PollClosed& res
     builder.setElectorate(result.electorate);
     builder.setOutcome(to_schema<schema_log::Outcome>(result.outcome));
     builder.setCancelled(result.cancelled);
+    builder.setMinYesUnreachable(result.min_yes_unreachable);
     if (result.action) write_terms(builder.initAction(), *result.action);
     write_ids(builder.initVoters(count_of(result.voters.size())), result.voters);
     write_ids(builder.initUnsynchronised(count_of(result.unsynchronised.size())),
@@ -113,6 +116,7 @@ bool read_result(schema_log::PollResult::Reader reader, PollClosed& result) {
     result.no_votes = reader.getNoVotes();
     result.electorate = reader.getElectorate();
     result.cancelled = reader.getCancelled();
+    result.min_yes_unreachable = reader.getMinYesUnreachable();
     if (!result.poll || !read_ids(reader.getVoters(), result.voters) ||
         !read_ids(reader.getUnsynchronised(), result.unsynchronised)) {
         return false;

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -62,6 +63,7 @@ struct Poll {
         bool is_open() const { return choice == Choice::none && !gone; }
     };
     base::RecyclingMap<MemberId, Ballot> electorate;
+    std::uint32_t min_yes = 0;
     /// Whether that member has a vote here that may still come.
     bool waits_for(MemberId member) const {
         const auto ballot = electorate.find(member);
@@ -72,6 +74,8 @@ struct Poll {
     bool count(const CastVote& vote);
     std::uint32_t yes_votes() const;
     std::uint32_t no_votes() const;
+    /// Returns whether the yes votes and the outstanding votes together reach `min_yes`.
+    bool can_reach_min_yes() const;
     /// The outcome if it is certain by now, whatever the others still say.
     std::optional<Outcome> certain() const;
     /// An action that has its yes, and waits for the leader to say when that was (rule 9).
@@ -139,6 +143,8 @@ struct CommandStored {
 struct PollOpened {
     PollId poll;
     std::uint64_t request = 0;
+    /// Set if the same entry also closed the poll, so that find_poll() does not return it.
+    std::shared_ptr<const Poll> closed = {};
 };  ///< look it up with find_poll()
 struct PollRejected {
     PollId poll;
@@ -149,6 +155,7 @@ struct PollRejected {
 struct VoteCounted {
     PollId poll;
     MemberId voter;
+    std::optional<Poll::Ballot> ballot = {};  ///< empty if the vote is a duplicate
 };
 struct VoteRejected {
     PollId poll;
@@ -167,6 +174,7 @@ struct PollClosed {
     bool cancelled = false;                  ///< called off after it was agreed on
     std::optional<ActionTerms> action = {};  ///< what was agreed on
     Payload topic = {};                      ///< not kept with the result
+    bool min_yes_unreachable = false;
 };
 /// An action has its yes: the leader says the time (CloseAction).
 struct ActionAgreed {

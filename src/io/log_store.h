@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "quorate/metrics.h"
 #include "quorate/result.h"
@@ -41,6 +42,8 @@ public:
         raft::Index applied = 0;
         /// An action was done at that moment, by the clock of actions. Likewise.
         base::Nanos acted = {};
+        /// With `applied`: replaces the list of agreed actions that a restart must not arm again.
+        std::optional<std::vector<PollId>> settled_actions = {};
     };
     /// Never blocks. Numbers go up; Written tells of each, in their order.
     virtual void write(std::uint64_t number, Write write) = 0;
@@ -67,6 +70,7 @@ public:
             false;  ///< the machine was started anew since its last run, or since `acted`
         /// For a component that wants to hear again what the state stands for, if that is there.
         std::optional<Earlier> earlier = {};
+        std::vector<PollId> settled_actions = {};  ///< as last written
     };
 };
 

@@ -2,6 +2,7 @@
 // tests/sim.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -89,6 +90,7 @@ struct StartPoll {
     Voting kind = Voting::majority;
     Duration timeout{};
     bool wants_result = false;  ///< exactly one VoteResult must name this request
+    std::uint32_t min_yes = 0;
 };
 /// Group::send_vote(); in the log: consensus::CastVote.
 struct SendVote {
@@ -127,6 +129,10 @@ struct RequestAction {
     Duration tolerance{};
     Duration margin{};
     bool wants_result = false;  ///< as in StartPoll
+    std::uint32_t min_yes = 0;
+    /// The reading that `at` was computed from. Used only with the group clock.
+    std::optional<base::GroupTimeReading> based_on = {};
+    bool is_relative = false;  ///< request_action_in(): `at` follows if the clock has moved since
 };
 /// Group::cancel_action(); in the log: consensus::CancelAction.
 struct CallOffAction {
@@ -149,7 +155,10 @@ struct ActionWoke {
     /// lost).
     static Found judge(base::Nanos late, std::optional<base::Nanos> error, base::Nanos tolerance) {
         if (!error || *error > tolerance) return Found::clock_lost;
-        return late > tolerance ? Found::late : Found::in_time;
+        // Lateness and clock error add up. Ordinary wake-up latency is exempt, so that a member
+        // whose error bound is close to the tolerance can still act.
+        const base::Nanos latency = std::min<base::Nanos>(tolerance, std::chrono::milliseconds(1));
+        return late > std::max(tolerance - *error, latency) ? Found::late : Found::in_time;
     }
 };
 /// Group::resize(); in the log: consensus::Resize.

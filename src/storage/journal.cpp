@@ -7,6 +7,23 @@
 
 namespace quorate::storage {
 
+namespace {
+
+/// Returns the content of an `applied` block. Version 0.1.0 reads only the first word.
+std::string content_of(const Applied& applied) {
+    std::string content;
+    put_word(content, applied.up_to);
+    if (!applied.settled_actions) return content;
+    put_word(content, applied.settled_actions->size());
+    for (const PollId& poll : *applied.settled_actions) {
+        put_word(content, poll.high);
+        put_word(content, poll.low);
+    }
+    return content;
+}
+
+}  // namespace
+
 Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
                  const JournalLimits& limits)
     : folder_(folder),
@@ -103,10 +120,14 @@ Result<> Journal::add(Block::Kind kind, std::string_view content) {
         std::string first;
         put_block(first, key_,
                   {Block::Kind::beginning, block.number, synced_, log_state_.end.text()});
-        ++block.number;
+        const std::uint64_t first_block = block.number++;
+        if (const LogEnd& end = log_state_.end; !end.settled_actions.empty()) {
+            put_block(first, key_,
+                      {Block::Kind::applied, block.number++, synced_,
+                       content_of({end.applied, end.settled_actions})});
+        }
         block.synced = synced_;
         put_block(first, key_, block);
-        const std::uint64_t first_block = block.number - 1;
         log_state_.last_block = block.number;
         return begin_file(first, first_block);
     }
@@ -174,11 +195,12 @@ Result<> Journal::add(const Identity& identity) {
 }
 
 Result<> Journal::add(const Applied& applied) {
-    if (applied.up_to <= log_state_.end.applied) return Done{};
-    std::string content;
-    put_word(content, applied.up_to);
-    auto added = add(Block::Kind::applied, content);
-    log_state_.end.applied = applied.up_to;
+    LogEnd& end = log_state_.end;
+    if (applied.up_to <= end.applied && !applied.settled_actions) return Done{};
+    const raft::Index up_to = std::max(applied.up_to, end.applied);
+    auto added = add(Block::Kind::applied, content_of({up_to, applied.settled_actions}));
+    end.applied = up_to;
+    if (applied.settled_actions) end.settled_actions = *applied.settled_actions;
     return added;
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/time.h"
 #include "raft/types.h"
@@ -29,6 +30,9 @@ struct LogEnd {
     base::Nanos acted{};     ///< actions scheduled up to this time must not run again
     std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
+    /// The agreed actions that a restart must not arm again. A segment's first block has a fixed
+    /// size, so an `applied` block after it repeats this list.
+    std::vector<PollId> settled_actions = {};
 
     void note_act(base::Nanos at);
     /// Returns true if the machine has rebooted since the last executed action, that is, if

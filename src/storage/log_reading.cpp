@@ -215,6 +215,14 @@ bool LogReading::take(const Block& block, const std::shared_ptr<const void>& mem
         case Block::Kind::applied:
             if (words < 1) return false;
             end.applied = word_at(content, 0);
+            if (words >= 2) {
+                if (word_at(content, 1) > (words - 2) / 2) return false;
+                end.settled_actions.clear();
+                for (std::size_t i = 1; i <= word_at(content, 1); ++i) {
+                    end.settled_actions.push_back(
+                        {word_at(content, 2 * i), word_at(content, 2 * i + 1)});
+                }
+            }
             taken = replay_->take(Applied{end.applied});
             break;
         case Block::Kind::acted:
@@ -319,6 +327,7 @@ void LogReading::note_end() {
     found_.stored.self = end.self;
     found_.stored.run = end.run;
     found_.stored.acted = end.acted;
+    found_.stored.settled_actions = end.settled_actions;
 }
 
 /// Stores the snapshot `base` in the result, with the hard state and entries that were read.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -28,6 +29,7 @@ struct Identity {
 /// Records that all entries up to index `up_to` have been delivered to the component.
 struct Applied {
     raft::Index up_to = 0;
+    std::optional<std::vector<PollId>> settled_actions = {};  ///< as in io::LogStore::Write
 };
 /// Records that timed actions scheduled at or before `at` must not run again.
 struct Acted {
@@ -51,7 +53,7 @@ Result<> take_records(const io::LogStore::Write& write, Take&& take) {
         if (!next(entry)) return taken;
     }
     if (write.acted != base::Nanos{} && !next(Acted{write.acted})) return taken;
-    if (write.applied > 0) next(Applied{write.applied});
+    if (write.applied > 0) next(Applied{write.applied, write.settled_actions});
     return taken;
 }
 /// Returns the records of `write` as a vector, in the same order as take_records().

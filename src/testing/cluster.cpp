@@ -341,6 +341,13 @@ void Cluster::step_clock(Coordinator& host, Duration by) {
     stepped.clock->step_realtime(by);
 }
 
+void Cluster::set_time_service(Coordinator& host, bool running) {
+    kit::Host& changed = impl_->host(host);
+    impl_->simulation().timeline().add(changed.name(),
+                                       running ? "has a time service" : "has no time service");
+    changed.clock->set_time_service(running);
+}
+
 void Cluster::elect(Coordinator& host, const std::string& group) {
     kit::Simulation& simulation = impl_->simulation();
     kit::elect(simulation, impl_->running(host, "elect").host(),

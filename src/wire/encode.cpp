@@ -190,6 +190,14 @@ void write(capn::Tick::Builder to, const Tick& tick) {
     to.setStrayedNs(tick.strayed.count());
     to.setAskedNs(tick.asked.count());
     to.setHeardNs(tick.heard.count());
+    to.setTakesReports(tick.takes_reports);
+}
+
+void write(capn::ClockReport::Builder to, const ClockReport& report) {
+    to.setTimeNs(report.time.count());
+    to.setErrorNs(report.error.count());
+    to.setStrayedNs(report.strayed.count());
+    to.setTerm(report.term);
 }
 
 void write(capn::BlockVersion::Builder to, const base::BlockVersion& version) {
@@ -220,6 +228,7 @@ struct RaftWriter {
         to.setGranted(m.granted);
         to.setPreVote(m.pre_vote);
         to.setRefusal(to_schema<capn::VoteReply::Refusal>(m.refusal));
+        if (frame.clock) write(to.initClock(), *frame.clock);
         to.setPromisedForNs(m.promised_for.count());
         to.setOwedNs(m.owed.count());
         to.setSentNs(m.sent.count());
@@ -259,6 +268,7 @@ struct RaftWriter {
         to.setPriority(m.priority);
         to.setDeclines(m.declines);
         to.setRawNs(frame.raw.count());
+        if (frame.clock) write(to.initClock(), *frame.clock);
         to.setSentNs(m.sent.count());
     }
     void operator()(const raft::InstallSnapshot& m) {

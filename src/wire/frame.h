@@ -139,11 +139,21 @@ struct JoinReply {
 
 /// The group's own time, from its leader to one follower (group/voting/group_clock.h).
 struct Tick {
-    base::Nanos told{};     ///< group time when the frame left
-    base::Nanos strayed{};  ///< GroupTime::strayed
-    base::Nanos asked{};    ///< the follower's raw clock when it sent its last answer
-    base::Nanos heard{};    ///< group time when that came; 0: there is none
+    base::Nanos told{};          ///< group time when the frame left
+    base::Nanos strayed{};       ///< GroupTime::strayed
+    base::Nanos asked{};         ///< the follower's raw clock when it sent its last answer
+    base::Nanos heard{};         ///< group time when that came; 0: there is none
+    bool takes_reports = false;  ///< the leader advances its clock to a later ClockReport
     bool operator==(const Tick&) const = default;
+};
+/// A member's estimate of the group clock, for a candidate or leader that may not know it.
+struct ClockReport {
+    base::Nanos time{};
+    base::Nanos error{};
+    base::Nanos strayed{};
+    /// The term of the leader whose clock was measured, or 0 if only the lower bound is valid.
+    raft::Term term = 0;
+    bool operator==(const ClockReport&) const = default;
 };
 /// A Raft message of the frame's incarnation, and what goes with it where actions are timed by the
 /// group's own clock.
@@ -151,6 +161,7 @@ struct RaftFrame {
     raft::Message message;
     std::optional<Tick> tick = {};  ///< of an Append
     base::Nanos raw{};              ///< of an AppendReply: the sender's Moment::raw; 0: not told
+    std::optional<ClockReport> clock = {};  ///< of an ElectionReply or AppendReply
 };
 
 /// A command for the leader to append, on behalf of the sender.

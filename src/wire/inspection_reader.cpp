@@ -114,11 +114,13 @@ PollRecord FrameReader::poll_record(capn::PollRecord::Reader source) const {
     read.yes_votes = source.getYesVotes();
     read.no_votes = source.getNoVotes();
     read.electorate = source.getElectorate();
+    read.min_yes = source.getMinYes();
     require(source.getBallots().size() <= kept_ballots, "too many ballots in a poll record");
     for (const auto each : source.getBallots()) {
-        read.ballots.push_back({some_id<MemberId>(each.getVoter()),
-                                name_or_none(each.getVoterName()),
-                                enumerator(each.getAnswer(), PollAnswer::gone)});
+        const bool late = each.getLateAnswer() != capn::PollRecord::Ballot::Answer::NONE;
+        read.ballots.push_back(
+            {some_id<MemberId>(each.getVoter()), name_or_none(each.getVoterName()),
+             enumerator(late ? each.getLateAnswer() : each.getAnswer(), PollAnswer::gone), late});
     }
     read.at = time(source.getAtNs());
     read.clock = enumerator(source.getClock(), ActionClock::group);

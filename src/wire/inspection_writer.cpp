@@ -138,12 +138,14 @@ void write(capn::PollRecord::Builder to, const PollRecord& poll) {
     to.setYesVotes(poll.yes_votes);
     to.setNoVotes(poll.no_votes);
     to.setElectorate(poll.electorate);
+    to.setMinYes(poll.min_yes);
     auto ballots = to.initBallots(count_of(poll.ballots.size()));
     for (unsigned i = 0; i < poll.ballots.size(); ++i) {
         const PollBallot& ballot = poll.ballots[i];
         write_id(ballots[i].initVoter(), ballot.voter);
         ballots[i].setVoterName(as_text(ballot.voter_name));
-        ballots[i].setAnswer(to_schema<capn::PollRecord::Ballot::Answer>(ballot.answer));
+        const auto answer = to_schema<capn::PollRecord::Ballot::Answer>(ballot.answer);
+        ballot.late ? ballots[i].setLateAnswer(answer) : ballots[i].setAnswer(answer);
     }
     to.setAtNs(poll.at.count());
     to.setClock(to_schema<log::ActionClock>(poll.clock));

@@ -13,6 +13,18 @@ bool is_sound_time(std::int64_t ns) {
     return ns > -most && ns < most;
 }
 
+/// Returns nullopt if `reply` has no valid report. The reply itself is still usable.
+template <class Reply>
+std::optional<ClockReport> clock_report_in(Reply reply) {
+    if (!reply.hasClock()) return std::nullopt;
+    const auto source = reply.getClock();
+    for (const std::int64_t ns : {source.getTimeNs(), source.getErrorNs(), source.getStrayedNs()}) {
+        if (ns < 0 || !is_sound_time(ns)) return std::nullopt;
+    }
+    return ClockReport{base::Nanos(source.getTimeNs()), base::Nanos(source.getErrorNs()),
+                       base::Nanos(source.getStrayedNs()), source.getTerm()};
+}
+
 }  // namespace
 
 raft::Configuration FrameReader::configuration(capn::Configuration::Reader source) const {
@@ -109,7 +121,8 @@ std::optional<Tick> FrameReader::tick(capn::Tick::Reader source) {
                        is_sound_time(source.getAskedNs()) && is_sound_time(source.getHeardNs());
     if (!sound) return std::nullopt;
     return Tick{base::Nanos(source.getToldNs()), base::Nanos(source.getStrayedNs()),
-                base::Nanos(source.getAskedNs()), base::Nanos(source.getHeardNs())};
+                base::Nanos(source.getAskedNs()), base::Nanos(source.getHeardNs()),
+                source.getTakesReports()};
 }
 
 bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame) const {
@@ -120,6 +133,7 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
             break;
         case capn::Frame::Body::VOTE_REPLY:
             message = vote_reply(source.getVoteReply());
+            frame.clock = clock_report_in(source.getVoteReply());
             break;
         case capn::Frame::Body::APPEND:
             message = append(source.getAppend());
@@ -127,6 +141,7 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
             break;
         case capn::Frame::Body::APPEND_REPLY:
             message = append_reply(source.getAppendReply());
+            frame.clock = clock_report_in(source.getAppendReply());
             if (is_sound_time(source.getAppendReply().getRawNs())) {
                 frame.raw = base::Nanos(source.getAppendReply().getRawNs());
             }

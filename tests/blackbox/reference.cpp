@@ -161,7 +161,7 @@ TEST(Reference, has_every_option_and_its_default) {
     Options asking = options_of("watch");
     EXPECT_EQ(documented_options("quorate status, members, watch, elections"), asking);
     asking.erase("--interval-ms");
-    for (const char* name : {"status", "members", "elections", "history", "groups"})
+    for (const char* name : {"status", "members", "elections", "polls", "history", "groups"})
         EXPECT_EQ(options_of(name), asking);
     for (const std::string name : {"page", "switchover", "maintenance"}) {
         Options all = documented_options("quorate " + name);
@@ -235,6 +235,7 @@ TEST(Reference, has_every_event_with_its_fields) {
     action.subject = Subject::action;
     VoteResult unsynchronised;
     unsynchronised.unsynchronised = {MemberId{}};
+    unsynchronised.min_yes_unreachable = true;
     events.insert(events.end(), {message, direct, action, unsynchronised});
     std::map<std::string, Words> all;
     for (const Event& event : events) {

@@ -111,12 +111,17 @@ struct Spelling {
     std::string operator()(const command::Unlock& c) const {
         return "unlock " + spell_name(c.path);
     }
+    static std::string spell_min_yes(std::uint32_t min_yes) {
+        return min_yes == 0 ? "" : "min-yes=" + std::to_string(min_yes) + " ";
+    }
     std::string operator()(const command::RequestVote& c) const {
-        return "request-vote " + spell(c.kind) + spell(c.timeout) + spell(c.topic);
+        return "request-vote " + spell(c.kind) + spell_min_yes(c.min_yes) + spell(c.timeout) +
+               spell(c.topic);
     }
     std::string operator()(const command::RequestAction& c) const {
         require(c.in > c.timeout, "the moment comes after the vote");
-        return "request-action " + spell(c.kind) + spell(c.timeout) + spell(c.in) + spell(c.topic);
+        return "request-action " + spell(c.kind) + spell_min_yes(c.min_yes) + spell(c.timeout) +
+               spell(c.in) + spell(c.topic);
     }
     std::string operator()(const command::Cancel& c) const { return "cancel " + c.poll; }
     std::string operator()(const command::Vote& c) const {

@@ -90,7 +90,7 @@ GroupSpec Group::spec() const {
     return impl().spec();
 }
 Duration Group::action_time() const {
-    return impl_->action_clock().read();
+    return impl_->action_clock().read_for_component();
 }
 std::optional<Duration> Group::action_time_error() const {
     return impl_->action_clock().error();

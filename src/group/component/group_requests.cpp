@@ -58,9 +58,32 @@ std::optional<Error> find_problem_in_action(std::string_view topic, Duration at,
     return std::nullopt;
 }
 
-io::RequestAction action_of(std::string topic, Duration at, const ActionOptions& options) {
-    return {0,  std::move(topic),  options.kind,  options.timeout,
-            at, options.tolerance, options.margin};
+io::StartPoll poll_of(std::string topic, const VoteOptions& options) {
+    return {.topic = std::move(topic),
+            .kind = options.kind,
+            .timeout = options.timeout,
+            .min_yes = options.min_yes};
+}
+
+io::RequestAction action_of(std::string topic, Duration at, const ActionOptions& options,
+                            const base::GroupTimeReading& based_on) {
+    return {.topic = std::move(topic),
+            .kind = options.kind,
+            .timeout = options.timeout,
+            .at = at,
+            .tolerance = options.tolerance,
+            .margin = options.margin,
+            .min_yes = options.min_yes,
+            .based_on = based_on};
+}
+
+io::RequestAction action_after(Duration delay, const ActionOptions& options,
+                               const base::GroupTimeReading& now) {
+    // The clamp prevents an overflow. find_problem_in_action() rejects both limits.
+    const Duration at = now.time + std::clamp(delay, Duration::zero(), base::never);
+    io::RequestAction action = action_of({}, at, options, now);
+    action.is_relative = true;
+    return action;
 }
 
 std::optional<Error> find_problem_in_identities(const std::vector<std::string>& identities) {
@@ -294,15 +317,13 @@ Request Group::set_property(std::string name, std::string value, Completion done
 
 Request Group::request_vote(std::string topic, VoteOptions options, Completion done) {
     if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
-    return impl().issue(io::StartPoll{0, std::move(topic), options.kind, options.timeout},
-                        std::move(done));
+    return impl().issue(poll_of(std::move(topic), options), std::move(done));
 }
 
 Request Group::request_vote(std::string_view topic, VoteOptions options, Completion done,
                             VoteCallback on_result) {
     if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
-    return impl().issue(io::StartPoll{0, {}, options.kind, options.timeout}, std::move(done), topic,
-                        std::move(on_result));
+    return impl().issue(poll_of({}, options), std::move(done), topic, std::move(on_result));
 }
 
 Request Group::send_vote(PollId poll, bool yes, Completion done) {
@@ -312,14 +333,35 @@ Request Group::send_vote(PollId poll, bool yes, Completion done) {
 
 Request Group::request_action(std::string topic, Duration at, ActionOptions options,
                               Completion done) {
-    if (auto problem = find_problem_in_action(topic, at, options, action_time())) return *problem;
-    return impl().issue(action_of(std::move(topic), at, options), std::move(done));
+    const group::ActionTime clock = impl_->action_clock();
+    if (auto problem = find_problem_in_action(topic, at, options, clock.read())) return *problem;
+    return impl().issue(action_of(std::move(topic), at, options, clock.last_reading()),
+                        std::move(done));
 }
 
 Request Group::request_action(std::string_view topic, Duration at, ActionOptions options,
                               Completion done, VoteCallback on_result) {
-    if (auto problem = find_problem_in_action(topic, at, options, action_time())) return *problem;
-    return impl().issue(action_of({}, at, options), std::move(done), topic, std::move(on_result));
+    const group::ActionTime clock = impl_->action_clock();
+    if (auto problem = find_problem_in_action(topic, at, options, clock.read())) return *problem;
+    return impl().issue(action_of({}, at, options, clock.last_reading()), std::move(done), topic,
+                        std::move(on_result));
+}
+
+Request Group::request_action_in(std::string topic, Duration delay, ActionOptions options,
+                                 Completion done) {
+    const base::GroupTimeReading now = impl_->action_clock().reading();
+    io::RequestAction action = action_after(delay, options, now);
+    if (auto problem = find_problem_in_action(topic, action.at, options, now.time)) return *problem;
+    action.topic = std::move(topic);
+    return impl().issue(std::move(action), std::move(done));
+}
+
+Request Group::request_action_in(std::string_view topic, Duration delay, ActionOptions options,
+                                 Completion done, VoteCallback on_result) {
+    const base::GroupTimeReading now = impl_->action_clock().reading();
+    io::RequestAction action = action_after(delay, options, now);
+    if (auto problem = find_problem_in_action(topic, action.at, options, now.time)) return *problem;
+    return impl().issue(std::move(action), std::move(done), topic, std::move(on_result));
 }
 
 Request Group::cancel_action(PollId poll, Completion done) {

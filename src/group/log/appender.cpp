@@ -116,6 +116,11 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
                          std::to_string(context_.options.member.open_polls) +
                          "): retry when one has finished"};
     }
+    if (asks && std::get<consensus::OpenPoll>(command).min_yes > 0 &&
+        group_.machine->level() < consensus::level_of_min_yes) {
+        if (auto error = raise_level(consensus::level_of_min_yes, consensus::min_yes_unsupported()))
+            return error;
+    }
     if (put_time_on(command) || bytes.size() == 0) {
         bytes = context_.copy_budget.charged(consensus::encode(command));
     }

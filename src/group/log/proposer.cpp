@@ -239,6 +239,11 @@ void Proposer::refused(const wire::ProposalReply& reply) {
     if (reply.error == ErrorCode::refused && is_machine_command(ended->command)) {
         return refuse(reply.request, *ended, reply.error, io::machines_unsupported().message);
     }
+    if (reply.error == ErrorCode::refused && ended->command.size() == 0) {
+        return refuse(reply.request, *ended, reply.error,
+                      "the request needs a newer protocol level than a member of the group "
+                      "supports: upgrade all members");
+    }
     const bool full = reply.error == ErrorCode::would_block;
     if (!full) {
         inside_.refused_in = ended->term;

@@ -190,6 +190,7 @@ void Writes::done(base::Moment now, const io::Written& written) {
 
 bool DiskWatch::take(const io::Written& written) {
     if (written.failure) {
+        has_failed_ = true;
         report(DiskState::failed,
                "cannot write to the data directory: " + written.failure->message);
         return false;

@@ -81,12 +81,14 @@ public:
     /// Returns whether the disk is full. The member then takes no part in Raft, as if it were
     /// partitioned, because its replies would only queue up behind the blocked writes.
     bool is_full() const { return is_full_; }
+    bool is_usable() const { return !is_full_ && !has_failed_; }
 
 private:
     void report(DiskState state, const std::string& what);
 
     Context& context_;
     bool is_full_ = false;
+    bool has_failed_ = false;
 };
 
 /// Processes the output of the Raft core. Lives as long as an incarnation.

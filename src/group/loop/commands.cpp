@@ -138,17 +138,26 @@ struct GroupLoop::Impl::Commands {
     }
 
     template <class Asked>
-    consensus::OpenPoll question_of(const Asked& asked) const {
-        return {context.random.id<PollId>(),
-                context.self,
-                asked.request,
-                asked.topic,
-                asked.kind,
-                asked.timeout};
+    void open_poll(const Asked& asked, PollId id,
+                   std::optional<consensus::ActionTerms> action = {}) const {
+        if (asked.min_yes > 0 && loop.inside_ &&
+            !supports_level(loop.group_, loop.peers_, consensus::level_of_min_yes)) {
+            return context.failed(asked.request, consensus::min_yes_unsupported());
+        }
+        loop.proposer_.ask(asked.request,
+                           consensus::OpenPoll{.poll = id,
+                                               .requester = context.self,
+                                               .request = asked.request,
+                                               .topic = asked.topic,
+                                               .kind = asked.kind,
+                                               .timeout = asked.timeout,
+                                               .action = action,
+                                               .min_yes = asked.min_yes},
+                           deadline);
     }
 
     void operator()(io::StartPoll& command) const {
-        loop.proposer_.ask(command.request, question_of(command), deadline);
+        open_poll(command, context.random.id<PollId>());
     }
 
     void operator()(io::SendVote& command) const {
@@ -157,23 +166,10 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::RequestAction& command) const {
-        const ActionClock clock = context.options.member.clock;
-        consensus::OpenPoll poll = question_of(command);
-        const Nanos margin =
-            command.margin > Nanos{0} ? command.margin : context.timing().heartbeat;
-        poll.action = {command.at, command.tolerance, margin, clock};
-        if (!loop.action_clocks_.good_enough_for(*poll.action)) {
-            context.failed(command.request, ErrorCode::clock_unsynchronised,
-                           loop.action_clocks_.explain_unsuitable_clock(*poll.action));
-            return;
-        }
-        if (command.at <= loop.action_clocks_.read(clock) + command.timeout) {
-            context.failed(command.request, ErrorCode::too_late,
-                           "the action's time must be later than now plus the vote's timeout: use "
-                           "a later time or a shorter timeout");
-            return;
-        }
-        loop.proposer_.ask(command.request, poll, deadline);
+        const auto id = context.random.id<PollId>();
+        const auto terms = loop.action_clocks_.terms_for(command);
+        if (!terms) return context.failed(command.request, terms.error());
+        open_poll(command, id, *terms);
     }
 
     void operator()(io::CallOffAction& command) const {

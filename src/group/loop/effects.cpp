@@ -6,6 +6,7 @@
 #include "codec/snapshot_image.h"
 #include "consensus/state_machine.h"
 #include "group/loop/loop_impl.h"
+#include "group/voting/poll_log.h"
 
 namespace quorate::group {
 
@@ -123,6 +124,11 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::PollOpened& effect) const {
         loop.inside_->polls.applied_open_poll();
+        if (effect.closed) {
+            // The outcome was certain from the start, so the component is not asked to vote.
+            loop.poll_recorder_.opened(*effect.closed);
+            return loop.proposer_.settled(effect.closed->requester, effect.request, effect.poll);
+        }
         const consensus::Poll* poll = loop.group_.machine->find_poll(effect.poll);
         if (poll == nullptr) return;
         if (loop.inside_->replica.is_before_start()) {
@@ -142,12 +148,16 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::VoteCounted& effect) const {
         loop.poll_recorder_.counted(effect.poll, effect.voter);
+        if (effect.ballot) {
+            PollLog(context).counted(effect.poll, effect.voter, *effect.ballot,
+                                     *loop.group_.machine);
+        }
         if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
     }
 
     void operator()(const consensus::VoteRejected& effect) const {
         // Stop resending this member's vote once it is rejected, for example by a closed poll.
-        if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
+        if (effect.voter == context.self) loop.inside_->own_votes.rejected(effect.poll);
     }
 
     void operator()(const consensus::PollClosed& effect) const {
@@ -167,6 +177,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::ActionOff& effect) const {
         loop.proposer_.settled(effect.requester, effect.request);
+        PollLog(context).cancelled_by(effect.poll, effect.requester, *loop.group_.machine);
         loop.armed_actions_.cancel(effect.poll);
     }
 

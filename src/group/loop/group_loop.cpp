@@ -159,6 +159,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
             finish();
         } else if (inside_) {
             inside_->replica.written(written);
+            armed_actions_.written(written.number);
         }
     }
     for (const io::TransportEvent& event : inputs.arrived) {
@@ -254,6 +255,7 @@ void GroupLoop::Impl::settle() {
     publish_machines();
     publisher_.publish();
     if (!inside_) return;
+    persist_actions();
     inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
     inside_->syncs.applied(inside_->replica.applied_index());
@@ -370,6 +372,7 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
     if (inside_) {
         if (inside_->replica.has_more() && !disk_.is_full()) return now();
         if (inside_->checkpoints.has_work()) return now();
+        next = std::min(next, armed_actions_.next_deadline());
         next = std::min({next, group_.raft->next_deadline(), leadership_.next_deadline(),
                          inside_->polls.next_deadline(group_.leads()),
                          inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),

@@ -63,7 +63,7 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
                       std::to_string(context_.run) + ", applied index " +
                       std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
-    armed_actions_.acted_before(stored.acted);
+    armed_actions_.acted_before(stored.acted, std::move(stored.settled_actions));
     if (stored.rebooted) armed_actions_.note_reboot();
     enter(std::make_unique<Raft>(raft_options(promises_.withhold_until()), context_.time,
                                  std::move(stored.base), stored.hard_state,
@@ -82,6 +82,24 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
 void GroupLoop::Impl::persist_if_missed(const consensus::Action& action) {
     if (!armed_actions_.is_by_former_clock(action)) return;
     inside_->replica.note_act(action.terms.at);
+}
+
+void GroupLoop::Impl::persist_actions() {
+    if (store_ == nullptr || !inside_) return;
+    armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->replica.applied_index());
+}
+
+/// Ends this run's part in the armed actions. They are reported as missed only if no later run can
+/// perform them.
+void GroupLoop::Impl::stop_actions() {
+    if (!disk_.is_usable()) return armed_actions_.suspend_all();
+    if (leaving_.stays_member()) {
+        armed_actions_.suspend_all();
+    } else {
+        armed_actions_.disarm_all("this member has left the group");
+    }
+    persist_actions();
+    armed_actions_.release_outcomes();
 }
 
 void GroupLoop::Impl::replay(ReplayedLog again) {
@@ -126,6 +144,8 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
             .take_effect = [this](consensus::Effect& effect) { take_effect(effect); },
             .take_state = [this](const raft::Snapshot& snapshot) { take_state(snapshot); }});
     proposer_.entered(inside_->appender, inside_->forwarder);
+    inside_->own_votes.on_late_vote(
+        [this](PollId poll, PollAnswer answer) { poll_recorder_.voted_late(poll, answer); });
     armed_actions_.restored(*group_.machine, {});
     client_proxy_.reset();
     context_.status_changed();
@@ -188,6 +208,8 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     for (const auto& [id, poll] : group_.machine->open_polls())
         inside_->own_votes.report_lost(poll);
     armed_actions_.disarm_all("the group was reset after the action was agreed");
+    persist_actions();
+    armed_actions_.release_outcomes();
     proposer_.fail_all("the group was reset before the request's outcome was known");
     fail_early_requests(ErrorCode::no_quorum,
                         "the group was reset before the request was sent to a leader");
@@ -290,7 +312,7 @@ void GroupLoop::Impl::finish() {
     withdraw_leases();
     send_farewell();
     if (inside_) watch_.report_leader_lost();
-    armed_actions_.disarm_all("this member has left the group");
+    stop_actions();
     proposer_.finished();
     if (inside_) {
         inside_->own_votes.fail_early(ErrorCode::left,

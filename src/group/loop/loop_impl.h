@@ -113,6 +113,8 @@ private:
     /// Persists `action` as missed if it was scheduled on the monotonic clock before the host
     /// rebooted, so that it does not run after a later restart either.
     void persist_if_missed(const consensus::Action& action);
+    void persist_actions();
+    void stop_actions();
     raft::Options raft_options(Nanos withhold_until);
     void meet(const MemberRecord& member);
     /// If `run` is later than the last known run of member `id`, then that member has restarted,

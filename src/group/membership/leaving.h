@@ -31,6 +31,8 @@ public:
     /// Returns the request to complete once this member has left, or 0 if it is not leaving.
     RequestId request() const { return under_way_ ? under_way_->request : 0; }
     Nanos next_deadline() const { return under_way_ ? under_way_->deadline : base::never; }
+    /// Returns true if this durable member is stopping without giving up its membership.
+    bool stays_member() const { return under_way_ && under_way_->stays_member; }
 
 private:
     bool all_know();

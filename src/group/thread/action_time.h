@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -15,36 +14,43 @@
 namespace quorate::group {
 
 /// Shares the group's clock between threads. The worker writes it, and any thread reads it without
-/// a lock. Within an incarnation, readings never decrease, unless the clock is set back by more
-/// than `longest_standstill`.
+/// a lock. Readings never decrease, unless the clock is set back by more than `longest_standstill`.
 class SharedGroupTime {
 public:
     /// Publishes a new estimate of group time. Only one thread at a time may call it.
     void set(const base::GroupTime& time) {
-        if (time.incarnation != incarnation_) {
-            // Switch to the next slot of shown_, which records the highest reading so far. If both
-            // incarnations shared a slot, a reader that still uses the old incarnation's time could
-            // record a high value and stall the new clock.
-            ++timeline_;
-            shown_[timeline_ % kept].store(0, std::memory_order_release);
-            incarnation_ = time.incarnation;
-        }
-        newest_.store({time, timeline_});
+        newest_.store(time);
+        if (!time.has_begun()) shown_.store(0);
     }
 
     /// Returns the group time at the raw clock reading `raw`. If the estimate is behind an earlier
     /// result by at most `longest_standstill`, returns that result, so the clock stands still
-    /// instead of running backwards. A larger step back is not hidden. It can occur when a new
-    /// leader does not know the group time and restarts the clock.
+    /// instead of running backwards. A larger step back is not hidden. It can occur when a leader
+    /// of version 0.1.0 does not know the group time and restarts the clock.
     base::Nanos read(base::Nanos raw) const {
-        const Seen seen = newest_.load();
-        const std::int64_t now = seen.time.read(raw).count();
-        std::atomic<std::int64_t>& shown = shown_[static_cast<std::size_t>(seen.timeline) % kept];
-        std::int64_t latest = shown.load(std::memory_order_relaxed);
-        while (latest < now || latest - now > longest_standstill.count()) {
-            if (shown.compare_exchange_weak(latest, now)) return base::Nanos(now);
+        const std::int64_t now = newest_.load().read(raw).count();
+        std::int64_t latest = shown_.load(std::memory_order_relaxed);
+        while (latest < now || latest - now > base::GroupTime::longest_standstill.count()) {
+            if (shown_.compare_exchange_weak(latest, now)) return base::Nanos(now);
         }
         return base::Nanos(latest);
+    }
+
+    /// Returns the group time, and remembers the reading for last_reading().
+    base::Nanos read_for_component(const base::Moment& now) const {
+        const base::Nanos time = read(now.raw);
+        read_offset_.store((time - now.elapsed).count(), std::memory_order_relaxed);
+        read_at_.store(now.elapsed.count(), std::memory_order_release);
+        return time;
+    }
+
+    /// Returns the reading from which the component presumably computed an action's time. Without a
+    /// recent reading, that time has another source, and the result is the current time.
+    base::GroupTimeReading last_reading(const base::Moment& now) const {
+        constexpr base::Nanos recent = std::chrono::seconds(10);
+        const base::Nanos taken_at(read_at_.load(std::memory_order_acquire));
+        if (now.elapsed - taken_at > recent) return {read(now.raw), now.elapsed};
+        return {taken_at + base::Nanos(read_offset_.load(std::memory_order_relaxed)), taken_at};
     }
 
     /// Returns the error bound of read(), or nullopt if it is unknown. For an agreed action, set
@@ -52,28 +58,23 @@ public:
     /// The bound then includes the error that leader changes have added since that time.
     std::optional<base::Nanos> error(const base::Moment& now,
                                      std::optional<base::Nanos> then = {}) const {
-        const Seen seen = newest_.load();
-        const std::optional<base::Nanos> error = seen.time.error_at(now);
+        const base::GroupTime time = newest_.load();
+        const std::optional<base::Nanos> error = time.error_at(now);
         if (!error) return std::nullopt;
-        const base::Nanos stood_still = read(now.raw) - seen.time.read(now.raw);
-        const base::Nanos strayed =
-            then ? seen.time.error_accumulated_since(*then) : base::Nanos{0};
+        const base::Nanos stood_still = read(now.raw) - time.read(now.raw);
+        const base::Nanos strayed = then ? time.error_accumulated_since(*then) : base::Nanos{0};
         return *error + std::max(stood_still, base::Nanos{0}) + strayed;
     }
 
 private:
-    static constexpr std::size_t kept = 4;
-    static constexpr base::Nanos longest_standstill = std::chrono::seconds(1);
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
-    struct Seen {
-        base::GroupTime time;
-        std::int64_t timeline = 0;
-    };
 
-    SharedValue<Seen> newest_;
-    mutable std::array<std::atomic<std::int64_t>, kept> shown_{};
-    IncarnationId incarnation_;  ///< the current incarnation; used only by the writer
-    std::int64_t timeline_ = 0;  ///< counts incarnations; used only by the writer
+    SharedValue<base::GroupTime> newest_;
+    mutable std::atomic<std::int64_t> shown_{0};  ///< the highest result of read()
+    // The component's last reading is stored as an offset from Moment::elapsed, so that the two
+    // values still fit together if two threads have written them.
+    mutable std::atomic<std::int64_t> read_offset_{0};
+    mutable std::atomic<std::int64_t> read_at_{base::long_ago.count()};
 };
 
 /// The inputs of ActionTime.
@@ -97,6 +98,22 @@ public:
     base::Nanos read() const {
         if (clock_ == ActionClock::group) return sources_.group_time.read(sources_.host.raw());
         return sources_.host.action_time(clock_);
+    }
+    /// Like read(), for Group::action_time().
+    base::Nanos read_for_component() const {
+        if (clock_ != ActionClock::group) return read();
+        return sources_.group_time.read_for_component(sources_.host.now());
+    }
+    /// Returns the current time, and when it was read.
+    base::GroupTimeReading reading() const {
+        if (clock_ != ActionClock::group) return {read()};
+        const base::Moment now = sources_.host.now();
+        return {sources_.group_time.read(now.raw), now.elapsed};
+    }
+    /// Returns SharedGroupTime::last_reading(), or the current time on any other clock.
+    base::GroupTimeReading last_reading() const {
+        if (clock_ != ActionClock::group) return {read()};
+        return sources_.group_time.last_reading(sources_.host.now());
     }
     /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action on the
     /// group clock, `strayed` is the clock's accumulated error (GroupTime::strayed) at the time of

@@ -1,5 +1,7 @@
 #include "group/voting/action_clocks.h"
 
+#include "base/text.h"
+
 namespace quorate::group {
 
 Nanos ActionClocks::read(ActionClock clock) const {
@@ -14,8 +16,8 @@ std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
     return stated ? member.clock_error : context_.clock.error_bound(clock);
 }
 
-/// Returns the error bound of the action's clock, or nullopt if it is unknown. For an agreed action
-/// on the group clock, adds the error that leader changes have accumulated since the agreement.
+/// Returns the error bound of the action's clock, or nullopt if it is unknown. On the group clock,
+/// adds the error that leader changes have accumulated since the request.
 std::optional<Nanos> ActionClocks::error_for(const consensus::ActionTerms& terms) const {
     std::optional<Nanos> error = error_of(terms.clock);
     if (error && terms.clock == ActionClock::group && terms.strayed != Nanos{0}) {
@@ -49,8 +51,11 @@ std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms&
     }
     if (!error) {
         return "the kernel reports no error bound for the " + clock +
-               " clock: synchronise it (NTP, PTP), or set the bound with "
+               " clock: synchronise it (NTP, PTP), use the group clock, or set the bound with "
                "MemberOptions::clock_error";
+    }
+    if (terms.clock == ActionClock::group && *error >= GroupClock::lost) {
+        return "the group clock was reset after the action was requested: request it again";
     }
     return "the clock's error bound of " + std::to_string(error->count() / 1000) +
            " us exceeds the action's tolerance of " +
@@ -66,6 +71,45 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
     return {reading - *error, reading + *error, strayed};
 }
 
+consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) const {
+    const consensus::Stamp now = stamp(terms.clock);
+    if (now.strayed == Nanos{0} || terms.strayed == Nanos{0}) return now;
+    const Nanos shift = group_clock_.known().error_accumulated_since(terms.strayed);
+    return {now.earliest - shift, now.latest + shift, terms.strayed};
+}
+
+Result<consensus::ActionTerms> ActionClocks::terms_for(const io::RequestAction& request) const {
+    const Nanos margin = request.margin > Nanos{0} ? request.margin : context_.timing().heartbeat;
+    consensus::ActionTerms terms{request.at, request.tolerance, margin,
+                                 context_.options.member.clock};
+    if (!good_enough_for(terms)) {
+        return Error{ErrorCode::clock_unsynchronised, explain_unsuitable_clock(terms)};
+    }
+    const GroupTime& known = group_clock_.known();
+    if (terms.clock == ActionClock::group) terms.strayed = known.strayed;
+    if (terms.clock == ActionClock::group && request.based_on) {
+        const Moment now = context_.clock.now();
+        const Nanos age = now.elapsed - request.based_on->taken_at;
+        const Nanos shift = known.read(now.raw) - age - request.based_on->time;
+        const Nanos allowed = terms.tolerance - known.error_at(now).value_or(GroupClock::lost) +
+                              GroupTime::grown(age, context_.options.raw_drift_ppm);
+        if (request.is_relative) {
+            terms.at = std::min(terms.at + shift, base::never - Nanos{1});
+        } else if (std::chrono::abs(shift) > allowed) {
+            return Error{ErrorCode::clock_unsynchronised,
+                         "the group clock has moved by " + base::in_milliseconds(shift) +
+                             " ms since it was read, which the action's tolerance does not allow: "
+                             "compute the action's time again"};
+        }
+    }
+    if (terms.at <= read(terms.clock) + request.timeout) {
+        return Error{ErrorCode::too_late,
+                     "the action's time must be later than now plus the vote's timeout: use a "
+                     "later time or a shorter timeout"};
+    }
+    return terms;
+}
+
 bool ActionClocks::needs_stamp(const consensus::Command& command) {
     const auto* open = std::get_if<consensus::OpenPoll>(&command);
     return (open != nullptr && open->action) ||
@@ -76,6 +120,8 @@ void ActionClocks::put_stamp_on(consensus::Command& command,
                                 const consensus::StateMachine& machine) const {
     if (auto* open = std::get_if<consensus::OpenPoll>(&command)) {
         open->stamp = stamp(open->action->clock);
+        // A requester of version 0.1.0 does not state which clock it has read.
+        if (open->action->strayed == Nanos{0}) open->action->strayed = open->stamp.strayed;
         return;
     }
     auto& cancel = std::get<consensus::CancelAction>(command);
@@ -83,13 +129,7 @@ void ActionClocks::put_stamp_on(consensus::Command& command,
     const auto armed = machine.actions().find(cancel.poll);
     cancel.stamp = {};
     if (poll != nullptr && poll->action) cancel.stamp = stamp(poll->action->clock);
-    if (armed == machine.actions().end()) return;
-    const consensus::ActionTerms& terms = armed->second.terms;
-    cancel.stamp = stamp(terms.clock);
-    if (terms.clock != ActionClock::group || cancel.stamp.latest == base::never) return;
-    const Nanos strayed = group_clock_.known().error_accumulated_since(terms.strayed);
-    cancel.stamp.earliest -= strayed;
-    cancel.stamp.latest += strayed;
+    if (armed != machine.actions().end()) cancel.stamp = stamp_for(armed->second.terms);
 }
 
 }  // namespace quorate::group

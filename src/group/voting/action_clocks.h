@@ -33,6 +33,12 @@ public:
     /// If the bound is unknown, the interval is infinite, so it proves neither that an action's
     /// scheduled time is still ahead nor that it has passed.
     consensus::Stamp stamp(ActionClock clock) const;
+    /// Returns the current time on the clock as the action's requester knew it. On the group clock,
+    /// the interval includes the error that has accumulated since the request.
+    consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
+    /// Returns the terms to propose for the component's request. Errors: clock_unsynchronised,
+    /// too_late.
+    Result<consensus::ActionTerms> terms_for(const io::RequestAction& request) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.

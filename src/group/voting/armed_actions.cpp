@@ -1,15 +1,18 @@
 #include "group/voting/armed_actions.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "base/ids.h"
+#include "group/voting/poll_log.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::group {
 
 void ArmedActions::arm(const consensus::Action& action) {
     if (!base::is_among(context_.self, action.electorate)) return;
+    if (std::ranges::find(settled_before_, action.poll) != settled_before_.end()) return;
     const consensus::ActionTerms& terms = action.terms;
     recorder_.record_outcome(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
@@ -29,6 +32,7 @@ void ArmedActions::arm(const consensus::Action& action) {
                     "action was agreed on");
     }
     armed_.emplace(action.poll, Armed{action});
+    if (settled_.is_durable()) next_check_ = context_.now();
     alarm_.set(
         {action.poll, action.topic.str(), terms.at, terms.tolerance, terms.clock, terms.strayed});
 }
@@ -41,9 +45,14 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
 void ArmedActions::miss(const consensus::Action& action, const std::string& why,
                         std::optional<Nanos> lateness) {
     recorder_.record_outcome(action, ActionFate::missed, lateness, why);
-    context_.log_info("missed an action: " + why);
+    PollLog(context_).missed(action, why);
     ++context_.measurements.values().actions.missed;
-    context_.outbox.post(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
+    settled_.report(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
+}
+
+void ArmedActions::report_cancelled(PollId poll, const Payload& topic, Nanos at) {
+    PollLog(context_).cancelled(poll, topic);
+    settled_.report(ActionCancelled{poll, topic.str(), at});
 }
 
 void ArmedActions::woke(const io::ActionWoke& woke) {
@@ -56,13 +65,15 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
         case Found::in_time:
             context_.measurements.values().actions.lateness.add(lateness);
             recorder_.record_outcome(action, ActionFate::done, lateness);
+            PollLog(context_).performed(action, lateness);
+            if (!armed.mapped().is_imminent) settled_.changed();
             context_.outbox.post(
                 ActionDue{action.poll, action.topic.str(), action.terms.at, woke.actual});
             return;
         case Found::late:
             return miss(action,
                         "this member woke up " + std::to_string(lateness.count() / 1000) +
-                            " us late, which exceeds the action's tolerance",
+                            " us late, which with its clock error exceeds the action's tolerance",
                         lateness);
         case Found::clock_lost:
             return miss(action,
@@ -75,7 +86,9 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
 }
 
 bool ArmedActions::cancel_alarm(const Entry& armed) {
-    return armed->second.waits_for_time || alarm_.cancel(armed->first);
+    const bool cancelled = armed->second.waits_for_time || alarm_.cancel(armed->first);
+    set_imminent(armed->second, !cancelled);
+    return cancelled;
 }
 
 void ArmedActions::cancel(PollId poll) {
@@ -84,7 +97,7 @@ void ArmedActions::cancel(PollId poll) {
     if (armed == armed_.end() || !cancel_alarm(armed)) return;
     const consensus::Action action = std::move(armed->second.action);
     armed_.erase(armed);
-    context_.outbox.post(ActionCancelled{action.poll, action.topic.str(), action.terms.at});
+    report_cancelled(action.poll, action.topic, action.terms.at);
 }
 
 void ArmedActions::disarm_all(const std::string& why) {
@@ -94,6 +107,46 @@ void ArmedActions::disarm_all(const std::string& why) {
         miss(armed->second.action, why);
         armed_.erase(armed);
     }
+}
+
+void ArmedActions::suspend_all() {
+    for (auto armed = armed_.begin(); armed != armed_.end(); ++armed) {
+        if (cancel_alarm(armed)) PollLog(context_).suspended(armed->second.action);
+    }
+    next_check_ = base::never;
+}
+
+void ArmedActions::set_imminent(Armed& armed, bool is_imminent) {
+    if (std::exchange(armed.is_imminent, is_imminent) != is_imminent) settled_.changed();
+}
+
+/// Settles each action shortly before it is due. The actuator cannot wait for the disk, and a crash
+/// right after it must not make the next run report the action as missed.
+void ArmedActions::find_imminent() {
+    constexpr Nanos write_ahead = std::chrono::milliseconds(50);
+    constexpr Nanos longest_wait = std::chrono::milliseconds(100);  // the clock may be stepped
+    constexpr Nanos shortest_wait = std::chrono::milliseconds(1);
+    next_check_ = base::never;
+    for (auto& [poll, armed] : armed_) {
+        if (armed.waits_for_time || armed.is_imminent) continue;
+        const consensus::ActionTerms& terms = armed.action.terms;
+        const Nanos left = terms.at - write_ahead - clocks_.read(terms.clock);
+        set_imminent(armed, left < shortest_wait);
+        if (armed.is_imminent) continue;
+        next_check_ = std::min(next_check_, context_.now() + std::min(left, longest_wait));
+    }
+}
+
+void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
+                           const consensus::StateMachine& machine, raft::Index applied) {
+    if (context_.now() >= next_check_) find_imminent();
+    if (!settled_.needs_write()) return;
+    std::vector<PollId> settled;
+    for (const auto& [poll, action] : machine.actions()) {
+        const auto armed = armed_.find(poll);
+        if (armed == armed_.end() || armed->second.is_imminent) settled.push_back(poll);
+    }
+    settled_.write(store, ++last_write, applied, std::move(settled));
 }
 
 void ArmedActions::follow(const GroupClock& clock) {
@@ -152,7 +205,7 @@ void ArmedActions::report_missed(const consensus::PollClosed& closed, const Payl
     if (!closed.action || !base::is_among(context_.self, closed.voters)) return;
     if (closed.cancelled) {
         recorder_.record_cancellation(closed.poll);
-        context_.outbox.post(ActionCancelled{closed.poll, topic.str(), closed.action->at});
+        report_cancelled(closed.poll, topic, closed.action->at);
     } else {
         miss({closed.poll, topic, *closed.action, closed.voters},
              "the scheduled time had already passed when this member learned that the action was "

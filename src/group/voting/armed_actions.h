@@ -17,12 +17,14 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/recycling.h"
 #include "consensus/state_machine.h"
 #include "group/core/context.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/poll_recorder.h"
+#include "group/voting/settled_actions.h"
 #include "io/alarm.h"
 #include "io/mailbox.h"
 
@@ -44,15 +46,20 @@ public:
     /// or if its alarm has already fired, in which case woke() reports it.
     void cancel(PollId poll);
     void disarm_all(const std::string& why);
+    /// Cancels all alarms without an outcome, which this durable member's next run will report.
+    void suspend_all();
     /// Call when the group time becomes known or its accumulated error changes. Arms the actions
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
-    /// Sets the scheduled time of the last action that this member ran, or stored as missed, before
-    /// its restart. arm() reports actions scheduled up to that time as missed, so that no action
-    /// runs twice even if the clock has been set back. The loop's recover() clears the value once
-    /// it has re-armed the stored actions.
-    void acted_before(Nanos moment) { acted_before_ = moment; }
+    /// Sets what this member stored before its restart. arm() ignores the actions in `settled`. It
+    /// reports other actions scheduled up to `moment` as missed, because a data directory of
+    /// version 0.1.0 has only the time of the last action. The loop's recover() clears both values
+    /// once it has re-armed the stored actions.
+    void acted_before(Nanos moment, std::vector<PollId> settled = {}) {
+        acted_before_ = moment;
+        settled_before_ = std::move(settled);
+    }
     /// Records that the host has rebooted since this member's previous run.
     void note_reboot() { clock_is_new_ = true; }
     /// Records that `poll` may have been opened before the host's last reboot.
@@ -70,11 +77,21 @@ public:
     /// not in the action's electorate.
     void report_missed(const consensus::PollClosed& closed, const Payload& topic);
 
+    // ---- durable members (settled_actions.h) ----
+    /// Writes the list of settled actions if it has changed. `machine` is the state at `applied`.
+    void persist(io::LogStore& store, std::uint64_t& last_write,
+                 const consensus::StateMachine& machine, raft::Index applied);
+    /// Returns when persist() must be called next.
+    Nanos next_deadline() const { return next_check_; }
+    void written(std::uint64_t number) { settled_.written(number); }
+    void release_outcomes() { settled_.release_all(); }
+
 private:
     struct Armed {
         consensus::Action action;
         /// True if the alarm is not set yet, because the group time is unknown.
         bool waits_for_time = false;
+        bool is_imminent = false;  ///< True if the action already counts as settled.
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;
 
@@ -83,12 +100,18 @@ private:
     /// Cancels the action's alarm, if it is set. Returns false if the alarm has already fired, in
     /// which case woke() will report the action.
     bool cancel_alarm(const Entry& armed);
+    void report_cancelled(PollId poll, const Payload& topic, Nanos at);
+    void set_imminent(Armed& armed, bool is_imminent);
+    void find_imminent();
 
     Context& context_;
     const ActionClocks& clocks_;
     io::Alarm& alarm_;
     PollRecorder& recorder_;
     Nanos acted_before_ = base::long_ago;
+    std::vector<PollId> settled_before_;
+    SettledActions settled_{context_};
+    Nanos next_check_ = base::never;
     bool clock_is_new_ = false;
     std::set<PollId> opened_before_start_;
     base::RecyclingMap<PollId, Armed> armed_;

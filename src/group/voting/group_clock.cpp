@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/random.h"
+
 namespace quorate::group {
 
 namespace {
@@ -9,17 +11,56 @@ namespace {
 /// The cap on the accumulated error. Real elections never reach it; it keeps values from forged
 /// frames from overflowing.
 constexpr Nanos max_accumulated_error = base::never / 8;
+/// Later times are not passed on, so that a forged one cannot make all further ticks invalid.
+constexpr Nanos max_reported_time = base::never / 8;
+/// A follower accepts a clock that is this far behind its own. Readers see a pause, not a step.
+constexpr Nanos max_setback = GroupTime::longest_standstill / 2;
 
 }  // namespace
 
 void GroupClock::enter(IncarnationId incarnation, const Moment& now) {
-    time_ = {};
+    rest(now, Nanos{0});
+    drop_bound();
+    time_.term = 0;
     time_.incarnation = incarnation;
     time_.slept = now.elapsed - now.raw;
     awake_since_ = now.raw;  // ignore replies sent before now, which may predate a suspend
-    leads_ = false;
+    is_ahead_ = false;
+    offered_ = {};
     reported_error_ = {};
     answers_.clear();
+}
+
+void GroupClock::drop_bound() {
+    if (time_.error != base::never) last_bounded_ = time_;
+    time_.error = base::never;
+}
+
+/// Invalidates all actions that were requested earlier, and makes the followers measure again. The
+/// new value is random, because it must also be far from values that this member has never seen.
+void GroupClock::break_continuity(const Moment& now) {
+    base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
+                        (time_.term << 40));
+    const Nanos before = time_.strayed;
+    while (time_.error_accumulated_since(before) < lost) {
+        time_.strayed = random.between(lost, max_accumulated_error / 2);
+    }
+    reported_error_ = time_.strayed;
+    answers_.clear();
+}
+
+std::optional<wire::ClockReport> GroupClock::report(const Moment& now) const {
+    const GroupTime& best = time_.error != base::never ? time_ : last_bounded_;
+    const Nanos time = best.read(now.raw);
+    if (!best.has_begun() || time > max_reported_time) return std::nullopt;
+    const Nanos error = best.error + GroupTime::grown(now.raw - best.since, best.drift_ppm);
+    return wire::ClockReport{time, error, best.strayed, time_.error_at(now) ? time_.term : 0};
+}
+
+/// Returns true if adopting `offset` would certainly set the clock back by more than max_setback.
+bool GroupClock::is_ahead_of(Nanos offset, const Moment& now) const {
+    const auto own = report(now);
+    return own && own->time - own->error - max_setback > now.raw + offset;
 }
 
 /// Handles a system suspend since the last call. The raw clock stops during a suspend, and the
@@ -31,14 +72,37 @@ void GroupClock::notice_sleep(const Moment& now) {
     time_.slept = slept;
     awake_since_ = now.raw;
     if (leads_) {
-        // After the leader's suspend, the group time has an unknown error. Add `lost` to the
-        // accumulated error to invalidate earlier actions, and make the followers measure again.
         time_.offset += longer;
-        time_.strayed = reported_error_ = time_.strayed + lost;
-        answers_.clear();
+        break_continuity(now);
     } else {
-        time_.error = base::never;
+        drop_bound();
     }
+}
+
+// ---- candidate ----
+
+void GroupClock::consider(const wire::ClockReport& report, Nanos asked_at, raft::Term last_term,
+                          const Moment& now) {
+    notice_sleep(now);
+    if (leads_ || report.time > max_reported_time) return;
+    if (report.strayed <= Nanos{0} || report.strayed > max_accumulated_error) return;
+    GroupTime offer{.incarnation = time_.incarnation,
+                    .offset = report.time - now.raw,
+                    .since = now.raw,
+                    .slept = time_.slept,
+                    .drift_ppm = drift_ppm_,
+                    .strayed = report.strayed};
+    if (is_ahead_of(offer.offset, now)) return;
+    // A voter that has missed a leader does not know how far that leader has shifted the clock.
+    const bool is_current = report.term > 0 && report.term >= last_term;
+    if (is_current && asked_at >= awake_since_ + time_.slept && asked_at <= now.elapsed) {
+        const Nanos round_trip = now.elapsed - asked_at;
+        offer.error = report.error + round_trip + GroupTime::grown(round_trip, drift_ppm_);
+    }
+    const GroupTime& best = offered_.has_begun() ? offered_ : time_;
+    const Nanos best_error = best.error_at(now).value_or(base::never);
+    const bool is_later = !best.has_begun() || offer.offset > best.offset;
+    if (offer.error < best_error || (best_error == base::never && is_later)) offered_ = offer;
 }
 
 // ---- leader ----
@@ -46,27 +110,30 @@ void GroupClock::notice_sleep(const Moment& now) {
 void GroupClock::lead(const Moment& now, raft::Term term) {
     notice_sleep(now);
     if (leads_ && term == time_.term) return;
+    if (!time_.error_at(now) && offered_.has_begun() && offered_.slept == time_.slept)
+        time_ = offered_;
+    offered_ = {};
     const std::optional<Nanos> error = time_.error_at(now);
-    if (!time_.has_begun()) {
-        time_.offset = -now.raw;
-        // This member leads without ever having learned the group time, so it starts the clock at
-        // zero. After term 1, an earlier leader may have run the clock already, so choose an
-        // accumulated error far from any earlier leader's.
-        if (term > 1) time_.strayed = std::min<Nanos>(term * 3 * lost, max_accumulated_error / 2);
-    }
+    if (!time_.has_begun()) time_.offset = -now.raw;
+    time_.term = term;
     // If reported_error_ exceeds time_.strayed, this member has heard from later leaders whose
     // clocks it never measured. Other members may follow those clocks. So count the error that
     // those leaders added twice: once for their shift away from this member's clock, and once for
     // the shift back to it now.
     const Nanos not_measured = std::max(reported_error_ - time_.strayed, Nanos{0});
-    time_.strayed += 2 * not_measured + error.value_or(lost) + Nanos{1};
-    if (time_.strayed > max_accumulated_error) time_.strayed = lost;
-    reported_error_ = time_.strayed;
+    const Nanos added = 2 * not_measured + error.value_or(lost) + Nanos{1};
+    const bool missed_a_break =
+        reported_error_ != Nanos{0} && time_.error_accumulated_since(reported_error_) >= lost;
+    if (missed_a_break || added >= lost || time_.strayed + added > max_accumulated_error) {
+        break_continuity(now);
+    } else {
+        reported_error_ = time_.strayed += added;
+    }
     time_.error = {};
     time_.since = now.raw;
     time_.drift_ppm = 0;
-    time_.term = term;
     leads_ = true;
+    is_ahead_ = false;
     answers_.clear();
 }
 
@@ -85,7 +152,7 @@ void GroupClock::hear(MemberId follower, Nanos its_raw, const Moment& now) {
 
 wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
     notice_sleep(now);
-    wire::Tick tick{.told = time_.read(now.raw), .strayed = time_.strayed};
+    wire::Tick tick{.told = time_.read(now.raw), .strayed = time_.strayed, .takes_reports = true};
     const auto answer = answers_.find(follower);
     if (answer != answers_.end()) {
         tick.asked = answer->second.asked;
@@ -94,12 +161,22 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
     return tick;
 }
 
+void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
+    notice_sleep(now);
+    if (!leads_ || report.time > max_reported_time) return;
+    // The threshold is below the follower's, so that the two never wait for each other.
+    if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
+    time_.offset = report.time - now.raw;
+    break_continuity(now);
+}
+
 // ---- follower ----
 
 void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& now) {
     notice_sleep(now);
     if (leads_ || tick.strayed <= Nanos{0} || tick.strayed > max_accumulated_error) return;
     reported_error_ = tick.strayed;
+    offered_ = {};
     // A reply sent before this host was suspended gives no bound on the current offset.
     const bool answered =
         tick.heard != Nanos{0} && tick.asked >= awake_since_ && tick.asked <= now.raw;
@@ -108,27 +185,30 @@ void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& no
         measured.high =
             tick.heard - tick.asked + GroupTime::grown(now.raw - tick.asked, drift_ppm_);
     }
+    is_ahead_ = answered && tick.takes_reports && is_ahead_of(measured.high, now);
+    if (is_ahead_) return;
     const std::optional<Nanos> error = time_.error_at(now);
     if (error && term == time_.term && tick.strayed == time_.strayed) {
         const Interval both{std::max(measured.low, time_.offset - *error),
                             std::min(measured.high, time_.offset + *error)};
         if (both.is_possible()) return take(both, now);
         // The intervals do not overlap, so a clock has jumped undetected. Use the new measurement.
-        time_.error = base::never;
     } else if (error && !answered) {
         return;  // keep following the previous leader's clock until the new leader's is measured
     }
+    drop_bound();
+    time_.offset = time_.has_begun() ? std::max(time_.offset, measured.low) : measured.low;
     time_.term = term;
     time_.strayed = tick.strayed;
-    if (answered && measured.is_possible()) return take(measured, now);
-    time_.offset = measured.low;
-    time_.error = base::never;
+    if (answered && measured.is_possible()) take(measured, now);
 }
 
 void GroupClock::take(const Interval& offsets, const Moment& now) {
+    // A delayed frame yields a wide interval, whose midpoint would make the clock jump.
     const Nanos width = offsets.high - offsets.low;
-    time_.offset = offsets.low + width / 2;
-    time_.error = width - width / 2;
+    time_.offset = width > max_setback ? std::clamp(time_.offset, offsets.low, offsets.high)
+                                       : offsets.low + width / 2;
+    time_.error = std::max(offsets.high - time_.offset, time_.offset - offsets.low);
     time_.since = now.raw;
     time_.drift_ppm = drift_ppm_;
 }
@@ -140,6 +220,7 @@ void Timekeeper::on_raft_step() {
     if (group_.leads()) {
         clock_.lead(context_.time, group_.term());
     } else {
+        last_term_ = group_.raft->log().last_term();
         // A leader that has lost its majority may take 2 * election_max to step down, so a
         // successor may have been setting the group time for that long.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
@@ -168,13 +249,28 @@ wire::RaftFrame Timekeeper::frame_for(const raft::Outgoing& outgoing) {
     if (std::holds_alternative<raft::Append>(frame.message)) {
         frame.tick = tick_for(outgoing.to);
     } else if (keeps() && std::holds_alternative<raft::AppendReply>(frame.message)) {
-        frame.raw = context_.clock.now().raw;
+        const Moment now = context_.clock.now();
+        frame.raw = now.raw;
+        if (clock_.is_ahead()) frame.clock = clock_.report(now);
+    } else if (keeps() && std::holds_alternative<raft::ElectionReply>(frame.message)) {
+        frame.clock = clock_.report(context_.clock.now());
     }
     return frame;
 }
 
+void Timekeeper::take_report(const wire::ClockReport& report, const raft::Message& reply) {
+    if (const auto* vote = std::get_if<raft::ElectionReply>(&reply)) {
+        clock_.consider(report, vote->sent, last_term_, context_.time);
+    }
+    on_raft_step();
+    clock_.catch_up(report, context_.time);
+    show();
+}
+
 void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     if (!keeps() || !group_.raft) return;
+    if (frame.clock && group_.raft->configuration().contains(from))
+        take_report(*frame.clock, frame.message);
     const auto* append = std::get_if<raft::Append>(&frame.message);
     const bool answer = frame.raw > Nanos{0};
     if (!answer && (append == nullptr || !frame.tick)) return;

@@ -23,6 +23,10 @@
 // error of that choice to the accumulated error, GroupTime::strayed. Actions that were agreed
 // earlier may be off by that amount. After a system suspend, a follower has no error bound until
 // the next exchange.
+//
+// The clock does not go back while a running member knows it. Voters report their estimates to a
+// candidate, which continues the best one if it has none itself. If a leader's clock is behind
+// nevertheless, a follower keeps its own and reports it, until the leader has jumped forward.
 #pragma once
 
 #include <functional>
@@ -44,15 +48,21 @@ using base::Nanos;
 
 class GroupClock {
 public:
-    /// The amount added to the accumulated error (GroupTime::strayed) when a leader has no error
-    /// bound for the previous group time, and so cannot continue it. The amount exceeds the
+    /// The accumulated error (GroupTime::strayed) changes by at least this amount when a leader
+    /// cannot continue the previous group time within a known bound. The amount exceeds the
     /// tolerance of any action.
     static constexpr Nanos lost = std::chrono::hours(2);
 
     explicit GroupClock(std::int64_t drift_ppm) : drift_ppm_(drift_ppm) {}
 
-    /// Resets the clock for a new incarnation. Each incarnation's time starts at its founding.
+    /// Enters an incarnation. The clock keeps running, but has no error bound until it is measured.
     void enter(IncarnationId incarnation, const Moment& now);
+
+    // ---- candidate ----
+    /// Keeps a voter's estimate for lead(). The vote request left at `asked_at` (Moment::elapsed).
+    /// `last_term` is the term of this member's last log entry.
+    void consider(const wire::ClockReport& report, Nanos asked_at, raft::Term last_term,
+                  const Moment& now);
 
     // ---- leader ----
     /// Makes this member the time source for `term`. Repeated calls for the same term are harmless.
@@ -66,10 +76,16 @@ public:
     void hear(MemberId follower, Nanos its_raw, const Moment& now);
     /// Returns the timestamps for an Append that is about to be sent to `follower`.
     wire::Tick tick_for(MemberId follower, const Moment& now);
+    /// Jumps forward to the reported time if this member leads and is clearly behind it.
+    void catch_up(const wire::ClockReport& report, const Moment& now);
 
     // ---- follower ----
     /// Updates the estimate from an Append that just arrived from the leader of the current `term`.
     void learn(raft::Term term, const wire::Tick& tick, const Moment& now);
+    /// Returns true while this member ignores its leader's clock, because that clock is behind.
+    bool is_ahead() const { return is_ahead_; }
+    /// Returns this member's estimate, or nullopt if it has never had an error bound.
+    std::optional<wire::ClockReport> report(const Moment& now) const;
 
     const GroupTime& known() const { return time_; }
 
@@ -80,10 +96,16 @@ private:
         bool is_possible() const { return low <= high; }
     };
     void notice_sleep(const Moment& now);
+    void drop_bound();
+    void break_continuity(const Moment& now);
+    bool is_ahead_of(Nanos offset, const Moment& now) const;
     void take(const Interval& offsets, const Moment& now);
 
     const std::int64_t drift_ppm_;
     GroupTime time_;
+    GroupTime last_bounded_;  ///< While `time_` has no error bound: its last value that had one.
+    GroupTime offered_;       ///< The best estimate from a voter since a leader was last heard.
+    bool is_ahead_ = false;
     bool leads_ = false;
     /// When the last resume from suspend was detected, or enter() was called (Moment::raw). learn()
     /// ignores the timestamps of replies that this member sent earlier.
@@ -117,7 +139,7 @@ public:
     void on_raft_step();
     std::optional<wire::Tick> tick_for(MemberId follower);
     /// Wraps a Raft message in a frame. If this member uses the group clock, adds timestamps to an
-    /// Append or an AppendReply.
+    /// Append, an AppendReply or an ElectionReply.
     wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
     /// Reads the timestamps of an incoming frame. Call after Raft has processed the frame, so that
     /// the current leader is known.
@@ -126,6 +148,7 @@ public:
 private:
     bool keeps() const { return context_.options.member.clock == ActionClock::group; }
     void show();
+    void take_report(const wire::ClockReport& report, const raft::Message& reply);
 
     Context& context_;
     const GroupState& group_;
@@ -133,6 +156,8 @@ private:
     io::Mailbox& mailbox_;
     std::function<void()> news_;
     base::GroupTime shown_;
+    /// The term of the last log entry, not counting the entry that Raft appends on being elected.
+    raft::Term last_term_ = 0;
 };
 
 }  // namespace quorate::group

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ids.h"
+#include "group/voting/poll_log.h"
 
 namespace quorate::group {
 
@@ -21,7 +22,10 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
         if (known != votes->end()) return answer_repeated(vote, known->second);
     }
     const consensus::Poll* poll = machine_.find_poll(vote.poll);
-    const bool closed = machine_.find_result(vote.poll) != nullptr;
+    const consensus::PollClosed* result = machine_.find_result(vote.poll);
+    const bool closed = result != nullptr;
+    const PollAnswer answer = vote.yes ? PollAnswer::yes : PollAnswer::no;
+    if (closed && base::is_among(context_.self, result->voters)) late_(vote.poll, answer);
     if (poll == nullptr && !closed && context_.now() < wait_until) {
         early_votes_.push_back({vote, wait_until});
         return;
@@ -34,6 +38,7 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
         return;
     }
     if (poll->electorate.at(context_.self).gone) {
+        late_(vote.poll, answer);
         context_.failed(vote.request, ErrorCode::too_late,
                         "cannot vote: this member left or was evicted while the poll was open");
         return;
@@ -136,7 +141,21 @@ void OwnVotes::settled(PollId poll) {
     if (vote != votes_.end()) vote->second.counted = true;
 }
 
+void OwnVotes::rejected(PollId poll) {
+    report_if_uncounted(poll);
+    settled(poll);
+}
+
+void OwnVotes::report_if_uncounted(PollId poll) {
+    const auto found = votes_.find(poll);
+    if (found == votes_.end() || found->second.counted) return;
+    const PollAnswer no =
+        found->second.unsynchronised ? PollAnswer::unsynchronised : PollAnswer::no;
+    late_(poll, found->second.yes ? PollAnswer::yes : no);
+}
+
 void OwnVotes::closed(const consensus::PollClosed& result) {
+    report_if_uncounted(result.poll);
     retire(result.poll);
     report_result(result);
 }
@@ -163,32 +182,41 @@ void OwnVotes::restored() {
     }
 }
 
+void OwnVotes::post_result(VoteResult result) {
+    PollLog(context_).closed(result);
+    context_.outbox.post(std::move(result));
+}
+
 void OwnVotes::report_result(const consensus::PollClosed& result) {
     if (!should_report(result.poll, base::is_among(context_.self, result.voters))) return;
     // A result from a snapshot has no topic. The state machine that the snapshot is about to
     // replace may still hold the poll as open, so take the topic from there.
     const consensus::Poll* open = machine_.find_poll(result.poll);
-    context_.outbox.post(VoteResult{result.poll,
-                                    result.outcome,
-                                    result.yes_votes,
-                                    result.no_votes,
-                                    result.electorate,
-                                    result.index,
-                                    {result.unsynchronised.begin(), result.unsynchronised.end()},
-                                    (open != nullptr ? open->topic : result.topic).str()});
+    post_result(VoteResult{result.poll,
+                           result.outcome,
+                           result.yes_votes,
+                           result.no_votes,
+                           result.electorate,
+                           result.index,
+                           {result.unsynchronised.begin(), result.unsynchronised.end()},
+                           (open != nullptr ? open->topic : result.topic).str(),
+                           0,
+                           {},
+                           result.min_yes_unreachable});
 }
 
 void OwnVotes::report_lost(const consensus::Poll& poll) {
     if (!should_report(poll.id, poll.electorate.contains(context_.self))) return;
+    report_if_uncounted(poll.id);
     const auto electorate = static_cast<std::uint32_t>(poll.electorate.size());
-    context_.outbox.post(VoteResult{poll.id,
-                                    Outcome::lost,
-                                    poll.yes_votes(),
-                                    poll.no_votes(),
-                                    electorate,
-                                    0,
-                                    {},
-                                    poll.topic.str()});
+    post_result(VoteResult{poll.id,
+                           Outcome::lost,
+                           poll.yes_votes(),
+                           poll.no_votes(),
+                           electorate,
+                           0,
+                           {},
+                           poll.topic.str()});
 }
 
 }  // namespace quorate::group

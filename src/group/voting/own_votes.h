@@ -23,6 +23,7 @@
 #include "group/core/context.h"
 #include "group/voting/action_clocks.h"
 #include "io/mailbox.h"
+#include "quorate/polls.h"
 
 namespace quorate::group {
 
@@ -34,6 +35,9 @@ public:
     OwnVotes(Context& context, const ActionClocks& clocks, const consensus::StateMachine& machine,
              Send send)
         : context_(context), clocks_(clocks), machine_(machine), send_(std::move(send)) {}
+
+    /// Sets the callback for each vote of this member that comes too late to be counted.
+    void on_late_vote(std::function<void(PollId, PollAnswer)> late) { late_ = std::move(late); }
 
     // ---- interaction with the component ----
     /// Casts the component's vote and completes its request. The vote is deferred if this member
@@ -53,8 +57,10 @@ public:
     /// Retries the deferred votes, which wait for their poll to open or for the group time. Call
     /// after a poll has opened or a snapshot has been installed.
     void cast_early();
-    /// Stops resending this member's vote, which has been counted or permanently rejected.
+    /// Stops resending this member's vote, which has been counted.
     void settled(PollId poll);
+    /// Stops resending this member's vote, which has been permanently rejected.
+    void rejected(PollId poll);
     void closed(const consensus::PollClosed& result);
     /// Call after installing a snapshot. Stops resending the votes that the snapshot shows as
     /// counted, or whose poll is no longer open. It reports no poll results, because take_state()
@@ -102,11 +108,14 @@ private:
     void answer_repeated(const io::SendVote& command, const Vote& vote);
     void refuse_for_the_clock(const consensus::Poll& poll);
     void retire(PollId poll);
+    void report_if_uncounted(PollId poll);
+    void post_result(VoteResult result);
 
     Context& context_;
     const ActionClocks& clocks_;
     const consensus::StateMachine& machine_;
     const Send send_;
+    std::function<void(PollId, PollAnswer)> late_ = [](PollId, PollAnswer) {};
     base::RecyclingMap<PollId, Vote> votes_;
     base::RecyclingMap<PollId, Vote> past_votes_;  ///< This member's votes in closed polls.
     /// Votes that wait for their poll to open or for the group time.

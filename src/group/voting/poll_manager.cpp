@@ -27,6 +27,7 @@ void PollManager::collect(const consensus::CastVote& vote) {
     }
     consensus::Poll with_it;
     with_it.kind = poll->kind;
+    with_it.min_yes = poll->min_yes;
     with_it.electorate = poll->electorate;
     Collected& collected = collected_[vote.poll];
     for (const consensus::CastVote& earlier : collected.votes) (void)with_it.count(earlier);
@@ -67,7 +68,7 @@ void PollManager::on_turn() {
         QUORATE_CHECK(poll != nullptr && poll->action,
                       "an action that awaits CloseAction must still be an open poll");
         again_at = now + context_.timing().election_max;
-        append_(consensus::CloseAction{id, clocks_.stamp(poll->action->clock)});
+        append_(consensus::CloseAction{id, clocks_.stamp_for(*poll->action)});
     }
 }
 

@@ -4,17 +4,11 @@
 #include <tuple>
 
 #include "base/ids.h"
+#include "group/voting/poll_log.h"
 
 namespace quorate::group {
 
 namespace {
-
-PollAnswer answer_on(const consensus::Poll::Ballot& ballot) {
-    using Choice = consensus::Poll::Ballot::Choice;
-    if (ballot.choice == Choice::none) return ballot.gone ? PollAnswer::gone : PollAnswer::none;
-    if (ballot.choice == Choice::yes) return PollAnswer::yes;
-    return ballot.unsynchronised ? PollAnswer::unsynchronised : PollAnswer::no;
-}
 
 PollBallot* ballot_of(PollRecord& record, MemberId voter) {
     const auto found = std::ranges::lower_bound(record.ballots, voter, {}, &PollBallot::voter);
@@ -28,6 +22,7 @@ void copy_ballots(const consensus::Poll& poll, PollRecord& record) {
         if (ballot.voter != from->first) ballot.voter_name.clear();
         ballot.voter = from->first;
         ballot.answer = answer_on(from->second);
+        ballot.late = false;
         ++from;
     }
 }
@@ -92,8 +87,10 @@ void PollRecorder::opened(const consensus::Poll& poll) {
     record.number = poll.opened_at;
     record.requester = poll.requester;
     record.kind = poll.kind;
+    record.min_yes = poll.min_yes;
     record.electorate = static_cast<std::uint32_t>(poll.electorate.size());
     copy_ballots(poll, record);
+    PollLog(context_).opened(poll, *group_.machine);
 }
 
 void PollRecorder::counted(PollId poll, MemberId voter) {
@@ -113,6 +110,7 @@ void PollRecorder::closed(const consensus::PollClosed& result) {
     end(*kept, result.outcome);
     kept->record.yes_votes = result.yes_votes;
     kept->record.no_votes = result.no_votes;
+    if (result.min_yes_unreachable) kept->record.reason = min_yes_unreachable_reason;
     // The closed poll's ballots are no longer in the state machine, so derive the deciding vote
     // from the outcome: only a yes vote can make yes certain, and only a no vote can make no
     // certain.
@@ -121,6 +119,16 @@ void PollRecorder::closed(const consensus::PollClosed& result) {
     const bool by_clock = base::is_among(last->voter, result.unsynchronised);
     const PollAnswer no = by_clock ? PollAnswer::unsynchronised : PollAnswer::no;
     last->answer = result.outcome == Outcome::yes ? PollAnswer::yes : no;
+}
+
+void PollRecorder::voted_late(PollId poll, PollAnswer answer) {
+    Kept* kept = find(poll);
+    if (PollBallot* ballot = kept != nullptr ? ballot_of(kept->record, context_.self) : nullptr) {
+        if (ballot->answer != PollAnswer::none && ballot->answer != PollAnswer::gone) return;
+        ballot->answer = answer;
+        ballot->late = true;
+    }
+    PollLog(context_).voted_late(poll, answer);
 }
 
 void PollRecorder::left_roster(const consensus::MemberRecord& member) {

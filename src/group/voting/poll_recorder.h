@@ -33,6 +33,8 @@ public:
     void counted(PollId poll, MemberId voter);
     void closed(const consensus::PollClosed& result);
     void left_roster(const consensus::MemberRecord& member);
+    /// Records and logs a vote of this member that was not counted, unless one is recorded already.
+    void voted_late(PollId poll, PollAnswer answer);
 
     /// Call before the snapshot `next` replaces the state machine. Completes the records of polls
     /// that are no longer open in `next`: with their result if `next` has it, and otherwise as

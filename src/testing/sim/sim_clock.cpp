@@ -65,7 +65,8 @@ Nanos SimClock::realtime() {
     return settings_.realtime + local();
 }
 
-std::optional<Nanos> SimClock::error_bound(ActionClock) {
+std::optional<Nanos> SimClock::error_bound(ActionClock clock) {
+    if (!has_time_service_ && clock != ActionClock::monotonic) return std::nullopt;
     const Nanos off = realtime() - true_realtime(scheduler_.now());
     const Nanos error = off < Nanos(0) ? -off : off;
     if (error > vouched_for) return std::nullopt;

@@ -47,6 +47,7 @@ public:
     /// From now on CLOCK_MONOTONIC runs so much faster than the others: 0.05 is five per cent.
     void slew(double by);
     void step_realtime(Nanos by) { settings_.realtime += by; }
+    void set_time_service(bool running) { has_time_service_ = running; }
 
 private:
     Nanos local() const;
@@ -59,6 +60,7 @@ private:
     Nanos rate_changed_at_{};  ///< in simulated time
     Nanos local_at_change_{};
     bool suspended_ = false;
+    bool has_time_service_ = true;
     Nanos suspended_at_{};
     Nanos slept_{};
     std::int64_t slew_ = 0;  ///< in 2^-20

@@ -1,0 +1,60 @@
+// Ensures that a durable member reports at most one outcome for each timed action, across restarts.
+//
+// An agreed action stays in the replicated state for a while after its outcome, and a restart arms
+// the actions in that state. The member therefore stores which of them are settled: missed,
+// performed, or about to be performed. ActionMissed and ActionCancelled promise that the action
+// will not run, so they wait until that list and the applied index are on disk.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "group/core/context.h"
+#include "io/log_store.h"
+
+namespace quorate::group {
+
+class SettledActions {
+public:
+    explicit SettledActions(Context& context) : context_(context) {}
+
+    bool is_durable() const { return context_.run != 0; }
+    /// Requests a write of the list.
+    void changed() { needs_write_ = is_durable(); }
+    bool needs_write() const { return needs_write_; }
+    /// Posts `outcome` when the next write has completed, or at once on a volatile member.
+    void report(Event outcome) {
+        if (!is_durable()) return context_.outbox.post(std::move(outcome));
+        held_.push_back({unwritten, std::move(outcome)});
+        changed();
+    }
+    void write(io::LogStore& store, std::uint64_t number, raft::Index applied,
+               std::vector<PollId> settled) {
+        store.write(number, {.applied = applied, .settled_actions = std::move(settled)});
+        for (Held& each : held_) each.write = std::min(each.write, number);
+        needs_write_ = false;
+    }
+    /// Posts the outcomes that waited for the writes up to `number`.
+    void written(std::uint64_t number) {
+        for (; !held_.empty() && held_.front().write <= number; held_.pop_front()) {
+            context_.outbox.post(std::move(held_.front().outcome));
+        }
+    }
+    /// Posts all outcomes without waiting for the disk. Call it when the incarnation ends.
+    void release_all() { written(unwritten); }
+
+private:
+    static constexpr std::uint64_t unwritten = ~std::uint64_t{0};
+    struct Held {
+        std::uint64_t write = 0;
+        Event outcome;
+    };
+
+    Context& context_;
+    std::deque<Held> held_;
+    bool needs_write_ = false;
+};
+
+}  // namespace quorate::group
