@@ -69,17 +69,19 @@ void ActionsAgreed::woke(MemberId member, const io::AlarmSetting& setting,
     }
 }
 
-void ActionsAgreed::starts_again(MemberId member, bool power_was_cut) {
+void ActionsAgreed::starts_again(MemberId member, bool power_was_cut, bool lost_writes) {
     for (auto& [whose, known] : known_) {
         if (whose.first != member) continue;
         known.told_before |= known.told != nullptr;
         // One that ended between the two has written nothing down.
         known.acted &= known.told != nullptr && !power_was_cut;
-        known.told = nullptr;
+        if (power_was_cut || lost_writes) known.told = nullptr;
     }
 }
 
-void ActionsAgreed::comes_back(MemberId member, const consensus::StateMachine& machine) {
+void ActionsAgreed::comes_back(MemberId member, const consensus::StateMachine& machine,
+                               const std::vector<PollId>& settled) {
+    for (const PollId& poll : settled) known_[{member, poll}].told_before = true;
     for (auto& [whose, known] : known_) {
         known.told_before |= whose.first == member && !machine.actions().contains(whose.second);
     }

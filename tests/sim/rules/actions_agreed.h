@@ -31,11 +31,12 @@ public:
     /// What the alarm of `member` found.
     void woke(MemberId member, const io::AlarmSetting& setting, const io::ActionWoke& woke,
               Nanos truth);
-    /// Another component goes by that id. It may be told again, but never act again.
-    /// Only that it has acted within milliseconds of a power cut, it may not know.
-    void starts_again(MemberId member, bool power_was_cut);
-    /// … with that state. What it has no more, nobody can tell it of.
-    void comes_back(MemberId member, const consensus::StateMachine& machine);
+    /// A durable member has restarted. Its outcomes stay final, unless it may have lost writes.
+    void starts_again(MemberId member, bool power_was_cut, bool lost_writes);
+    /// … with that state. What it has no more, nobody can tell it of. A crash may also have lost
+    /// the events of the actions in `settled`.
+    void comes_back(MemberId member, const consensus::StateMachine& machine,
+                    const std::vector<PollId>& settled);
     /// What its component was told.
     void told(MemberId member, PollId poll, const char* what);
     /// Its mailbox was full: it isn't told everything.

@@ -12,6 +12,13 @@ void GroupTimeHeld::knows(Life life, const base::GroupTime& known, bool leads, S
     known_before_[life] = known;
     const base::Moment now = clock.now();
     const std::optional<Nanos> error = known.error_at(now);
+    Nanos& passed = passed_[life];
+    if (known.read(now.raw) < passed - base::GroupTime::longest_standstill) {
+        broken("the group clock never jumps back at a running member",
+               "process " + std::to_string(life) + " reads " + seconds(known.read(now.raw)) +
+                   " s after " + seconds(passed) + " s");
+    }
+    if (error) passed = known.read(now.raw) - *error;
     const std::optional<Nanos> true_time = truth(known);
     if (!error || !true_time) return;
     const Nanos off = known.read(now.raw) - *true_time;

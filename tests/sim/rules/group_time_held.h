@@ -1,6 +1,7 @@
 // Rules of the group's own clock: the true difference between group time and a member's raw clock
 // lies within the interval that the member holds; and a new leader goes on no further from the
-// former time than it tells.
+// former time than it tells. A running member's clock never jumps back behind a time that the
+// member knew to have passed, even in another incarnation.
 //
 // Group time is what the leader's clock makes of it. Its machine's clocks go on when the leader is
 // gone, and so the truth does.
@@ -45,6 +46,7 @@ private:
 
     std::map<Name, Timeline> timelines_;
     std::map<Life, base::GroupTime> known_before_;
+    std::map<Life, Nanos> passed_;  ///< the latest lower bound of each member's interval
 };
 
 }  // namespace quorate::sim

@@ -13,17 +13,27 @@ std::string describe(const VoteResult& result) {
            std::to_string(result.index);
 }
 
-bool follows(Voting kind, const VoteResult& result) {
+bool follows(Voting kind, std::uint32_t min_yes, const VoteResult& result) {
     const std::uint32_t votes = result.yes_votes + result.no_votes;
     if (votes > result.electorate) return false;
     const bool carried = kind == Voting::majority ? 2 * result.yes_votes > result.electorate
                                                   : result.yes_votes == result.electorate;
-    return (result.outcome == Outcome::yes) == carried;
+    return (result.outcome == Outcome::yes) == (carried && result.yes_votes >= min_yes);
 }
 }  // namespace
 
+void PollOutcomes::requested(Life life, RequestId request, std::uint32_t min_yes) {
+    if (min_yes > 0) requested_[{life, request}] = min_yes;
+}
+
+void PollOutcomes::answered(Life life, const RequestDone& done) {
+    const auto request = requested_.extract({life, done.request});
+    if (request && done.ok()) min_yes_[done.poll] = request.mapped();
+}
+
 void PollOutcomes::opened(const consensus::Poll& poll, Nanos now) {
-    asked_.try_emplace(poll.id, Asked{poll.kind, now, poll.timeout, poll.action.has_value()});
+    asked_.try_emplace(poll.id,
+                       Asked{poll.kind, now, poll.timeout, poll.action.has_value(), poll.min_yes});
 }
 
 void PollOutcomes::asked(MemberId member, const VoteRequest& request) {
@@ -50,14 +60,18 @@ bool PollOutcomes::told(MemberId member, const VoteResult& result, Nanos now) {
     const VoteResult& agreed = known->second;
     if (agreed.outcome != result.outcome || agreed.yes_votes != result.yes_votes ||
         agreed.no_votes != result.no_votes || agreed.electorate != result.electorate ||
-        agreed.index != result.index) {
+        agreed.index != result.index || agreed.min_yes_unreachable != result.min_yes_unreachable) {
         fail(describe(result) + "; elsewhere " + describe(agreed));
+    }
+    const auto minimum = min_yes_.find(result.poll);
+    if (result.yes() && minimum != min_yes_.end() && result.yes_votes < minimum->second) {
+        fail(describe(result) + ", although min_yes is " + std::to_string(minimum->second));
     }
     const auto asked = asked_.find(result.poll);
     if (asked == asked_.end()) return first;
     // Of an action, what was agreed on too late, or called off, carries as little as a no.
     const bool overruled = asked->second.action && !result.yes();
-    if (!overruled && !follows(asked->second.kind, result)) {
+    if (!overruled && !follows(asked->second.kind, asked->second.min_yes, result)) {
         fail(describe(result) + ", which does not follow from the votes");
     }
     // Whoever leads counts from when it applied the poll, by its own clock.

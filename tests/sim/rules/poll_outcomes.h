@@ -1,6 +1,6 @@
 // Rules: one outcome a poll, the same everywhere and told at most once to a member; it follows from
-// the votes by the poll's kind; `timeout` not before its time; `lost` only where the incarnation
-// was given up or left.
+// the votes by the poll's kind and min_yes; `timeout` not before its time; `lost` only where the
+// incarnation was given up or left.
 #pragma once
 
 #include <map>
@@ -15,6 +15,9 @@ namespace quorate::sim {
 
 class PollOutcomes {
 public:
+    /// Record the min_yes that a component has requested, independently of the state machine.
+    void requested(Life life, RequestId request, std::uint32_t min_yes);
+    void answered(Life life, const RequestDone& done);
     /// The component of `member` was asked to vote.
     void asked(MemberId member, const VoteRequest& request);
     /// Some member applied its opening, at simulated time `now`.
@@ -37,8 +40,11 @@ private:
         Nanos since{};  ///< simulated time at which the first member applied it
         Nanos timeout{};
         bool action = false;
+        std::uint32_t min_yes = 0;
     };
     std::map<PollId, Asked> asked_;
+    std::map<std::pair<Life, RequestId>, std::uint32_t> requested_;
+    std::map<PollId, std::uint32_t> min_yes_;
     std::map<PollId, VoteResult> results_;
     std::set<std::pair<MemberId, PollId>> told_;
     std::map<MemberId, std::set<PollId>> open_;

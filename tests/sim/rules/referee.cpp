@@ -119,6 +119,7 @@ void Referee::given(Process& process, const io::Command& command) {
             requests_.accepted(process.life, each.request, name, now);
             if constexpr (requires { each.wants_result; }) {
                 if (each.wants_result) results_.expected(process.life, each.request);
+                polls_.requested(process.life, each.request, each.min_yes);
             }
         },
         command);
@@ -149,6 +150,8 @@ void Referee::given(Process& process, const io::Command& command) {
         answers_.asked(process.life, *question);
     } else if (const auto* vote = std::get_if<io::SendVote>(&command)) {
         votes_.cast(vote->poll, process.loop->id(), vote->yes);
+    } else if (const auto* action = std::get_if<io::RequestAction>(&command)) {
+        on_time_.requested(process.life, *action, process.clock);
     }
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/rules/actions_agreed.h"
+#include "tests/sim/rules/actions_on_time.h"
 #include "tests/sim/rules/answers_match.h"
 #include "tests/sim/rules/committed_entries.h"
 #include "tests/sim/rules/company_told.h"
@@ -232,6 +233,7 @@ private:
     SameCommands commands_;
     PollOutcomes polls_;
     ActionsAgreed actions_;
+    ActionsOnTime on_time_;
     StampsGiven stamps_;
     GroupTimeHeld group_time_;
     VotesCountOnce votes_;

@@ -280,6 +280,8 @@ void Referee::told(Process& process, const VoteResult& event) {
 void Referee::woke(Process& process, const io::AlarmSetting& setting, const io::ActionWoke& woke) {
     if (is_dismissed_) return;
     actions_.woke(process.loop->id(), setting, woke, true_action_time(process));
+    if (woke.found != io::ActionWoke::Found::in_time) return;
+    on_time_.performed(setting.poll, scheduler_.now(), profile_.rate_error());
 }
 
 void Referee::told(Process& process, const ActionDue& event) {
@@ -308,6 +310,8 @@ void Referee::told(Process& process, const ActionCancelled& event) {
 void Referee::told(Process& process, const RequestDone& event) {
     Watch& seen = watch(process);
     requests_.answered(process.life, event.request);
+    on_time_.answered(process.life, event);
+    polls_.answered(process.life, event);
     results_.answered(process.life, event, process.clock.now().monotonic);
     // What it was given it may not have been told of.
     const raft::Raft* raft = process.loop->raft();

@@ -30,7 +30,8 @@ void Referee::notice_id(Process& process) {
     const bool back = profile_.spec.durable && !seen.former_id && find_running(id) == nullptr;
     if (back && gone_.erase(id) > 0) {
         polls_.starts_again(id);
-        actions_.starts_again(id, process.power_was_cut);
+        actions_.starts_again(id, process.power_was_cut,
+                              process.disk_was_full || profile_.puts_back);
         losses_.starts_again(id);
     }
     if (!back && (gone_.contains(id) || lives_.contains(id))) {
@@ -67,7 +68,8 @@ void Referee::notice_incarnation(Process& process) {
     if (machine == nullptr) return;
     // … of which the first one is where it was before it ended.
     const raft::Index applied_before = seen.left ? 0 : process.applied_before;
-    if (applied_before > 0) actions_.comes_back(process.loop->id(), *machine);
+    if (applied_before > 0)
+        actions_.comes_back(process.loop->id(), *machine, process.settled_before);
     if (seen.left != now_in) look_at_promise_on_entering(process, seen);
     const consensus::Founding& founding = machine->founding();
     if (founded_.insert(now_in).second) {
@@ -348,7 +350,8 @@ void Referee::look_at_poll(const consensus::StateMachine& machine, const consens
         still_may += ballot.choice == Choice::none && !gone ? 1 : 0;
     }
     const std::size_t all = poll.electorate.size();
-    const std::size_t needed = poll.kind == Voting::majority ? all / 2 + 1 : all;
+    const std::size_t needed =
+        std::max<std::size_t>(poll.kind == Voting::majority ? all / 2 + 1 : all, poll.min_yes);
     if (yes < needed && yes + still_may >= needed) return;
     if (yes >= needed && poll.action) return;  // it waits for the leader's stamp
     broken("a poll closes as soon as its outcome is certain",

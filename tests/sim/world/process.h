@@ -37,6 +37,8 @@ struct Process {
     std::uint16_t level = consensus::newest_level;  ///< that it understands
     raft::Index applied_before = 0;                 ///< in a former run
     bool power_was_cut = false;                     ///< since that
+    bool disk_was_full = false;                     ///< when the former run ended
+    std::vector<PollId> settled_before;             ///< io::LogStore::Stored::settled_actions
     std::unique_ptr<group::GroupLoop> loop;
 
     io::Inputs inputs;  ///< for the next turn

@@ -184,6 +184,9 @@ Profile draw_profile(std::uint64_t seed) {
     profile.keeps_nodes = seed % 6 == 5 || profile.writes_under_lock;
     profile.lists_access = seed % 11 == 3;
     profile.updates = seed % 5 == 1;
+    // No pinned seed has these remainders. Raising the level would lock older members out.
+    profile.sets_min_yes =
+        (seed % 31 == 20 || seed % 31 == 26 || seed % 31 == 28) && !profile.updates;
     // One seed in seventeen is about an operator who changes the timing, again and again.
     if (seed % 17 == 9) draw_retiming(random, profile);
     // Three seeds in eleven are of standbys; in two of them a component needs time to stop.

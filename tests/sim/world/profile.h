@@ -90,6 +90,7 @@ struct Profile {
     bool puts_back = false;             ///< directories, from copies, when all is over (put_back.h)
     bool observers_keep_data = true;    ///< in a durable group, where they need not
     bool lists_access = false;  ///< of nodes some have access lists, and some go after a time
+    bool sets_min_yes = false;  ///< true if some polls have a minimum of yes votes
     /// The group is retimed, to this one and back. Members start with that of `spec` all the same.
     std::optional<Timing> other_timing = {};
 

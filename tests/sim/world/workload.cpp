@@ -99,8 +99,12 @@ io::Command Workload::draw(Process& process) {
         case 11:
         case 12: {
             const Voting kind = random_.one_in(2) ? Voting::majority : Voting::consensus;
-            return io::StartPoll{0, "open breaker " + std::to_string(random_.below(9)), kind,
-                                 random_.between(20ms, 2s), asked_ % 3 != 0};
+            return io::StartPoll{0,
+                                 "open breaker " + std::to_string(random_.below(9)),
+                                 kind,
+                                 random_.between(20ms, 2s),
+                                 asked_ % 3 != 0,
+                                 min_yes()};
         }
         case 13:
             if (random_.one_in(4)) return io::TransferLeadership{0, somebody(process)};
@@ -110,6 +114,11 @@ io::Command Workload::draw(Process& process) {
         default:
             return ordered_message(process);
     }
+}
+
+std::uint32_t Workload::min_yes() const {
+    if (!world_.profile().sets_min_yes) return 0;
+    return static_cast<std::uint32_t>(asked_ % (world_.profile().spec.size + 2));
 }
 
 io::Command Workload::action(Process& process) {
@@ -124,6 +133,12 @@ io::Command Workload::action(Process& process) {
     asked.tolerance = tolerances[random_.below(tolerances.size())];
     asked.margin = random_.one_in(2) ? Nanos(0) : random_.between(1us, 300ms);
     asked.wants_result = asked_ % 3 != 0;
+    asked.min_yes = min_yes();
+    if (world_.profile().member.clock == ActionClock::group) {
+        asked.based_on = base::GroupTimeReading{process.action_time(ActionClock::group),
+                                                process.clock.elapsed()};
+        asked.is_relative = asked_ % 2 == 0;
+    }
     return asked;
 }
 

@@ -32,6 +32,7 @@ private:
     void ask_later(Life life);
     void ask(Process& process);
     io::Command draw(Process& process);
+    std::uint32_t min_yes() const;
     io::Command action(Process& process);
     io::Command cancel(const Process& process);
     io::Command change(Process& process);

@@ -180,13 +180,16 @@ io::LogStore::Stored World::open_disk(Node node, Process& process) {
             if (self == nullptr) return;
             // What the sync has dropped is gone, as after a power cut.
             machines_[self->node].power_was_cut |= written.failure.has_value();
+            machines_[self->node].disk_was_full = written.full;
             self->inputs.written.push_back(std::move(written));
             if (!stopped(self->node))
                 plan_turn(*self, scheduler_.now() + random_.between(5us, 50us));
         });
     found->stored.run = process.disk->run();
     process.applied_before = found->stored.applied;
+    process.settled_before = found->stored.settled_actions;
     process.power_was_cut = std::exchange(machines_[node].power_was_cut, false);
+    process.disk_was_full = std::exchange(machines_[node].disk_was_full, false);
     return std::move(found->stored);
 }
 
