@@ -23,6 +23,12 @@ add_test(NAME KitGuide.ShowsTheFailureThatItsTestPrints
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide.py check ${guide} $<TARGET_FILE:guide_bug>)
 set_tests_properties(KitGuide.ShowsTheFailureThatItsTestPrints PROPERTIES LABELS kit)
 
+# The C++ code of the page on votes and timed actions.
+set(page ${PROJECT_SOURCE_DIR}/docs/how-to/votes_and_actions.md)
+add_custom_command(OUTPUT votes_guide.cpp DEPENDS ${page} VERBATIM
+                   COMMAND sed -n -e "/^```cpp/,/^```/!d" -e "/^```/!w votes_guide.cpp" ${page})
+quorate_test(votes_guide SOURCES votes_guide.cpp LINK quorate::testing LABELS kit)
+
 # Not a command of the executable, which must not link the kit.
 add_executable(kit_bench bench.cpp)
 target_link_libraries(kit_bench PRIVATE quorate::testing quorate_flags)

@@ -220,6 +220,17 @@ TEST_F(ComponentThread, ActionsMakeNoHeapCall) {
     });
 }
 
+TEST_F(ComponentThread, ActionsWithADelayMakeNoHeapCall) {
+    for (Member* member : members_) member->group.on_vote_result({});
+    expect_no_heap_call("request_action_in", 1, [&](auto done) {
+        return follower_.request_action_in(topic_, 1h, {.timeout = 10s}, done,
+                                           [this](const VoteResult& result) {
+                                               follower_.cancel_action(result.poll);
+                                               ++received_;
+                                           });
+    });
+}
+
 TEST_F(ComponentThread, DueActionMakesNoHeapCall) {
     std::size_t due = 0;
     for (Member* member : members_) member->group.on_action_due([&](const ActionDue&) { ++due; });

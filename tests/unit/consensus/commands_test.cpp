@@ -131,6 +131,15 @@ TEST(Commands, OfLevel4AreReadAsTheyWereMeant) {
     expect_read_as_meant("4/commands.txt", kinds_of_level_4());
 }
 
+TEST(Commands, OfLevel5AreReadAsTheyWereMeant) {
+    OpenPoll vote{poll(1), member(2), 8, "open breaker 7", Voting::consensus, 1s};
+    vote.min_yes = 4;
+    OpenPoll action = vote;
+    action.action = ActionTerms{10s, 1ms, 50ms, ActionClock::group, 3h};
+    action.stamp = {1s, 2s, 3h};
+    expect_read_as_meant("5/commands.txt", {vote, action});
+}
+
 TEST(Commands, RejectAnInvalidCheckpointStep) {
     EXPECT_TRUE(is_refused(ControlMachine{{}, "table"}));
     EXPECT_TRUE(is_refused(ControlMachine{member(2), "a/b"}));

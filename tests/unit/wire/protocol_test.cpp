@@ -31,5 +31,9 @@ TEST(Protocol, FramesOfLevel4AreReadAsTheyWereMeant) {
     expect_frames_read_as_meant("4/frames.txt", bodies_of_level_4());
 }
 
+TEST(Protocol, FramesOfLevel5AreReadAsTheyWereMeant) {
+    expect_frames_read_as_meant("5/frames.txt", bodies_of_level_5());
+}
+
 }  // namespace
 }  // namespace quorate::wire

@@ -189,6 +189,30 @@ inline std::vector<Body> bodies_of_level_4() {
             MirrorBlock{"pid", version, base::Nanos(57), 5000, {}}};
 }
 
+inline std::vector<Body> bodies_of_level_5() {
+    using base::Nanos;
+    const ClockReport report{Nanos(61), Nanos(62), Nanos(63), 7};
+    std::vector<Body> bodies;
+    for (Body& body : raft_bodies()) {
+        RaftFrame& frame = std::get<RaftFrame>(body);
+        if (std::holds_alternative<raft::Append>(frame.message)) {
+            frame.tick = Tick{Nanos(64), Nanos(65), Nanos(66), Nanos(67), true};
+        } else if (std::holds_alternative<raft::AppendReply>(frame.message) ||
+                   std::holds_alternative<raft::ElectionReply>(frame.message)) {
+            frame.clock = report;
+        } else {
+            continue;
+        }
+        bodies.push_back(std::move(body));
+    }
+    PollRecord poll;
+    poll.poll = {2, 1};
+    poll.min_yes = 4;
+    poll.ballots = {{MemberId{1, 1}, "relay 9", PollAnswer::no, true}};
+    bodies.push_back(Inspection{54, "relay 9", std::vector<PollRecord>{poll}});
+    return bodies;
+}
+
 inline std::vector<Body> all_bodies() {
     std::vector<Body> bodies = {
         Hello{introduction(), standing(), spec(), 42, contacts()},
@@ -236,6 +260,7 @@ inline std::vector<Body> all_bodies() {
     bodies.push_back(Inspection{52, "relay 9", poll_records()});
     bodies.push_back(Inspection{53, "relay 9", whole_status()});
     for (Body& body : bodies_of_level_4()) bodies.push_back(std::move(body));
+    for (Body& body : bodies_of_level_5()) bodies.push_back(std::move(body));
     return bodies;
 }
 
