@@ -1,0 +1,141 @@
+// Tests the relays of the microgrid example against random faults, in a simulated cluster.
+// MICROGRID_SEEDS sets the number of runs (default: 10), and MICROGRID_FIRST_SEED the first seed.
+#include "../microgrid.h"
+
+#include <gtest/gtest.h>
+#include <quorate/testing.h>
+
+#include <cstdlib>
+#include <deque>
+#include <map>
+#include <random>
+#include <set>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+/// Four relays and their tie breaker. The equipment checks each command that it receives.
+struct Grid {
+    struct Bay : microgrid::Equipment {
+        explicit Bay(Grid& its_grid) : grid(its_grid) {}
+
+        bool is_tie_closed() const override { return grid.closed; }
+        void switch_tie(bool close, quorate::FencingToken) override {
+            if (std::exchange(grid.closed, close) == close) return;
+            grid.cluster.note(close ? "the tie closed" : "the tie opened");
+            ++grid.operations;
+        }
+        void ride_through(const quorate::ActionDue& due) override {
+            const quorate::Duration meant =
+                grid.requested_at.at(due.topic) + microgrid::switching_delay;
+            EXPECT_LE(std::chrono::abs(grid.cluster.now() - meant) / 1us,
+                      microgrid::switching_tolerance / 1us)
+                << due.topic;
+            EXPECT_TRUE(performed.insert(due.poll.hex()).second) << "performed twice";
+            EXPECT_FALSE(reported.contains(due.poll.hex())) << "performed after its outcome";
+        }
+        void set_share(const quorate::Message& set_point) override {
+            std::uint64_t& newest = newest_term[{relay->island(), set_point.epoch}];
+            EXPECT_GE(set_point.term, newest) << "a set point of a replaced leader";
+            newest = set_point.term;
+            share = set_point.data.str();
+        }
+        void display(const std::string& line) override {
+            const std::string rest = line.substr(line.find(' ') + 1);
+            if (line.starts_with("requested ")) grid.requested_at[rest] = grid.cluster.now();
+            const bool missed = line.starts_with("missed ");
+            if (!missed && !line.starts_with("performed ")) return;
+            const std::string poll = rest.substr(0, rest.find(':'));
+            EXPECT_TRUE(reported.insert(poll).second) << "a second outcome: " << line;
+            EXPECT_NE(performed.contains(poll), missed) << "a false outcome: " << line;
+        }
+
+        Grid& grid;
+        microgrid::Relay* relay = nullptr;
+        std::string share;
+        std::set<std::string> performed;
+        std::set<std::string> reported;
+        std::map<std::pair<const quorate::Group*, std::uint64_t>, std::uint64_t> newest_term;
+    };
+
+    Grid(std::uint64_t seed, bool durable) : cluster{{.seed = seed}}, random(cluster.seed()) {
+        for (const std::string name : {"l1", "l2", "r1", "r2"}) {
+            microgrid::Settings settings{name.starts_with('l') ? "left" : "right"};
+            if (durable) settings.member.data_dir = "data";
+            Bay& bay = bays.emplace_back(*this);
+            cluster.add({.component = name}, [this, &bay, settings](quorate::Coordinator& host) {
+                cluster.set_time_service(host, false);
+                bay.relay = &cluster.make<microgrid::Relay>(host, bay, settings);
+                cluster.every(host, 100ms, [this, &bay, &host] { run_cycle(host, *bay.relay); });
+            });
+        }
+    }
+
+    /// Runs a relay, and an operator who keeps switching and takes relays out of their groups.
+    void run_cycle(quorate::Coordinator& host, microgrid::Relay& relay) {
+        relay.poll();
+        if (switches && random() % 50 == 0) relay.obey(closed ? "open tie" : "close tie");
+        if (!disturbs || random() % 200 != 0 || relay.island() == nullptr) return;
+        random() % 2 == 0 ? host.leave_group(*relay.island()) : host.stop_group(*relay.island());
+    }
+    bool shares_the_load() const {
+        return std::ranges::all_of(
+            bays, [&](const Bay& bay) { return bay.share == (closed ? "25" : "50"); });
+    }
+
+    bool closed = true;
+    bool switches = true;
+    bool disturbs = true;
+    std::uint64_t operations = 0;
+    std::map<std::string, quorate::Duration>
+        requested_at;  ///< by topic, in the cluster's true time
+    std::deque<Bay> bays;
+    quorate::testing::Cluster cluster;
+    std::mt19937_64 random;
+};
+
+std::uint64_t number_from_environment(const char* name, std::uint64_t otherwise) {
+    const char* value = std::getenv(name);
+    return value != nullptr ? std::stoull(value) : otherwise;
+}
+
+void run_grid_with_faults(bool durable) {
+    const std::uint64_t first = number_from_environment("MICROGRID_FIRST_SEED", 1);
+    const std::uint64_t seeds = number_from_environment("MICROGRID_SEEDS", 10);
+    std::uint64_t operations_under_faults = 0;
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        Grid grid(seed, durable);
+        grid.cluster.run_with_faults(30s, [] { return !testing::Test::HasFailure(); });
+        operations_under_faults += grid.operations;
+
+        // Without faults, the tie switches in both directions, and the relays follow it.
+        grid.disturbs = false;
+        const std::uint64_t goal = grid.operations + 2;
+        ASSERT_TRUE(grid.cluster.run_until([&] { return grid.operations >= goal; }, 120s));
+        grid.switches = false;
+        ASSERT_TRUE(grid.cluster.run_until([&] { return grid.shares_the_load(); }));
+    }
+    EXPECT_GE(operations_under_faults, seeds / 2);
+}
+
+TEST(MicrogridFaults, VolatileRelaysSwitchOnTimeAndOnce) {
+    run_grid_with_faults(false);
+}
+
+TEST(MicrogridFaults, DurableRelaysSwitchOnTimeAndOnce) {
+    run_grid_with_faults(true);
+}
+
+TEST(MicrogridFaults, TheTieStaysClosedWhileAnObjectorIsCutOff) {
+    Grid grid(1, false);
+    grid.bays[0].relay->obey("hold");
+    grid.cluster.run_for(5s);
+    grid.cluster.isolate(grid.cluster.hosts()[0]);
+    grid.requested_at.clear();
+    grid.cluster.run_for(30s);
+    EXPECT_FALSE(grid.requested_at.empty());
+    EXPECT_EQ(grid.operations, 0U);
+}
+
+}  // namespace
