@@ -213,6 +213,7 @@ void Worker::turn() {
     mailbox_.flush();
     if (loop_->finished()) {
         const std::uint64_t lost = loop_->untold_losses();
+        if (disk_) disk_->flush();
         stop(false);
         mailbox_.finish(lost);
         return;

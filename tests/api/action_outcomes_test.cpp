@@ -161,6 +161,18 @@ TEST(ActionOutcome, StaysMissedAfterLeavingAndRejoining) {
     EXPECT_EQ(feeder.ran_at.size(), 2U);
 }
 
+TEST(ActionOutcome, StaysMissedAfterLeavingAndAPowerCut) {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        Feeder feeder(ActionClock::realtime, true, seed);
+        feeder.agree("trip", 5s);
+        ASSERT_TRUE(feeder.host(0).leave_group(*feeder.groups[0]));
+        feeder.cut_power_at_first_outcome();
+        feeder.cluster.restart(feeder.host(0));
+        feeder.cluster.run_for(6s);
+        EXPECT_EQ(feeder.outcomes[0], OutcomeList{"missed trip"});
+    }
+}
+
 TEST(ActionOutcome, StaysDueAfterAPowerCutEvenIfTheClockIsSetBack) {
     Feeder feeder(ActionClock::realtime, true);
     feeder.agree("trip", 2s, {.tolerance = 5s});

@@ -32,6 +32,8 @@ public:
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
     std::uint64_t run() const { return log_writer_.run(); }
+    /// Syncs all writes at once, as a real member does before it reports Left.
+    void flush() { (void)is_done(log_writer_.sync()); }
 
     // ---- what can happen to it ----
     void fill() { full_ = true; }
