@@ -24,6 +24,8 @@ namespace quorate::consensus {
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
 inline constexpr std::uint16_t newest_level = 5;
+/// The level that adds OpenPoll::min_yes.
+inline constexpr std::uint16_t level_of_min_yes = 5;
 /// From which on a group can change its timing.
 inline constexpr std::uint16_t level_of_retiming = 3;
 /// The level that adds user state machines.
@@ -58,10 +60,18 @@ bool is_property(const Property& property);
 struct Join {
     MemberRecord member;
 };
+/// The number of unreplicated messages that a member has sent to one run of a receiver.
+struct SentCount {
+    MemberId receiver;
+    std::uint64_t receiver_run = 0;
+    std::uint64_t messages = 0;
+};
 /// Leaves the roster: said by itself (left), or found out by the leader (lost). Frees no seat.
 struct Leave {
     MemberId member;
     Departure reason = Departure::left;
+    std::uint64_t run = 0;             ///< the run of `member` that `sent` refers to
+    std::vector<SentCount> sent = {};  ///< lets receivers detect the loss of the last messages
 };
 /// An ordered message.
 struct OrderedMessage {
@@ -90,7 +100,7 @@ struct ActionTerms {
     base::Nanos tolerance{};
     base::Nanos margin{};
     ActionClock clock = ActionClock::realtime;
-    base::Nanos strayed{};  ///< of the stamp with which it was agreed on
+    base::Nanos strayed{};  ///< the requester's base::GroupTime::strayed, to which `at` refers
     /// Whether what is in the log at `stamp` is there in time, for certain.
     bool leaves_time(const Stamp& stamp) const { return stamp.latest < at - margin; }
     /// Whether, for certain, nobody will act any more who has not by now.
@@ -107,7 +117,10 @@ struct OpenPoll {
     base::Nanos timeout{};
     std::optional<ActionTerms> action = {};
     Stamp stamp = {};  ///< actions: the leader's, on their clock
+    std::uint32_t min_yes = 0;
 };
+/// Returns the error for a poll with `min_yes` in a group that cannot adopt level_of_min_yes.
+Error min_yes_unsupported();
 struct CastVote {
     PollId poll;
     MemberId voter;

@@ -2,6 +2,7 @@
 // tests/sim.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -22,6 +23,9 @@
 #include "registry/tree.h"
 
 namespace quorate::io {
+
+/// The bound on revoked lock tokens while the component is hung.
+inline constexpr std::uint64_t all_locks = ~std::uint64_t{0};
 
 struct MirrorChannel;
 
@@ -87,6 +91,7 @@ struct StartPoll {
     Voting kind = Voting::majority;
     Duration timeout{};
     bool wants_result = false;  ///< exactly one VoteResult must name this request
+    std::uint32_t min_yes = 0;
 };
 /// Group::send_vote(); in the log: consensus::CastVote.
 struct SendVote {
@@ -125,6 +130,10 @@ struct RequestAction {
     Duration tolerance{};
     Duration margin{};
     bool wants_result = false;  ///< as in StartPoll
+    std::uint32_t min_yes = 0;
+    /// The reading that `at` was computed from. Used only with the group clock.
+    std::optional<base::GroupTimeReading> based_on = {};
+    bool is_relative = false;  ///< request_action_in(): `at` follows if the clock has moved since
 };
 /// Group::cancel_action(); in the log: consensus::CancelAction.
 struct CallOffAction {
@@ -147,7 +156,10 @@ struct ActionWoke {
     /// lost).
     static Found judge(base::Nanos late, std::optional<base::Nanos> error, base::Nanos tolerance) {
         if (!error || *error > tolerance) return Found::clock_lost;
-        return late > tolerance ? Found::late : Found::in_time;
+        // Lateness and clock error add up. Ordinary wake-up latency is exempt, so that a member
+        // whose error bound is close to the tolerance can still act.
+        const base::Nanos latency = std::min<base::Nanos>(tolerance, std::chrono::milliseconds(1));
+        return late > std::max(tolerance - *error, latency) ? Found::late : Found::in_time;
     }
 };
 /// Group::resize(); in the log: consensus::Resize.
@@ -211,6 +223,8 @@ public:
     /// Makes visible with which session this member's locks go (0: none), and until when nobody
     /// else is given them (Moment::elapsed).
     virtual void publish_session(std::uint64_t /*session*/, base::Nanos /*until*/) {}
+    /// Invalidates this member's locks whose token is at most `up_to`, which may be all_locks.
+    virtual void publish_revoked_locks(std::uint64_t /*up_to*/) {}
     /// Tells whoever serves clients what has led to that tree, and makes it visible to them.
     virtual void tell_clients(ClientNews, const registry::Tree&) {}
     /// Makes visible what is known of the group's own time; only where actions are timed by it.

@@ -6,6 +6,7 @@
 #include "codec/snapshot_image.h"
 #include "consensus/state_machine.h"
 #include "group/loop/loop_impl.h"
+#include "group/voting/poll_log.h"
 
 namespace quorate::group {
 
@@ -38,6 +39,7 @@ struct GroupLoop::Impl::Effects {
         context.membership_changed();
         loop.inside_->admission.entered(member.id);
         loop.meet(member);
+        loop.messages_.on_member_joined(member.id);
         if (member.id == context.self) {
             loop.report_joined();
             return;
@@ -58,6 +60,7 @@ struct GroupLoop::Impl::Effects {
         context.membership_changed();
         loop.inside_->admission.left(member.id);
         loop.poll_recorder_.left_roster(member);
+        loop.notice_run(member.id, effect.run);
         loop.detection_.forget(member.id);
         if (effect.reason == Departure::left) loop.peers_.mark_left(member.id);
         if (member.id == context.self) {
@@ -68,6 +71,7 @@ struct GroupLoop::Impl::Effects {
             return;
         }
         if (context.joined) {
+            loop.messages_.on_member_left(effect);
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
         // Close the link to the departed member. The transport still sends the frames that are
@@ -121,6 +125,11 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::PollOpened& effect) const {
         loop.inside_->polls.applied_open_poll();
+        if (effect.closed) {
+            // The outcome was certain from the start, so the component is not asked to vote.
+            loop.poll_recorder_.opened(*effect.closed);
+            return loop.proposer_.settled(effect.closed->requester, effect.request, effect.poll);
+        }
         const consensus::Poll* poll = loop.group_.machine->find_poll(effect.poll);
         if (poll == nullptr) return;
         if (loop.inside_->replica.is_before_start()) {
@@ -140,12 +149,16 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::VoteCounted& effect) const {
         loop.poll_recorder_.counted(effect.poll, effect.voter);
+        if (effect.ballot) {
+            PollLog(context).counted(effect.poll, effect.voter, *effect.ballot,
+                                     *loop.group_.machine);
+        }
         if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
     }
 
     void operator()(const consensus::VoteRejected& effect) const {
         // Stop resending this member's vote once it is rejected, for example by a closed poll.
-        if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
+        if (effect.voter == context.self) loop.inside_->own_votes.rejected(effect.poll);
     }
 
     void operator()(const consensus::PollClosed& effect) const {
@@ -165,6 +178,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::ActionOff& effect) const {
         loop.proposer_.settled(effect.requester, effect.request);
+        PollLog(context).cancelled_by(effect.poll, effect.requester, *loop.group_.machine);
         loop.armed_actions_.cancel(effect.poll);
     }
 

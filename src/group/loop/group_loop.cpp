@@ -82,7 +82,11 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                    enter(std::move(snapshot), std::move(machine), withhold_until);
                }),
       leaving_(context_, group_, watch_,
-               [this](const consensus::Command& command) { proposer_.propose(command); }),
+               [this](consensus::Leave leave) {
+                   leave.run = context_.run;
+                   leave.sent = messages_.sent_counts();
+                   proposer_.propose(std::move(leave));
+               }),
       messages_(context_, group_, peers_, sender_,
                 [this](MemberId from, const wire::AppMessage& message) {
                     if (message.address == wire::AppMessage::Address::news) {
@@ -156,6 +160,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
             finish();
         } else if (inside_) {
             inside_->replica.written(written);
+            armed_actions_.written(written.number);
         }
     }
     for (const io::TransportEvent& event : inputs.arrived) {
@@ -224,7 +229,7 @@ void GroupLoop::Impl::settle() {
     }
     detection_.on_turn();
     if (!inside_ && !context_.leaving) look_for_group();
-    if (context_.leaving && leaving_.on_turn()) finish();
+    if (context_.leaving) continue_leaving();
     if (finished_) return;
     if (inside_) {
         const std::span<const io::LocalReplica> replicas = mailbox_.replicas();
@@ -232,6 +237,7 @@ void GroupLoop::Impl::settle() {
         inside_->checkpoints.on_turn(replicas);
         machine_publisher_.on_turn(inside_->syncs, replicas);
         inside_->syncs.on_turn();
+        inside_->lock_revoker.on_turn(leadership_.is_hung());
         inside_->session_lease.on_turn();
         inside_->member_sessions.on_turn();
         inside_->client_sessions.on_turn();
@@ -252,6 +258,7 @@ void GroupLoop::Impl::settle() {
     publish_machines();
     publisher_.publish();
     if (!inside_) return;
+    persist_actions();
     inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
     inside_->syncs.applied(inside_->replica.applied_index());
@@ -369,6 +376,7 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
     if (inside_) {
         if (inside_->replica.has_more() && !disk_.is_full()) return now();
         if (inside_->checkpoints.has_work()) return now();
+        next = std::min(next, armed_actions_.next_deadline());
         next = std::min({next, group_.raft->next_deadline(), leadership_.next_deadline(),
                          inside_->polls.next_deadline(group_.leads()),
                          inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),

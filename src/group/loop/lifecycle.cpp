@@ -63,7 +63,7 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
                       std::to_string(context_.run) + ", applied index " +
                       std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
-    armed_actions_.acted_before(stored.acted);
+    armed_actions_.acted_before(stored.acted, std::move(stored.settled_actions));
     if (stored.rebooted) armed_actions_.note_reboot();
     enter(std::make_unique<Raft>(raft_options(promises_.withhold_until()), context_.time,
                                  std::move(stored.base), stored.hard_state,
@@ -82,6 +82,24 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
 void GroupLoop::Impl::persist_if_missed(const consensus::Action& action) {
     if (!armed_actions_.is_by_former_clock(action)) return;
     inside_->replica.note_act(action.terms.at);
+}
+
+void GroupLoop::Impl::persist_actions() {
+    if (store_ == nullptr || !inside_) return;
+    armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->replica.applied_index());
+}
+
+/// Ends this run's part in the armed actions. They are reported as missed only if no later run can
+/// perform them.
+void GroupLoop::Impl::stop_actions() {
+    if (!disk_.is_usable()) return armed_actions_.suspend_all();
+    if (leaving_.stays_member()) {
+        armed_actions_.suspend_all();
+    } else {
+        armed_actions_.disarm_all("this member has left the group");
+    }
+    persist_actions();
+    armed_actions_.release_outcomes();
 }
 
 void GroupLoop::Impl::replay(ReplayedLog again) {
@@ -126,6 +144,8 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
             .take_effect = [this](consensus::Effect& effect) { take_effect(effect); },
             .take_state = [this](const raft::Snapshot& snapshot) { take_state(snapshot); }});
     proposer_.entered(inside_->appender, inside_->forwarder);
+    inside_->own_votes.on_late_vote(
+        [this](PollId poll, PollAnswer answer) { poll_recorder_.voted_late(poll, answer); });
     armed_actions_.restored(*group_.machine, {});
     client_proxy_.reset();
     context_.status_changed();
@@ -177,7 +197,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
-        sender_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
+        sender_.send_to(id, farewell_to(id, group_.inheritance.has_value()));
     }
     watch_.report_leader_lost();
     observation_.elections().left(now());
@@ -188,6 +208,8 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     for (const auto& [id, poll] : group_.machine->open_polls())
         inside_->own_votes.report_lost(poll);
     armed_actions_.disarm_all("the group was reset after the action was agreed");
+    persist_actions();
+    armed_actions_.release_outcomes();
     proposer_.fail_all("the group was reset before the request's outcome was known");
     fail_early_requests(ErrorCode::no_quorum,
                         "the group was reset before the request was sent to a leader");
@@ -275,13 +297,23 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
     finish();
 }
 
+void GroupLoop::Impl::continue_leaving() {
+    if (drain_.on_turn()) {
+        if (leaving_.on_turn()) finish();
+    } else if (drain_.is_slow()) {
+        // The component has stopped acting, so a slow receiver must not delay its successor.
+        publisher_.withdraw_lease();
+        leadership_.resign(leaving_.next_deadline() - now());
+    }
+}
+
 void GroupLoop::Impl::finish() {
     if (finished_) return;
     withdraw_leases();
     mirrors_.stop();
     send_farewell();
     if (inside_) watch_.report_leader_lost();
-    armed_actions_.disarm_all("this member has left the group");
+    stop_actions();
     proposer_.finished();
     if (inside_) {
         inside_->own_votes.fail_early(ErrorCode::left,
@@ -309,18 +341,24 @@ void GroupLoop::Impl::finish() {
     publisher_.publish();
 }
 
+wire::Farewell GroupLoop::Impl::farewell_to(MemberId id, bool clean) const {
+    return {group_.term(), clean, messages_.sent_to(id).count};
+}
+
 void GroupLoop::Impl::send_farewell() {
-    if (context_.is_leaderless()) return leaderless_.send_farewell();
+    if (context_.is_leaderless()) {
+        return leaderless_.send_farewell([this](MemberId id) { return farewell_to(id, false); });
+    }
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
-    const wire::Farewell farewell{group_.term(), context_.leaving};
     // If this member's Leave is committed, all members learn of it from the log. Then only the
     // voters need a Farewell, which lets them hold the next election without delay.
     const bool leave_committed = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
         if (leave_committed && !configuration.is_voter(member.id)) continue;
-        sender_.send(member.id, sender_.endpoint_of(member), farewell);
+        sender_.send(member.id, sender_.endpoint_of(member),
+                     farewell_to(member.id, context_.leaving));
     }
     for (const MemberId& id : configuration.distinct_voters()) {
         // Also notify evicted voters, unless they have been silent: flushing a link to a silent
@@ -328,7 +366,7 @@ void GroupLoop::Impl::send_farewell() {
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {
-            sender_.send_to(id, farewell);
+            sender_.send_to(id, farewell_to(id, context_.leaving));
         }
     }
 }

@@ -25,6 +25,7 @@
 #include "group/membership/leaving.h"
 #include "group/membership/properties.h"
 #include "group/membership/timings.h"
+#include "group/messages/message_drain.h"
 #include "group/messages/messages.h"
 #include "group/messages/mirrors.h"
 #include "group/messages/news.h"
@@ -112,6 +113,8 @@ private:
     /// Persists `action` as missed if it was scheduled on the monotonic clock before the host
     /// rebooted, so that it does not run after a later restart either.
     void persist_if_missed(const consensus::Action& action);
+    void persist_actions();
+    void stop_actions();
     raft::Options raft_options(Nanos withhold_until);
     void meet(const MemberRecord& member);
     /// If `run` is later than the last known run of member `id`, then that member has restarted,
@@ -125,9 +128,11 @@ private:
     bool is_overruled();
     void give_way_to(MemberId leader);
     void refuse(const std::string& why, MemberId by = {});
+    void continue_leaving();
     void finish();
     void withdraw_leases();
     void send_farewell();
+    wire::Farewell farewell_to(MemberId id, bool clean) const;
     void leave_incarnation();
     void reset_identity();
 
@@ -161,6 +166,8 @@ private:
 
     // ---- services for the component ----
     Messages messages_;
+    MessageDrain drain_{context_, group_, peers_, sender_,
+                        [this] { return introductions_.make_hello(); }};
     Questions questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
     Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};

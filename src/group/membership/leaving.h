@@ -18,7 +18,7 @@ public:
     /// `propose` makes one attempt to submit a command. This class calls it repeatedly until the
     /// command is applied.
     Leaving(Context& context, const GroupState& group, const QuorumWatch& watch,
-            std::function<void(const consensus::Command&)> propose)
+            std::function<void(consensus::Leave)> propose)
         : context_(context), group_(group), watch_(watch), propose_(std::move(propose)) {}
 
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
@@ -31,6 +31,8 @@ public:
     /// Returns the request to complete once this member has left, or 0 if it is not leaving.
     RequestId request() const { return under_way_ ? under_way_->request : 0; }
     Nanos next_deadline() const { return under_way_ ? under_way_->deadline : base::never; }
+    /// Returns true if this durable member is stopping without giving up its membership.
+    bool stays_member() const { return under_way_ && under_way_->stays_member; }
 
 private:
     bool all_know();
@@ -47,7 +49,7 @@ private:
     Context& context_;
     const GroupState& group_;
     const QuorumWatch& watch_;
-    std::function<void(const consensus::Command&)> propose_;
+    std::function<void(consensus::Leave)> propose_;
     std::optional<UnderWay> under_way_;
 };
 

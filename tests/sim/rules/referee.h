@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/rules/actions_agreed.h"
+#include "tests/sim/rules/actions_on_time.h"
 #include "tests/sim/rules/answers_match.h"
 #include "tests/sim/rules/committed_entries.h"
 #include "tests/sim/rules/company_told.h"
@@ -99,6 +100,8 @@ private:
         std::deque<std::pair<Nanos, raft::Index>> commits;
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
+        /// The highest term of a leader's message, for each id that this process has had.
+        std::map<MemberId, raft::Term> newest_message_terms;
         bool told_of_lease = false;
         bool releases_lease = false;  ///< a Resign or LeaveGroup may still be in the backlog
         Nanos lease_until = base::long_ago;
@@ -175,6 +178,7 @@ private:
     void told(Process&, const Seats&);
     void take_turns(Process& process, bool lost);
     static void look_at_alive(const Process& process, std::uint32_t size, std::uint32_t alive);
+    void check_not_stale(Process& process, raft::Term term, bool ordered);
     void look_at_token(const Process& process, std::uint64_t epoch, raft::Term term,
                        MemberId sender) const;
     void told(Process&, const Split&);
@@ -229,6 +233,7 @@ private:
     SameCommands commands_;
     PollOutcomes polls_;
     ActionsAgreed actions_;
+    ActionsOnTime on_time_;
     StampsGiven stamps_;
     GroupTimeHeld group_time_;
     VotesCountOnce votes_;

@@ -62,6 +62,7 @@ struct Profile {
     std::uint32_t observers = 0;  ///< the last nodes
     bool beacon = true;
     bool resigns = false;      ///< components resign now and then, and change their priorities
+    bool drains = true;        ///< a leaving member waits until its messages are read
     bool preferences = false;  ///< members differ in their wish to lead
     /// Each machine's first process is of the first version, and all after it are of this one.
     bool updates = false;
@@ -89,6 +90,7 @@ struct Profile {
     bool puts_back = false;             ///< directories, from copies, when all is over (put_back.h)
     bool observers_keep_data = true;    ///< in a durable group, where they need not
     bool lists_access = false;  ///< of nodes some have access lists, and some go after a time
+    bool sets_min_yes = false;  ///< true if some polls have a minimum of yes votes
     /// The group is retimed, to this one and back. Members start with that of `spec` all the same.
     std::optional<Timing> other_timing = {};
 

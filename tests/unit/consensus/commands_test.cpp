@@ -112,6 +112,13 @@ TEST(Commands, OfLevel1AreReadAsTheyWereMeant) {
     expect_read_as_meant("1/commands.txt", kinds_of_level_1());
 }
 
+TEST(Commands, DecodeTheMessageCountsInALeaveOfLevel5) {
+    Leave leave{member(2), Departure::left, 3, {{member(1), 4, 41}, {member(3), 5, 42}}};
+    expect_read_as_meant("5/messages_commands.txt", {leave});
+    leave.sent.resize(100'000);
+    EXPECT_TRUE(is_refused(leave));
+}
+
 TEST(Commands, OfLevel2AreReadAsTheyWereMeant) {
     expect_read_as_meant("2/commands.txt", kinds_of_level_2());
 }
@@ -122,6 +129,15 @@ TEST(Commands, OfLevel3AreReadAsTheyWereMeant) {
 
 TEST(Commands, OfLevel4AreReadAsTheyWereMeant) {
     expect_read_as_meant("4/commands.txt", kinds_of_level_4());
+}
+
+TEST(Commands, OfLevel5AreReadAsTheyWereMeant) {
+    OpenPoll vote{poll(1), member(2), 8, "open breaker 7", Voting::consensus, 1s};
+    vote.min_yes = 4;
+    OpenPoll action = vote;
+    action.action = ActionTerms{10s, 1ms, 50ms, ActionClock::group, 3h};
+    action.stamp = {1s, 2s, 3h};
+    expect_read_as_meant("5/commands.txt", {vote, action});
 }
 
 TEST(Commands, RejectAnInvalidCheckpointStep) {
