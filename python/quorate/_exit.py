@@ -5,6 +5,7 @@ import contextlib
 import os
 import sys
 import threading
+import time
 from collections.abc import Callable
 
 from . import _native
@@ -47,6 +48,19 @@ class _AfterAtexit:
     def __del__(self) -> None:
         if self._was_called:  # multiprocessing also releases the functions, uncalled, in a new child
             _run_steps()
+            if not sys.orig_argv:  # an application embeds the interpreter
+                _await_threads()
+
+
+def _await_threads() -> None:
+    """Waits briefly until no other thread runs this package's code. An application may initialize Python again, and a
+    daemon thread that wakes up after that crashes the process."""
+    deadline = time.monotonic() + 2
+    while time.monotonic() < deadline:
+        modules = [str(frame.f_globals.get("__name__")) for frame in sys._current_frames().values()]
+        if not any(each != __name__ and each.partition(".")[0] == "quorate" for each in modules):
+            return
+        time.sleep(0.01)
 
 
 def _skips_atexit() -> bool:

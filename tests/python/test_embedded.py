@@ -61,6 +61,12 @@ def test_import_names_the_reason_why_it_cannot_work(host, steps, cause):
     assert ran.returncode == 1 and error.startswith("ImportError") and cause in error
 
 
+def test_no_thread_survives_into_the_next_interpreter(host):
+    undispatched = "other = quorate.Coordinator(beacon=''); other.join_group('site', 'B', size=1)"
+    ran = host(USE, undispatched, "again", "import os; print(len(os.listdir('/proc/self/task')))")
+    assert (ran.returncode, ran.stdout) == (0, "/a\n1\n")
+
+
 SERVICE = """
 import os, quorate
 before_fork = quorate.Coordinator(beacon="")

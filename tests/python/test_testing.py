@@ -728,7 +728,7 @@ def test_passes(quorate_cluster, host):
     assert quorate_cluster.hosts() == [host]
 """)
     assert "1 failed, 1 passed, 1 error" in ran.stdout, ran.stdout
-    assert len(re.findall(r"(?m)^E +Timeline of seed", ran.stdout)) == 2, ran.stdout
+    assert len(re.findall(r"(?m)^E?  +Timeline of seed", ran.stdout)) == 2, ran.stdout
 
 
 def test_the_example_of_the_guide_passes_and_finds_the_bug(tmp_path):
