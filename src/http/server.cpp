@@ -59,12 +59,14 @@ public:
         return {socket_.get(), static_cast<short>(sends ? POLLOUT : POLLIN), 0};
     }
     /// Serves at most one request, without blocking. Returns false if the connection has ended.
-    bool advance(const Server::Handler& handler) {
+    bool advance(const Server::Handler& handler) try {
         if (output_.empty()) {
             if (!std::exchange(has_pipelined_, false) && !receive()) return false;
             if (!input_.empty()) parse(handler);
         }
         return output_.empty() || transmit();
+    } catch (const std::exception&) {
+        return false;  // a request that exhausts memory must not terminate the controller
     }
     /// Sends the rest of the current response, blocking until `deadline` at most.
     void flush(Clock::time_point deadline) {

@@ -27,7 +27,7 @@ struct ServerOptions {
 /// A forked child closes the server's sockets, and must not destroy the server.
 class Server {
 public:
-    /// Runs on the server's thread, and must not block.
+    /// Runs on the server's thread, and must not block. An exception closes the connection.
     using Handler = std::function<Response(const Request&)>;
 
     /// Serves the non-blocking `listeners` on a new thread, which blocks signals. Fails with

@@ -1,6 +1,6 @@
 # Real sockets, processes and threads on the loopback interface: one folder a module.
 file(GLOB net_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/net/*.cpp)
-quorate_test(integration_net SOURCES ${net_tests} LINK quorate_net PkgConfig::QUORATE_ZMQ
+quorate_test(integration_net SOURCES ${net_tests} LINK quorate_net quorate_http PkgConfig::QUORATE_ZMQ
              LABELS integration)
 
 foreach(room group ensemble netns steady storm)
