@@ -66,6 +66,11 @@ TEST(RunSignals, ReachProgramThatBlocksThem) {
     expect_signals_forwarded(signal_program("block(valid_signals())", "poll()"));
 }
 
+TEST(RunSignals, ReachProgramWhoseThreadsKeepExiting) {
+    expect_signals_forwarded(
+        signal_program("block(valid_signals()); spawn(poll)", "while True: spawn(int)"));
+}
+
 TEST(RunSignals, ReachProgramIfProcBelongsToAnotherNamespace) {
     if (!succeeds("unshare --pid --fork true")) GTEST_SKIP() << "needs root";
     expect_signals_forwarded(signal_program("block(both)", "receive()"),
