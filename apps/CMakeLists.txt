@@ -5,7 +5,10 @@ list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/apps/page/[^/]*$")
 list(APPEND sources page/page_command.cpp)
 
 # This code parses options and formats output; the hot paths are in the library. -O1 shortens a user's first build.
-add_compile_options($<$<CONFIG:Release>:-O1>)
+# A level that the user has chosen takes precedence.
+if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG" AND NOT CMAKE_CXX_FLAGS MATCHES "-O")
+  add_compile_options($<$<CONFIG:Release>:-O1>)
+endif()
 
 include(reading.cmake)
 list(REMOVE_ITEM sources ${reading})

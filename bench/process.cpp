@@ -57,7 +57,7 @@ pid_t spawn(const std::string& program, const std::vector<std::string>& argument
 std::string program_beside(const std::string& name) {
     const auto path = std::filesystem::read_symlink("/proc/self/exe").parent_path() / name;
     if (!std::filesystem::exists(path)) {
-        throw Failed(path.string() + " is missing: build the target " + name);
+        throw Failed(path.string() + " is missing: build all targets");
     }
     return path.string();
 }

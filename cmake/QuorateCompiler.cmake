@@ -8,16 +8,20 @@ endif()
 # A subproject inherits its parent's directory settings. The parent's headers must not hide ours, such as base/time.h,
 # and its rules for its own code must not break ours.
 if(NOT PROJECT_IS_TOP_LEVEL)
-  set_directory_properties(PROPERTIES INCLUDE_DIRECTORIES "")
+  include_directories(BEFORE ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src)
   set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
-  add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:-fexceptions;-frtti>")
-  if(NOT QUORATE_WERROR)
-    add_compile_options(-Wno-error)
-  endif()
+  # The options of a linked target come last, after those that the parent passes with link_libraries().
+  add_library(quorate_overrides INTERFACE)
+  target_compile_options(quorate_overrides INTERFACE "$<$<COMPILE_LANGUAGE:CXX>:-fexceptions;-frtti>"
+                                                     $<$<NOT:$<BOOL:${QUORATE_WERROR}>>:-w>)
+  set(quorate_overrides $<BUILD_INTERFACE:quorate_overrides>)
+else()
+  set(quorate_overrides "")
 endif()
 
 # The interface target quorate_flags carries the flags for every target of the project.
 add_library(quorate_flags INTERFACE)
+target_link_libraries(quorate_flags INTERFACE ${quorate_overrides})
 target_compile_options(quorate_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
 target_include_directories(quorate_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
 if(QUORATE_WERROR)

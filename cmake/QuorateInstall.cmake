@@ -85,6 +85,10 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/quorate ${PROJECT_BINARY_DIR}/in
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development FILES_MATCHING PATTERN *.h)
 if(QUORATE_BUILD_EXECUTABLE)
   add_dependencies(quorate_to_install quorate_cli quorate_bench_cli)
+  if(BUILD_SHARED_LIBS AND NOT DEFINED CMAKE_INSTALL_RPATH)
+    file(RELATIVE_PATH to_libraries ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})
+    set_target_properties(quorate_cli quorate_bench_cli PROPERTIES INSTALL_RPATH $ORIGIN/${to_libraries})
+  endif()
   install(TARGETS quorate_cli quorate_bench_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT command)
   install(FILES ${PROJECT_SOURCE_DIR}/packaging/quorate@.service ${PROJECT_SOURCE_DIR}/packaging/quorate-run@.service
                 ${PROJECT_SOURCE_DIR}/packaging/quorate-page@.service

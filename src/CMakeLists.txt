@@ -46,8 +46,11 @@ set_source_files_properties(${copying} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(quorate_observe PRIVATE ${copying})
 target_link_libraries(quorate_observe PRIVATE quorate_zookeeper)
 # The registry backend for a ZooKeeper ensemble is a separate library, built only if Apache's C client is installed.
-find_library(ZOOKEEPER_C_LIBRARY zookeeper_mt)
-find_path(ZOOKEEPER_C_HEADERS zookeeper/zookeeper.h)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set(quorate_uncached NO_CACHE)  # a parent project may use the same names
+endif()
+find_library(ZOOKEEPER_C_LIBRARY zookeeper_mt ${quorate_uncached})
+find_path(ZOOKEEPER_C_HEADERS zookeeper/zookeeper.h ${quorate_uncached})
 if(ZOOKEEPER_C_LIBRARY AND ZOOKEEPER_C_HEADERS)
   quorate_module(ensemble FOLDER zookeeper/ensemble quorate_group quorate_zookeeper)
   target_include_directories(quorate_ensemble SYSTEM PRIVATE ${ZOOKEEPER_C_HEADERS})

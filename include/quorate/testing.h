@@ -19,7 +19,8 @@
 #pragma once
 
 #ifndef __cpp_rtti
-#error "quorate/testing.h needs RTTI, and reports failures as exceptions: compile your tests with -frtti -fexceptions"
+// Unlike #error, a missing header stops the compilation at once.
+#include <quorate/testing.h needs RTTI, and reports failures as exceptions: compile your tests with -frtti -fexceptions>
 #endif
 
 #include <chrono>

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Lets the project in parent/ fetch the working tree's sources from a local git URL, and checks that nothing leaks into it.
 #   subproject.sh plan|compile|run FOLDER [CMAKE_OPTION...]
-# `plan` compiles one module, `compile` all of the core, and `run` also runs three copies of the README's program.
-# FOLDER is replaced. A constant path lets ccache reuse the objects.
+# `plan` compiles one module, `compile` all of the core, and `run` builds the optional libraries too and runs three copies of
+# the README's program. FOLDER is replaced. A constant path lets ccache reuse the objects.
 set -euo pipefail
 depth=$1 folder=$2
 here=$(cd "$(dirname "$0")" && pwd)
@@ -26,14 +26,14 @@ grep -q 'quorate_group.dir/Unity' steps || fail "each source would be compiled b
 ! grep -oE 'quorate_(http|observe|testing|ensemble)\.dir|quorate-build/(apps|bench|examples|python|tests)' steps ||
     fail "the parent would build more than the core"
 ninja -C build -t commands relay optional | grep -e '-c .*parent/relay.cpp' >own_steps
-! grep -E 'quorate-src/src|quorate-build/schema|-Wall| -fexceptions' own_steps || fail "the parent got a private path or flag"
+! grep -E 'quorate-src/src|quorate-build/schema|-Wall| -w | -fexceptions' own_steps || fail "the parent got a private path or flag"
 cmake --install build --prefix "$PWD/prefix"
 [[ ! -e prefix && ! -e build/compile_commands.json ]] || fail "Quorate added files to the parent's installation or build"
 
 case $depth in
     plan) targets=(quorate_base) ;;
     compile) targets=(quorate_serving quorate_recipes CMakeFiles/relay.dir/relay.cpp.o) ;;
-    run) targets=(all) ;;
+    run) targets=(all optional) ;;
 esac
 ninja -C build -j "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" -k 0 "${targets[@]}"
 [[ $depth != run ]] || "$here/run_relays.sh" "$PWD/build/relay"

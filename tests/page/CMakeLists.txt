@@ -13,5 +13,6 @@ foreach(kind IN LISTS kinds)
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   # 5 is pytest's status where a whole file is skipped.
   set_tests_properties(Page.${kind} PROPERTIES TIMEOUT 600 LABELS page PROCESSORS 2 SKIP_RETURN_CODE 5
-                       SKIP_REGULAR_EXPRESSION "No module named pytest" ENVIRONMENT QUORATE=$<TARGET_FILE:quorate_cli>)
+                       SKIP_REGULAR_EXPRESSION "No module named pytest"
+                       ENVIRONMENT "QUORATE=$<TARGET_FILE:quorate_cli>;QUORATE_HAS_ZLIB=$<BOOL:${QUORATE_ZLIB_FOUND}>")
 endforeach()

@@ -2,6 +2,7 @@
 
 import contextlib
 import gzip
+import os
 import re
 import resource
 import socket
@@ -45,6 +46,7 @@ def test_serves_only_get_and_head(plant: Plant) -> None:
     assert b" 405 " in exchange(port, "POST /metrics HTTP/1.1\r\n\r\n")[0]
 
 
+@pytest.mark.skipif(os.environ.get("QUORATE_HAS_ZLIB") == "0", reason="built without zlib")
 def test_compresses_only_on_request(plant: Plant) -> None:
     port = start(plant)
     for accepted, compressed in {"gzip": True, "br, GZIP; q=0.5": True, "gzip;q=0.0": False, "br": False}.items():
