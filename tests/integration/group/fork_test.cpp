@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "members.h"
@@ -25,6 +26,15 @@ using namespace std::chrono_literals;
 std::string in_a_child(const std::function<std::string()>& act) {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) return "no pipe";
+#ifdef __SANITIZE_THREAD__
+    // Unlike malloc(), the sanitizer's allocator stays locked in the child if another thread was
+    // using it. Builds without a sanitizer fork while the worker runs.
+    EXPECT_TRUE(eventually([] {
+        return std::ranges::all_of(threads_of_this_process(), [](int thread) {
+            return thread == gettid() || field_of_thread(thread, "State").starts_with('S');
+        });
+    }));
+#endif
     const pid_t child = fork();
     if (child == 0) {
         const std::string said = act();
