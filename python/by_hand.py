@@ -268,6 +268,7 @@ class Coordinator(_Closing):
 
     _dispatcher: Dispatcher
     _groups: dict[str, Group]
+    _prepared: set[str]
 
     def __init__(self, options: CoordinatorOptions | None = None, *, background: bool = False, **fields: Any) -> None:
         """Creates a Coordinator. Keyword arguments set the fields of CoordinatorOptions.
@@ -286,7 +287,7 @@ class Coordinator(_Closing):
 
     def _set_up(self, options: CoordinatorOptions) -> None:
         self._member = options.member()
-        self._groups = {}
+        self._groups, self._prepared = {}, set()
         self._dispatcher = Dispatcher(self)
 
     def close(self) -> None:
@@ -316,19 +317,31 @@ class Coordinator(_Closing):
         agreed = {name: fields.pop(name) for name in list(fields) if name in GroupSpec.__dataclass_fields__}
         options = _with(MemberOptions, options or self._member, fields)
         spec, dispatcher = _with(GroupSpec, spec, agreed), self._dispatcher
-        with contextlib.nullcontext() if self.get_group(type, instance) else dispatcher.joining():
-            made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
-            joined = self._register(made, f"{type}.{instance}", options)
+        name = f"{type}.{instance}"
+        is_prepared = name in self._prepared
+        with contextlib.nullcontext() if self.get_group(type, instance) else dispatcher.joining(not is_prepared):
+            if is_prepared:
+                joined = self._groups[name]
+                _native.join_prepared(self, type, instance, spec, options)
+            else:
+                made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
+                joined = self._register(made, name, options)
             joined._events.received_left, joined._outcomes.refusal = False, None
+            joined._events.capacity = options.mailbox_events
             if options.component_timeout:
                 # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
                 dispatcher.longest_sleep = min(dispatcher.longest_sleep, options.component_timeout / 4)
         return joined
 
     def prepare_group(self, type: str, instance: str) -> Group:
-        """Returns the Group that join_group() will return, without joining it, so that handlers can be set first."""
+        """Returns the Group that join_group() will return, without joining it, so that handlers can be set first.
+
+        Other threads keep dispatching while a prepared group is being joined.
+        """
         made: Group = _native.Coordinator_prepare_group(self, type, instance)
-        return self._register(made, f"{type}.{instance}", self._member)
+        group = self._register(made, f"{type}.{instance}", self._member)
+        self._prepared.add(group._name)
+        return group
 
     def _register(self, made: Group, name: str, options: MemberOptions) -> Group:
         """Returns the only Group object for `name`, which is `made` if there was none."""

@@ -187,7 +187,10 @@ void Component::destroy_objects() {
         std::exchange(last.object_, nullptr);
     }
     std::exchange(dropped_, {});
-    without_gil([first = std::exchange(first_, nullptr)]() mutable { first.reset(); });
+    without_gil([this, first = std::exchange(first_, nullptr)]() mutable {
+        const std::scoped_lock unpinned(pins_);
+        first.reset();
+    });
     log_ = std::make_shared<LogQueue>();
     release_dropped();
 }

@@ -10,6 +10,7 @@
 //   - A component's objects are used and destroyed only while the turn is held, with two
 //     exceptions. A thread-safe C++ call instead holds the GIL from the check of `closed_` until it
 //     returns. A component whose last reference is gone is destroyed without the turn.
+//   - The join of a prepared group holds neither the turn nor the GIL, but a pin().
 //   - The component's first object (the Coordinator or Inspector) is destroyed last, when no call
 //     is in progress. The GIL is released meanwhile, because the destructor joins threads, and an
 //     actuator on such a thread may be waiting for the GIL.
@@ -22,6 +23,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <shared_mutex>
 #include <thread>
 #include <typeinfo>
 #include <utility>
@@ -74,6 +76,9 @@ public:
     /// the calling thread may use the component from now on.
     void simulate(const testing::Cluster& cluster);
     bool is_simulated() const { return cluster_ != nullptr; }
+    /// Delays the destruction of the first object. The component must be open, and the caller must
+    /// release the result before it waits for the GIL.
+    std::shared_lock<std::shared_mutex> pin() { return std::shared_lock(pins_); }
     void count_dispatch() { ++dispatches_; }
     const std::shared_ptr<LogQueue>& log() const { return log_; }
 
@@ -103,6 +108,7 @@ private:
     std::deque<Waiter*> waiters_;
 
     std::shared_ptr<void> first_;
+    std::shared_mutex pins_;
     std::map<std::uint64_t, Handle*> handles_;  ///< open handles, keyed by creation order
     std::uint64_t made_ = 0;
     /// Objects to destroy when the component's lock is next released.

@@ -140,7 +140,9 @@ void read(py::handle from, Error& error, const char* what);
 void read(py::handle from, const Group*& group, const char* what);
 void read(py::handle from, LogSink& sink, const char* what);
 void read(py::handle from, std::function<void(Registration&)>& add, const char* what);
-void read(py::handle from, ErrorCode& value, const char* what);  // generated
+void read(py::handle from, ErrorCode& value, const char* what);      // generated
+void read(py::handle from, GroupSpec& value, const char* what);      // generated
+void read(py::handle from, MemberOptions& value, const char* what);  // generated
 
 /// The memory of a bytes-like object, which cannot be resized or freed while `view` exists.
 template <class Byte>

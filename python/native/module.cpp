@@ -80,6 +80,26 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
     }
 }
 
+/// Joins a prepared group without the component's lock, so that other threads can dispatch.
+void join_prepared(py::handle self, py::handle type, py::handle instance, py::handle spec,
+                   py::handle options) {
+    const Handle* const handle = Handle::of(self);
+    const bool is_simulated =
+        handle != nullptr && handle->component() && handle->component()->is_simulated();
+    const Turn turn(is_simulated ? Turn::needed : Turn::not_needed, {self});
+    const auto its_type = read_as<std::string>(type, "type");
+    const auto its_instance = read_as<std::string>(instance, "instance");
+    const auto its_spec = read_as<GroupSpec>(spec, "spec");
+    const auto its_options = read_as<MemberOptions>(options, "options");
+    Coordinator* const coordinator = object_of<Coordinator>(self, "self").get();
+    auto pin = turn.component().pin();
+    const JoinResult joined = without_gil([&] {
+        const auto held = std::move(pin);
+        return coordinator->join_group(its_type, its_instance, its_spec, its_options);
+    });
+    if (!joined) raise(joined.error());
+}
+
 /// Waits up to `timeout` for the outcome of `request`. Returns nullopt on timeout.
 KnownOutcome await_outcome(Group& group, RequestId request, Duration timeout) {
     const auto is = [](const Result<RequestDone>& told, ErrorCode code) {
@@ -218,6 +238,7 @@ PYBIND11_MODULE(_native_checked, module) {
     define<Component::close_all>(module, "close_all");
     define<use_greenlets>(module, "use_greenlets");
     define<dispatch>(module, "dispatch");
+    define<join_prepared>(module, "join_prepared");
     define<wait>(module, "wait");
     define<known_outcome>(module, "known_outcome");
     define<is_complete>(module, "is_complete");

@@ -230,20 +230,25 @@ class Dispatcher:
                 raise
 
     @contextlib.contextmanager
-    def joining(self) -> Iterator[None]:
-        """Surrounds the joining of a group."""
+    def joining(self, pauses: bool) -> Iterator[None]:
+        """Surrounds the joining of a group. With `pauses`, the background thread waits for its handlers to be set."""
         _green.is_active()  # C++ must know of greenlets before any handler runs
+        with self._pausing() if pauses else contextlib.nullcontext():
+            yield
+            self.descriptor = self.coordinator.descriptor()
+        if self._wants_thread:
+            self.start_thread()
+
+    @contextlib.contextmanager
+    def _pausing(self) -> Iterator[None]:
         # A failure must not extend the pause, because a retry may depend on the thread's dispatch of Left.
         paused_until = min(self._paused_until, time.monotonic() + _PAUSE_AFTER_JOIN)
         self._paused_until = math.inf
         try:
             yield
-            self.descriptor = self.coordinator.descriptor()
             paused_until = time.monotonic() + _PAUSE_AFTER_JOIN if self._wants_thread else 0.0
         finally:
             self._paused_until = paused_until
-        if self._wants_thread:
-            self.start_thread()
 
     def _run(self) -> None:
         try:

@@ -56,7 +56,7 @@ class Events:
         self.received_left = False
         self._group, self._take_from_cpp = group, take
         self._dispatcher = group._coordinator._dispatcher
-        self._capacity = capacity
+        self.capacity = capacity
         self._buffered: deque[quorate.Event] = deque()
         self._wake_ups: set[Callable[[], object]] = set()
         self._in_a_row = 0
@@ -83,7 +83,7 @@ class Events:
         for _ in range(_BATCH):
             if not (event := self._take()):
                 break
-            if len(self._buffered) < self._capacity or isinstance(event, (quorate.Left, quorate.EventsLost)):
+            if len(self._buffered) < self.capacity or isinstance(event, (quorate.Left, quorate.EventsLost)):
                 self._buffered.append(event)
             elif isinstance(last := self._buffered[-1], quorate.EventsLost):
                 last.count += 1

@@ -232,7 +232,7 @@ class _Process(Dispatcher):
             self.cluster._abort(error)
 
     @contextlib.contextmanager
-    def joining(self) -> Iterator[None]:
+    def joining(self, pauses: bool) -> Iterator[None]:
         yield  # there is no descriptor, and no thread to pause
 
     def start_thread(self) -> NoReturn:

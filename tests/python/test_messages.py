@@ -1,5 +1,10 @@
 """Stale leader messages and prepared groups, through the Python package."""
 
+import contextlib
+import socket
+import threading
+from pathlib import Path
+
 import pytest
 
 import quorate
@@ -31,3 +36,65 @@ def test_a_prepared_group_keeps_its_handlers_when_it_is_joined() -> None:
         assert coordinator.join_group("island", "A", size=1) is group
         coordinator.dispatch(20)
         assert len(started) == 1
+
+
+def test_events_are_dispatched_while_another_thread_joins_a_prepared_group(tmp_path: Path) -> None:
+    with quorate.Coordinator(beacon="", background=True) as coordinator:
+        plant = coordinator.prepare_group("plant", "A")
+        received = threading.Event()
+        plant.on_message(lambda _: received.set())
+        coordinator.join_group("plant", "A", kind="membership")
+
+        class SuspendingPath:
+            """The native join converts this path, and so waits for a dispatch."""
+
+            def __fspath__(self) -> str:
+                received.clear()
+                plant.send("reading")
+                assert received.wait(20)
+                return str(tmp_path)
+
+        coordinator.prepare_group("island", "A")
+        coordinator.join_group("island", "A", size=1, durable=True, data_dir=SuspendingPath())
+        assert received.is_set()
+
+
+def test_closing_during_a_join_releases_the_data_directory(tmp_path: Path) -> None:
+    def join(coordinator: quorate.Coordinator) -> None:
+        coordinator.join_group("island", "A", size=1, durable=True, data_dir=tmp_path)
+
+    def join_unless_closed(coordinator: quorate.Coordinator) -> None:
+        with contextlib.suppress(quorate.Error):
+            join(coordinator)
+
+    for _ in range(10):
+        with quorate.Coordinator(beacon="") as first:
+            first.prepare_group("island", "A")
+            joiner = threading.Thread(target=join_unless_closed, args=[first])
+            joiner.start()
+        with quorate.Coordinator(beacon="") as second:
+            join(second)
+        joiner.join()
+
+
+def test_the_descriptor_and_the_served_registry_survive_a_rejoin() -> None:
+    with quorate.Coordinator(beacon="", background=True) as coordinator:
+        group = coordinator.prepare_group("island", "A")
+        left = threading.Event()
+        group.on_left(lambda _: left.set())
+        coordinator.join_group("island", "A", size=1)
+        descriptor = group.descriptor()
+        port = coordinator.serve_registry(group, host="127.0.0.1", port=0)
+
+        def is_serving() -> bool:
+            with socket.create_connection(("127.0.0.1", port), 20) as client, client.makefile("rb") as response:
+                client.sendall(b"srvr")
+                return b"Mode: " in response.read()
+
+        assert coordinator._dispatcher.until(is_serving, 20)
+        coordinator.leave_group(group)
+        assert left.wait(20)
+        assert not is_serving()
+        coordinator.join_group("island", "A", size=1)
+        assert coordinator._dispatcher.until(is_serving, 20)
+        assert group.descriptor() == descriptor
