@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <quorate/testing.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <deque>
 #include <map>
@@ -72,7 +73,7 @@ struct Grid {
         }
     }
 
-    /// Runs a relay, and an operator who keeps switching and takes relays out of their groups.
+    /// Runs a relay, and randomly orders a switching or takes the relay out of its group.
     void run_cycle(quorate::Coordinator& host, microgrid::Relay& relay) {
         relay.poll();
         if (switches && random() % 50 == 0) relay.obey(closed ? "open tie" : "close tie");

@@ -44,6 +44,7 @@ public:
         base::Nanos acted = {};
         /// With `applied`: replaces the list of agreed actions that a restart must not arm again.
         std::optional<std::vector<PollId>> settled_actions = {};
+        PollId performed = {};  ///< With `acted`: the action, if this member has performed it.
     };
     /// Never blocks. Numbers go up; Written tells of each, in their order.
     virtual void write(std::uint64_t number, Write write) = 0;
@@ -70,7 +71,8 @@ public:
             false;  ///< the machine was started anew since its last run, or since `acted`
         /// For a component that wants to hear again what the state stands for, if that is there.
         std::optional<Earlier> earlier = {};
-        std::vector<PollId> settled_actions = {};  ///< as last written
+        /// As last written; nullopt if no list was ever written, as by version 0.1.0.
+        std::optional<std::vector<PollId>> settled_actions = {};
     };
 };
 

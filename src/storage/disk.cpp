@@ -32,6 +32,9 @@ Result<std::unique_ptr<Disk>> Disk::open(std::unique_ptr<Folder> folder, MemberI
     if (auto begun = disk->log_writer_.begin(); !begun) return begun.error();
     disk->run_ = disk->log_writer_.run();
     disk->rebooted_ = disk->log_writer_.rebooted();
+    auto marked = disk->markers_.load();
+    if (!marked) return marked.error();
+    disk->marked_actions_ = std::move(*marked);
     disk->folder_->when_short(
         [each = disk.get()](Shortage shortage) { return each->wait_for(shortage); });
     const io::BlockedSignals while_starting;
@@ -49,11 +52,16 @@ Disk::~Disk() {
 }
 
 void Disk::write(std::uint64_t number, Write write) {
+    const PollId performed = write.performed;
     Queue added;
     added.push_back({number, std::move(write)});
     {
         const std::lock_guard lock(mutex_);
         waiting_.splice(waiting_.end(), added);
+        if (performed) {
+            unrecorded_.push_back(performed);
+            action_write_ = number;
+        }
     }
     wanted_.notify();
 }
@@ -143,6 +151,7 @@ void Disk::publish(std::unique_lock<io::Mutex>& lock, io::Written written) {
 /// shortage once and pauses before the retry; pending writes stay queued, as on a slow disk.
 /// Returns false if the Disk is shutting down.
 bool Disk::wait_for(Shortage shortage) {
+    if (markers_.is_adding()) return false;
     if (log_writer_.works_ahead()) {
         no_room_ahead_ = true;
         return false;
@@ -154,7 +163,16 @@ bool Disk::wait_for(Shortage shortage) {
         report.no_descriptor = shortage == Shortage::descriptors;
         publish(lock, std::move(report));
     }
-    return !wanted_.wait_until(lock, deadline_after(pause), [this] { return ends_; });
+    wanted_.wait_until(lock, deadline_after(pause),
+                       [this] { return ends_ || !unrecorded_.empty(); });
+    while (!unrecorded_.empty()) {
+        const PollId action = unrecorded_.back();
+        unrecorded_.pop_back();
+        lock.unlock();
+        markers_.add(action);
+        lock.lock();
+    }
+    return !ends_;
 }
 
 /// Does one step of background work: preallocates part of the next segment, or writes one chunk of
@@ -185,6 +203,13 @@ Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     if (!outcome) return outcome;
     full_ = false;
     publish(lock, {number});
+    if (action_write_ && *action_write_ <= number) {
+        action_write_.reset();
+        unrecorded_.clear();
+        lock.unlock();
+        markers_.clear();
+        lock.lock();
+    }
     return outcome;
 }
 

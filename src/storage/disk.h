@@ -23,6 +23,7 @@
 
 #include "base/recycling.h"
 #include "io/mutex.h"
+#include "storage/action_markers.h"
 #include "storage/log_writer.h"
 
 namespace quorate::storage {
@@ -54,6 +55,8 @@ public:
     /// Returns true if the machine has rebooted since the last executed timed action or, if there
     /// was none, since the previous run; see LogEnd::is_before().
     bool rebooted() const { return rebooted_; }
+    /// Returns the timed actions that earlier runs performed while the disk was full.
+    const std::vector<PollId>& marked_actions() const { return marked_actions_; }
 
 private:
     Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, LogState log_state,
@@ -82,11 +85,15 @@ private:
     std::vector<std::shared_ptr<const raft::Snapshot>> lent_;
     std::uint64_t run_ = 0;
     bool rebooted_ = false;
+    std::vector<PollId> marked_actions_;
+    ActionMarkers markers_{*folder_};  ///< used only by the disk thread
 
     io::Mutex mutex_;
     io::Signal wanted_;
     Queue waiting_;
-    Queue finished_;  ///< completed writes, which take() frees
+    Queue finished_;                  ///< completed writes, which take() frees
+    std::vector<PollId> unrecorded_;  ///< performed actions that may be neither logged nor marked
+    std::optional<std::uint64_t> action_write_;  ///< the last pending write of a performed action
     std::shared_ptr<const raft::Snapshot> state_;
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};

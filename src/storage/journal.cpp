@@ -121,7 +121,7 @@ Result<> Journal::add(Block::Kind kind, std::string_view content) {
         put_block(first, key_,
                   {Block::Kind::beginning, block.number, synced_, log_state_.end.text()});
         const std::uint64_t first_block = block.number++;
-        if (const LogEnd& end = log_state_.end; !end.settled_actions.empty()) {
+        if (const LogEnd& end = log_state_.end; end.settled_actions) {
             put_block(first, key_,
                       {Block::Kind::applied, block.number++, synced_,
                        content_of({end.applied, end.settled_actions})});
@@ -200,7 +200,7 @@ Result<> Journal::add(const Applied& applied) {
     const raft::Index up_to = std::max(applied.up_to, end.applied);
     auto added = add(Block::Kind::applied, content_of({up_to, applied.settled_actions}));
     end.applied = up_to;
-    if (applied.settled_actions) end.settled_actions = *applied.settled_actions;
+    if (applied.settled_actions) end.settled_actions = applied.settled_actions;
     return added;
 }
 

@@ -32,7 +32,7 @@ struct LogEnd {
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
     /// The agreed actions that a restart must not arm again. A segment's first block has a fixed
     /// size, so an `applied` block after it repeats this list.
-    std::vector<PollId> settled_actions = {};
+    std::optional<std::vector<PollId>> settled_actions = {};
 
     void note_act(base::Nanos at);
     /// Returns true if the machine has rebooted since the last executed action, that is, if

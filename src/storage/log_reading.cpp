@@ -217,10 +217,9 @@ bool LogReading::take(const Block& block, const std::shared_ptr<const void>& mem
             end.applied = word_at(content, 0);
             if (words >= 2) {
                 if (word_at(content, 1) > (words - 2) / 2) return false;
-                end.settled_actions.clear();
+                std::vector<PollId>& settled = end.settled_actions.emplace();
                 for (std::size_t i = 1; i <= word_at(content, 1); ++i) {
-                    end.settled_actions.push_back(
-                        {word_at(content, 2 * i), word_at(content, 2 * i + 1)});
+                    settled.push_back({word_at(content, 2 * i), word_at(content, 2 * i + 1)});
                 }
             }
             taken = replay_->take(Applied{end.applied});

@@ -65,6 +65,10 @@ Result<DataDirectory> open_data_directory(const std::string& group, const Member
     found->stored.run = (*disk)->run();
     found->stored.rebooted = (*disk)->rebooted();
     found->stored.only_joins = *joins;
+    for (const PollId action : (*disk)->marked_actions()) {
+        auto& settled = found->stored.settled_actions;
+        (settled ? *settled : settled.emplace()).push_back(action);
+    }
     return DataDirectory{std::move(*disk), std::move(found->stored)};
 }
 

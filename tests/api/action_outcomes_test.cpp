@@ -224,5 +224,17 @@ TEST(ActionDelay, MustExceedTheTimeoutAndBeFinite) {
     }
 }
 
+TEST(ActionOutcome, IsReportedAfterACrashShortlyBeforeTheAction) {
+    Feeder feeder(ActionClock::realtime, true);
+    const Duration due = feeder.cluster.now() + 2s;
+    feeder.agree("trip", 2s);
+    feeder.cluster.run_for(due - 15ms - feeder.cluster.now());
+    feeder.cluster.crash(feeder.host(0));
+    feeder.cluster.run_for(1s);
+    feeder.cluster.restart(feeder.host(0));
+    feeder.cluster.run_for(3s);
+    EXPECT_EQ(feeder.outcomes[0], OutcomeList{"missed trip"});
+}
+
 }  // namespace
 }  // namespace quorate::testing

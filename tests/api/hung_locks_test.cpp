@@ -1,4 +1,6 @@
 // The registry locks of a component that exceeds component_timeout.
+#include <algorithm>
+
 #include "room.h"
 
 namespace quorate::testing {

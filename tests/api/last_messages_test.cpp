@@ -69,6 +69,16 @@ TEST(LastMessages, AreReportedLostInALeaderlessGroup) {
     EXPECT_EQ(record.received_before, 1U);
 }
 
+TEST(LastMessages, ToASilentReceiverDoNotPreventLeavingALeaderlessGroup) {
+    Room room;
+    for (int i = 0; i < 2; ++i) room.add({.kind = Kind::membership});
+    ASSERT_TRUE(room.await([&] { return room[0].group.size() == 2; }));
+    room.cluster.pause(room[1].coordinator);
+    room[0].group.send("last");
+    room[0].coordinator.leave_group(room[0].group);
+    EXPECT_TRUE(room.cluster.run_until([&] { return room[0].left; }, 2s));
+}
+
 TEST(LastMessages, DelayALeaveByOnlyARoundTrip) {
     Room room(3);
     Member& sender = room.follower();

@@ -1,5 +1,7 @@
 // A Group's handlers, settings and registry objects after a leave and a rejoin
 // (docs/how-to/messages.md).
+#include <algorithm>
+
 #include "room.h"
 
 namespace quorate::testing {
@@ -129,6 +131,102 @@ TEST_P(RejoiningWithALog, ResetsThePriorityAndTheResignPause) {
     join(host);
     EXPECT_FALSE(group.am_leader());
     EXPECT_NO_THROW(cluster.elect(host));
+}
+
+TEST_P(RejoiningWithALog, KeepsIdentitiesButNoEphemeralNodesOrReleasedLocks) {
+    Registry& registry = group.registry();
+    registry.identify({"user:relay"});
+    join(host);
+    const Access access{.who = "user:relay", .create = true};
+    ASSERT_TRUE(group.await(registry.create("/own", "", {.access = {access}})));
+    ASSERT_TRUE(group.await(registry.create("/own/node", "", {.ephemeral = true})));
+    Lock lock(registry, "/lock");
+    lock.acquire();
+    ASSERT_TRUE(cluster.run_until([&] { return lock.held(); }));
+    leave();
+    lock.release();
+    join(host);
+    EXPECT_FALSE(lock.held());
+    EXPECT_FALSE(registry.find("/own/node"));
+    EXPECT_FALSE(peer.await(peer.registry().create("/own/node", "")));
+    EXPECT_TRUE(group.await(registry.create("/own/node", "")));
+}
+
+TEST_P(Rejoining, KeepsPullingEventsAndRestartsTheCounters) {
+    const auto count_joins = [&] {
+        int joins = 0;
+        while (const auto event = group.next_event())
+            joins += std::holds_alternative<Started>(*event) ? 1 : 0;
+        return joins;
+    };
+    group.pull_events();
+    join(host);
+    cluster.run_for(30s);
+    const MemberId id = group.id();
+    const std::uint64_t turns = group.metrics().loop_lateness.count();
+    leave();
+    EXPECT_EQ(count_joins(), 1);
+    join(host);
+    EXPECT_EQ(count_joins(), 1);
+    EXPECT_EQ(group.id() == id, GetParam().starts_with("durable"));
+    EXPECT_LT(group.metrics().loop_lateness.count(), turns);
+}
+
+TEST_P(RejoiningWithALog, CompletesRequestsAndVotesBeforeLeft) {
+    join(host);
+    int completed = 0;
+    int at_left = 0;
+    group.on_left([&](const Left&) { at_left = completed; });
+    peer.on_question([](const Question&) {});
+    group.ask(peer.id(), "unanswered", 60s, [&](const RequestDone&) { ++completed; });
+    group.request_vote("unanswered", {.timeout = 60s}, {}, [&](const VoteResult&) { ++completed; });
+    cluster.run_for(100ms);
+    EXPECT_EQ(completed, 0);
+    leave();
+    join(host);
+    cluster.run_for(60s);
+    EXPECT_EQ(at_left, 2);
+    EXPECT_EQ(completed, 2);
+}
+
+TEST_P(RejoiningWithALog, ReportsUndeliveredMessagesOnceBeforeMemberLeft) {
+    join(host);
+    cluster.elect(cluster.hosts()[2]);
+    std::vector<std::string> seen;
+    peer.on_message([&](const Message& e) { seen.push_back(e.data.str()); });
+    peer.on_messages_lost(
+        [&](const MessagesLost& e) { seen.push_back("lost " + std::to_string(e.count)); });
+    peer.on_member_left([&](const MemberLeft&) { seen.emplace_back("left"); });
+    cluster.partition_one_way({host}, {peer_host});
+    group.send("last");
+    leave();
+    cluster.heal();
+    join(host);
+    group.send("back");
+    cluster.run_for(5s);
+    EXPECT_EQ(seen, (std::vector<std::string>{"lost 1", "left", "back"}));
+}
+
+TEST_P(RejoiningWithALog, ReportsUndeliveredMessagesToAnEvictedReceiver) {
+    join(host);
+    cluster.elect(cluster.hosts()[2]);
+    std::uint64_t accounted_for = 0;
+    peer.on_message([&](const Message&) { ++accounted_for; });
+    peer.on_messages_lost([&](const MessagesLost& e) { accounted_for += e.count; });
+    cluster.partition_one_way({host}, {peer_host});
+    cluster.pause(peer_host);
+    group.send("last");
+    ASSERT_TRUE(cluster.run_until([&] { return group.size() == 2; }));
+    bool has_left = false;
+    group.on_left([&](const Left&) { has_left = true; });
+    GetParam() == "durable_stop" ? host.stop_group(group) : host.leave_group(group);
+    ASSERT_TRUE(cluster.run_until([&] { return has_left; }));
+    cluster.resume(peer_host);
+    cluster.run_for(3s);
+    EXPECT_EQ(accounted_for, 1U);
+    cluster.heal();
+    cluster.run_for(5s);
+    EXPECT_EQ(accounted_for, 1U);
 }
 
 INSTANTIATE_TEST_SUITE_P(, Rejoining,

@@ -285,6 +285,33 @@ TEST_F(DataDirectory, that_is_full_holds_up_its_member_alone_until_there_is_room
     EXPECT_EQ(umount(directory(2).c_str()), 0);
 }
 
+TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_reported_again) {
+    fs::create_directories(directory(2));
+    if (!mount_small(directory(2)))
+        GTEST_SKIP() << "cannot mount a tmpfs: " << std::strerror(errno);
+    const Arguments options{"--log", "group=info", "--clock", "monotonic"};
+    start_whole_group(options);
+    const Json action = members_[0]->ask("request-action consensus 5000 8000 trip");
+    ASSERT_EQ(action["ok"], true) << action;
+    for (auto& member : members_) {
+        member->process.await_event("vote_requested");
+        member->write_command("vote " + action["poll"].get<std::string>() + " yes");
+    }
+    ASSERT_EQ(members_[2]->process.await_event("vote_result")["outcome"], "yes");
+    const std::string ballast = directory(2) + "/ballast";
+    const std::string text(60'000, 'x');
+    for (std::ofstream file(ballast); file << text << std::flush;) {
+    }
+    for (int i = 0; i < 300; ++i) say(*members_[0], text);
+    ASSERT_TRUE(members_[2]->process.await_error("the disk is full"));
+    ASSERT_TRUE(members_[2]->process.await_error("performed the action"));
+    stop(2);
+    fs::remove(ballast);
+    EXPECT_TRUE(start(2, options).process.await_error("not arming the action"));
+    stop(2);
+    EXPECT_EQ(umount(directory(2).c_str()), 0);
+}
+
 TEST_F(DataDirectory, on_a_read_only_file_system_is_reported) {
     fs::create_directories(directory(0));
     if (!mount_small(directory(0)) ||

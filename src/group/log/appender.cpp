@@ -13,7 +13,7 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
         MemberId sender;
         bool operator()(const consensus::Join&) const { return false; }
         bool operator()(const consensus::Leave& c) const {
-            return c.member == sender && c.reason == Departure::left;
+            return c.member == sender && (c.reason == Departure::left || !c.sent.empty());
         }
         bool operator()(const consensus::OrderedMessage& c) const {
             return c.from == sender && !c.as_leader;

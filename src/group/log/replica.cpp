@@ -175,8 +175,9 @@ void Writes::persist_applied(raft::Index applied) {
     if (store_ != nullptr) store_->write(++number_, {.applied = applied});
 }
 
-void Writes::note_act(base::Nanos moment, raft::Index applied) {
-    if (store_ != nullptr) store_->write(++number_, {.applied = applied, .acted = moment});
+void Writes::note_act(base::Nanos moment, raft::Index applied, PollId performed) {
+    if (store_ != nullptr)
+        store_->write(++number_, {.applied = applied, .acted = moment, .performed = performed});
 }
 
 void Writes::done(base::Moment now, const io::Written& written) {

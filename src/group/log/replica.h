@@ -48,7 +48,7 @@ public:
     void persist_applied(raft::Index applied);
     /// Persists the applied index and the time `moment` of a timed action, so that actions
     /// scheduled up to that time do not run after a restart.
-    void note_act(base::Nanos moment, raft::Index applied);
+    void note_act(base::Nanos moment, raft::Index applied, PollId performed);
     void done(base::Moment now, const io::Written& written);
     /// Passes `state`, the snapshot that replaces the compacted entries, to the store.
     void compact(std::shared_ptr<const raft::Snapshot> state) {
@@ -129,7 +129,9 @@ public:
     void persist_applied() { writes_.persist_applied(applied_index_); }
     /// Persists `moment` as a high-water mark: timed actions scheduled at or before it must not run
     /// after a restart. Has no effect on a volatile member.
-    void note_act(Nanos moment) { writes_.note_act(moment, group_.machine->applied()); }
+    void note_act(Nanos moment, PollId performed = {}) {
+        writes_.note_act(moment, group_.machine->applied(), performed);
+    }
 
     raft::Index applied_index() const { return applied_index_; }
     /// Returns the term of the last entry that this Replica applied, or 0 if it has applied none.

@@ -252,7 +252,7 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::ActionWoke& command) const {
         if (loop.inside_ && command.found == io::ActionWoke::Found::in_time) {
-            loop.inside_->replica.note_act(command.actual);
+            loop.inside_->replica.note_act(command.actual, command.poll);
         }
         loop.armed_actions_.woke(command);
     }

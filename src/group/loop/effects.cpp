@@ -70,8 +70,8 @@ struct GroupLoop::Impl::Effects {
             context.outbox.post(Evicted{loop.group_.incarnation()});
             return;
         }
+        loop.messages_.on_member_left(effect);
         if (context.joined) {
-            loop.messages_.on_member_left(effect);
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
         // Close the link to the departed member. The transport still sends the frames that are
@@ -135,6 +135,7 @@ struct GroupLoop::Impl::Effects {
         if (loop.inside_->replica.is_before_start()) {
             loop.armed_actions_.opened_before_start(poll->id);
         }
+        loop.armed_actions_.opened(*poll, *loop.group_.machine);
         loop.inside_->polls.opened(*poll);
         loop.poll_recorder_.opened(*poll);
         loop.proposer_.settled(poll->requester, effect.request, poll->id);
@@ -173,7 +174,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::ActionArmed& effect) const {
         loop.persist_if_missed(effect.action);
-        loop.armed_actions_.arm(effect.action);
+        loop.armed_actions_.agreed(effect.action, *loop.group_.machine);
     }
 
     void operator()(const consensus::ActionOff& effect) const {

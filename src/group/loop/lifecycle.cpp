@@ -15,6 +15,8 @@ constexpr std::size_t append_bytes = 32 * 1024;
 /// The limit on unacknowledged Appends per follower. It allows 4 MiB in flight, or 20 MiB/s at a
 /// round-trip time of 200 ms.
 constexpr std::size_t appends_in_flight = 128;
+/// A leader below this level rejects a member's own Leave with the reason `lost`.
+constexpr std::uint16_t level_of_self_eviction = 5;
 }  // namespace
 
 raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
@@ -63,14 +65,14 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
                       std::to_string(context_.run) + ", applied index " +
                       std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
-    armed_actions_.acted_before(stored.acted, std::move(stored.settled_actions));
+    armed_actions_.begin_recovery(stored.acted, std::move(stored.settled_actions));
     if (stored.rebooted) armed_actions_.note_reboot();
     enter(std::make_unique<Raft>(raft_options(promises_.withhold_until()), context_.time,
                                  std::move(stored.base), stored.hard_state,
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
     timings_.extend_startup_wait();
-    armed_actions_.acted_before(base::long_ago);
+    armed_actions_.end_recovery();
     if (stored.rebooted) inside_->replica.note_reboot();
     for (const auto& [poll, action] : group_.machine->actions()) persist_if_missed(action);
     // Peers may have restarted at other endpoints, so a refused connection at a stored endpoint is
@@ -299,6 +301,10 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
 
 void GroupLoop::Impl::continue_leaving() {
     if (drain_.on_turn()) {
+        const bool all_read = drain_.is_complete() && messages_.evicted_receivers().empty();
+        if (inside_ && !all_read && watch_.has_quorum() &&
+            supports_level(group_, peers_, level_of_self_eviction))
+            leaving_.require_entry();
         if (leaving_.on_turn()) finish();
     } else if (drain_.is_slow()) {
         // The component has stopped acting, so a slow receiver must not delay its successor.

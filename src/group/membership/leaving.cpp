@@ -33,7 +33,7 @@ bool Leaving::all_know() {
 
 bool Leaving::on_turn() {
     const bool out_of_roster =
-        under_way_->stays_member || !group_.raft || !group_.has(context_.self);
+        (stays_member() && !needs_entry_) || !group_.raft || !group_.has(context_.self);
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&
         all_know()) {
         // This leader is no longer in the roster, or is stopping without leaving the roster.
@@ -52,7 +52,8 @@ bool Leaving::on_turn() {
     } else if (context_.now() >= under_way_->ask_at && group_.leader()) {
         under_way_->ask_at = context_.now() + 2 * context_.timing().heartbeat;
         // A proposal can be lost, so repeat the Leave every two heartbeats until it is applied.
-        propose_(consensus::Leave{context_.self, Departure::left});
+        propose_(
+            consensus::Leave{context_.self, stays_member() ? Departure::lost : Departure::left});
     }
     return false;
 }

@@ -24,6 +24,9 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
+    /// Makes a stopping member propose its own eviction, which the leader would otherwise do after
+    /// the stop. Only the member's own Leave entry carries its message counts.
+    void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has
     /// timed out.
@@ -51,6 +54,7 @@ private:
     const QuorumWatch& watch_;
     std::function<void(consensus::Leave)> propose_;
     std::optional<UnderWay> under_way_;
+    bool needs_entry_ = false;
 };
 
 }  // namespace quorate::group

@@ -32,6 +32,8 @@ public:
     bool on_turn();
     /// Handles a HelloReply. Returns false if it does not belong to the drain.
     bool acknowledge(MemberId from, std::uint64_t nonce);
+    /// Returns whether every receiver has replied or is gone.
+    bool is_complete() const { return pending_.empty(); }
     /// Returns whether a heartbeat has passed since begin().
     bool is_slow() const { return context_.now() >= began_at_ + context_.timing().heartbeat; }
 

@@ -143,6 +143,7 @@ public:
     Receiver& to(MemberId id);
     /// Returns a copy of the record for `id`, which is empty if nothing was sent to that member.
     Receiver peek(MemberId id) const;
+    const std::map<MemberId, Receiver>& all() const { return receivers_; }
     /// Records that the link to `receiver` accepted `messages` more messages.
     void add(Receiver& receiver, std::size_t messages, Nanos now);
     /// Call when member `id` is heard again after being silent from time `since`. Schedules another

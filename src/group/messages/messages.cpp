@@ -150,12 +150,28 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
     return all;
 }
 
+std::vector<MemberId> Messages::evicted_receivers() const {
+    std::vector<MemberId> evicted;
+    for (const auto& [id, receiver] : sent_.all()) {
+        const Peer* peer = peers_.find(id);
+        // A durable member that has left may have returned with the same id.
+        if (group_.has(id) || (peer != nullptr && (peer->dead || (peer->left_cleanly &&
+                                                                  !context_.options.spec.durable))))
+            continue;
+        if (receiver.last + context_.forgets_after() > context_.now()) evicted.push_back(id);
+    }
+    return evicted;
+}
+
 std::vector<consensus::SentCount> Messages::sent_counts() const {
     std::vector<consensus::SentCount> counts;
-    for (const MemberRecord& member : group_.roster()) {
-        const std::uint64_t count = sent_.peek(member.id).count;
-        if (count > 0) counts.push_back({member.id, sender_.addressed_run_of(member.id), count});
-    }
+    const auto add = [&](MemberId id) {
+        const std::uint64_t count = sent_.peek(id).count;
+        if (count == 0 || counts.size() == consensus::StateMachine::max_roster) return;
+        counts.push_back({id, sender_.addressed_run_of(id), count});
+    };
+    for (const MemberRecord& member : group_.roster()) add(member.id);
+    for (const MemberId id : evicted_receivers()) add(id);
     return counts;
 }
 
@@ -263,17 +279,27 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const MemberId id = left.member.id;
     // An evicted member may return with its missing frames. A restarted member has a new count.
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
-    if (left.reason != Departure::left || restarted) return;
+    const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
+    if (!is_own_entry || restarted) return;
+    // An evicted member reports its losses too, but a newcomer only replays the entry.
+    const auto is_for_self = [this](const consensus::SentCount& sent) {
+        return sent.receiver == context_.self && sent.receiver_run == context_.run;
+    };
+    const auto sent = std::ranges::find_if(left.sent, is_for_self);
+    if (!context_.joined && sent == left.sent.end()) return;
     // take_held() would queue these frames, because their sender is no longer in the roster.
     while (order_.skip_gap(id)) {
-        while (const auto held = order_.next_held(id))
-            deliver(id, held->messages, order_.take_lost(id));
+        while (const auto held = order_.next_held(id)) {
+            if (context_.joined) {
+                deliver(id, held->messages, order_.take_lost(id));
+            } else {
+                order_.add_lost(id, held->messages.messages.size());
+            }
+        }
     }
-    for (const consensus::SentCount& sent : left.sent) {
-        if (sent.receiver == context_.self && sent.receiver_run == context_.run)
-            order_.skip_to(id, sent.messages);
-    }
-    deliver(id, {}, order_.take_lost(id));
+    if (sent != left.sent.end()) order_.skip_to(id, sent->messages);
+    // Frames are queued while this member is evicted, and could now never be admitted.
+    deliver(id, {}, order_.take_lost(id) + drop_waiting(id));
     order_.set_departed(id, true);
 }
 
@@ -284,14 +310,21 @@ void Messages::heard_again(MemberId id, Nanos since) {
 void Messages::starts_again(MemberId id) {
     sent_.forget(id);
     order_.forget(id);
+    drop_waiting(id);
+}
+
+std::uint64_t Messages::drop_waiting(MemberId sender) {
+    std::uint64_t lost = 0;
     for (auto next = waiting_.begin(); next != waiting_.end();) {
-        if (next->header.sender != id) {
+        if (next->header.sender != sender) {
             ++next;
             continue;
         }
         waiting_bytes_ -= bytes_of(next->messages);
+        lost += next->lost + next->messages.messages.size();
         next = waiting_.erase(next);
     }
+    return lost;
 }
 
 void Messages::reset() {

@@ -47,6 +47,8 @@ public:
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
     /// Returns the number of messages sent to `id`, and the time of the last.
     SentMessages::Receiver sent_to(MemberId id) const { return sent_.peek(id); }
+    /// Returns the recent receivers that were evicted for their silence, and so may return.
+    std::vector<MemberId> evicted_receivers() const;
     /// Returns the message counts for this member's Leave entry.
     std::vector<consensus::SentCount> sent_counts() const;
 
@@ -106,6 +108,9 @@ private:
     bool send_to_one(MemberId to, wire::AppMessages messages);
     void take_in_order(const wire::Header& from, const wire::AppMessages& messages);
     void take_held(MemberId sender);
+    /// Drops the sender's queued frames, and returns the number of messages that are lost with
+    /// them.
+    std::uint64_t drop_waiting(MemberId sender);
     bool is_from_replaced_leader(const wire::AppMessages& messages);
     void deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost = 0);
     void deliver(MemberId from, const wire::AppMessages& sent, const wire::AppMessage& message);

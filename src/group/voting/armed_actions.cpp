@@ -10,10 +10,23 @@
 
 namespace quorate::group {
 
+/// Returns true if the action had its outcome, or was about to be performed, in an earlier run.
+bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
+    if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
+    // Version 0.1.0 stored only the time of its last action. That time proves nothing about other
+    // actions on the group clock, which may have restarted since.
+    return terms.at <= acted_before_ &&
+           (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
+}
+
+void ArmedActions::agreed(const consensus::Action& action, const consensus::StateMachine& machine) {
+    arm(request_clocks_.as_requested(action, machine));
+}
+
 void ArmedActions::arm(const consensus::Action& action) {
     if (!base::is_among(context_.self, action.electorate)) return;
-    if (std::ranges::find(settled_before_, action.poll) != settled_before_.end()) return;
     const consensus::ActionTerms& terms = action.terms;
+    if (was_settled(action.poll, terms)) return PollLog(context_).settled_before(action);
     recorder_.record_outcome(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
         return miss(
@@ -123,7 +136,7 @@ void ArmedActions::set_imminent(Armed& armed, bool is_imminent) {
 /// Settles each action shortly before it is due. The actuator cannot wait for the disk, and a crash
 /// right after it must not make the next run report the action as missed.
 void ArmedActions::find_imminent() {
-    constexpr Nanos write_ahead = std::chrono::milliseconds(50);
+    const Nanos write_ahead = settled_.write_ahead();
     constexpr Nanos longest_wait = std::chrono::milliseconds(100);  // the clock may be stepped
     constexpr Nanos shortest_wait = std::chrono::milliseconds(1);
     next_check_ = base::never;
@@ -151,6 +164,7 @@ void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
 
 void ArmedActions::follow(const GroupClock& clock) {
     if (!clock.known().has_begun()) return;
+    request_clocks_.follow(clock.known(), context_.time);
     std::vector<consensus::Action> known;
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
@@ -180,7 +194,7 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
         for (const auto& [id, action] : machine.actions()) opened_before_start_.insert(id);
     }
     for (const auto& [id, action] : machine.actions()) {
-        if (!known.contains(id)) arm(action);
+        if (!known.contains(id)) agreed(action, machine);
     }
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
@@ -203,6 +217,7 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
 
 void ArmedActions::report_missed(const consensus::PollClosed& closed, const Payload& topic) {
     if (!closed.action || !base::is_among(context_.self, closed.voters)) return;
+    if (was_settled(closed.poll, *closed.action)) return;
     if (closed.cancelled) {
         recorder_.record_cancellation(closed.poll);
         report_cancelled(closed.poll, topic, closed.action->at);

@@ -24,6 +24,7 @@
 #include "group/core/context.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/poll_recorder.h"
+#include "group/voting/request_clocks.h"
 #include "group/voting/settled_actions.h"
 #include "io/alarm.h"
 #include "io/mailbox.h"
@@ -39,8 +40,13 @@ public:
     /// Sets the alarm for `action` if this member is in its electorate. If the action needs the
     /// group time and that is still unknown, follow() sets the alarm later. Reports the action as
     /// missed instead if the clock is unsuitable or was reset by a reboot, or if the scheduled time
-    /// has passed according to the clock or to acted_before().
+    /// has passed according to the clock or to begin_recovery().
     void arm(const consensus::Action& action);
+    /// Calls arm() for an action of `machine`, on the clock that its requester has read.
+    void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
+    void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
+        request_clocks_.opened(poll, machine, context_.time);
+    }
     void woke(const io::ActionWoke& woke);
     /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
     /// or if its alarm has already fired, in which case woke() reports it.
@@ -52,14 +58,13 @@ public:
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
-    /// Sets what this member stored before its restart. arm() ignores the actions in `settled`. It
-    /// reports other actions scheduled up to `moment` as missed, because a data directory of
-    /// version 0.1.0 has only the time of the last action. The loop's recover() clears both values
-    /// once it has re-armed the stored actions.
-    void acted_before(Nanos moment, std::vector<PollId> settled = {}) {
-        acted_before_ = moment;
+    /// Sets what this member stored before its restart. The actions in `settled` are ignored from
+    /// now on. Until end_recovery(), no action scheduled up to `acted` is armed either.
+    void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
+        acted_before_ = acted;
         settled_before_ = std::move(settled);
     }
+    void end_recovery() { acted_before_ = base::long_ago; }
     /// Records that the host has rebooted since this member's previous run.
     void note_reboot() { clock_is_new_ = true; }
     /// Records that `poll` may have been opened before the host's last reboot.
@@ -103,13 +108,15 @@ private:
     void report_cancelled(PollId poll, const Payload& topic, Nanos at);
     void set_imminent(Armed& armed, bool is_imminent);
     void find_imminent();
+    bool was_settled(PollId poll, const consensus::ActionTerms& terms) const;
 
     Context& context_;
     const ActionClocks& clocks_;
     io::Alarm& alarm_;
     PollRecorder& recorder_;
     Nanos acted_before_ = base::long_ago;
-    std::vector<PollId> settled_before_;
+    std::optional<std::vector<PollId>> settled_before_;
+    RequestClocks request_clocks_;
     SettledActions settled_{context_};
     Nanos next_check_ = base::never;
     bool clock_is_new_ = false;

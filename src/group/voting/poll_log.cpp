@@ -113,6 +113,12 @@ void PollLog::cancelled(PollId poll, const Payload& topic) const {
     if (is_on()) write(poll, "disarmed the cancelled action " + escaped_topic(topic.view()));
 }
 
+void PollLog::settled_before(const consensus::Action& action) const {
+    if (!is_on()) return;
+    write(action.poll, "not arming the action " + escaped_topic(action.topic.view()) +
+                           " again: it had its outcome, or was about to run, before the restart");
+}
+
 void PollLog::suspended(const consensus::Action& action) const {
     if (!is_on()) return;
     write(action.poll, "the action " + escaped_topic(action.topic.view()) +

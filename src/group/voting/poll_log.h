@@ -34,6 +34,7 @@ public:
     void performed(const consensus::Action& action, Nanos lateness) const;
     void missed(const consensus::Action& action, const std::string& why) const;
     void cancelled(PollId poll, const Payload& topic) const;
+    void settled_before(const consensus::Action& action) const;
     void suspended(const consensus::Action& action) const;
 
 private:

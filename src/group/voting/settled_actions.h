@@ -6,6 +6,7 @@
 // will not run, so they wait until that list and the applied index are on disk.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <utility>
@@ -21,6 +22,19 @@ public:
     explicit SettledActions(Context& context) : context_(context) {}
 
     bool is_durable() const { return context_.run != 0; }
+    /// Returns how long before its time an action must be settled. A crash within that time loses
+    /// the outcome, so it is no longer than this disk needs: two syncs at the 99th percentile,
+    /// because the write may queue behind another.
+    Nanos write_ahead() const {
+        const DurationHistogram& syncs = context_.measurements.values().disk_syncs;
+        const auto& bounds = DurationHistogram::bounds_ns;
+        const std::uint64_t wanted = syncs.count() - syncs.count() / 100;
+        std::size_t range = 0;
+        std::uint64_t seen = syncs.in_range(0);
+        while (seen < wanted && range + 1 < bounds.size()) seen += syncs.in_range(++range);
+        return std::clamp<Nanos>(2 * Nanos(bounds[range]), std::chrono::milliseconds(10),
+                                 std::chrono::seconds(1));
+    }
     /// Requests a write of the list.
     void changed() { needs_write_ = is_durable(); }
     bool needs_write() const { return needs_write_; }

@@ -187,7 +187,7 @@ io::LogStore::Stored World::open_disk(Node node, Process& process) {
         });
     found->stored.run = process.disk->run();
     process.applied_before = found->stored.applied;
-    process.settled_before = found->stored.settled_actions;
+    process.settled_before = found->stored.settled_actions.value_or(std::vector<PollId>{});
     process.power_was_cut = std::exchange(machines_[node].power_was_cut, false);
     process.disk_was_full = std::exchange(machines_[node].disk_was_full, false);
     return std::move(found->stored);

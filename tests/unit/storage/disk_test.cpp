@@ -319,5 +319,22 @@ TEST_F(DiskOnFolder, MakesDamageToTheLastWriteDetectableWhenIdle) {
     disk_.reset();
 }
 
+TEST_F(DiskOnFolder, MarksAPerformedActionUntilTheLogHasRoomAgain) {
+    const PollId action{1, 2};
+    watch_.has_room = [this](const std::string&) { return !started_; };
+    start();
+    write(2);
+    await([](const io::Written& written) { return written.full; });
+    disk_->write(3, {.acted = base::Nanos(5), .performed = action});
+    disk_.reset();
+
+    watch_.has_room = [](const std::string&) { return true; };
+    start();
+    EXPECT_EQ(disk_->marked_actions(), std::vector{action});
+    disk_->write(2, {.acted = base::Nanos(6), .performed = PollId{3, 4}});
+    disk_.reset();
+    EXPECT_EQ(count(kept_, "performed-"), 0U);
+}
+
 }  // namespace
 }  // namespace quorate::storage

@@ -11,7 +11,7 @@ namespace {
 
 TEST(SettledActionList, SurvivesNewSegmentsUntilItIsReplaced) {
     sim::CutFolder folder;
-    std::vector<PollId> stored;
+    std::optional<std::vector<PollId>> stored;
     raft::Index applied = 0;
     for (const std::size_t length : {2U, 1024U, 0U, 1U}) {
         auto found = recover(folder, owner, nullptr);
@@ -19,7 +19,7 @@ TEST(SettledActionList, SurvivesNewSegmentsUntilItIsReplaced) {
         EXPECT_EQ(found->stored.settled_actions, stored);
         LogWriter writer(folder, owner, length, std::move(found->log_state), {.file_bytes = 4096});
         ASSERT_TRUE(writer.begin());
-        stored.assign(length, PollId{7, length});
+        stored.emplace(length, PollId{7, length});
         ASSERT_TRUE(writer.add({.applied = ++applied, .settled_actions = stored}));
         for (int i = 0; i < 200; ++i) ASSERT_TRUE(writer.add({.applied = ++applied}));
         ASSERT_TRUE(writer.stop());

@@ -95,5 +95,20 @@ TEST(Messages, WhatIsMissingIsToldBeforeTheNext) {
     EXPECT_EQ(told, (std::vector<std::string>{"one", "3 lost", "five"}));
 }
 
+TEST(Messages, AnExpiredFrameIsReportedBeforeTheFrameQueuedBehindIt) {
+    Talker here;
+    here.messages.arrived(here.from(4), Talker::frame(1, 0, "expires"));
+    here.pass(here.context.timing().peer_timeout - 1ms);
+    here.messages.arrived(here.from(4), Talker::frame(2, 1, "two"));
+    here.pass(1ms);
+    here.messages.on_heartbeat();
+    here.messages.arrived(here.from(4), Talker::frame(3, 2, "three"));
+    here.known.machine->apply(1, consensus::encode(consensus::Leave{member(3), Departure::lost}));
+    here.known.machine->apply(2, consensus::encode(consensus::Join{consensus::record(4)}));
+    here.messages.admit_waiting();
+    ASSERT_EQ(here.mailbox.events.size(), 3U);
+    EXPECT_TRUE(std::holds_alternative<MessagesLost>(here.mailbox.events[0]));
+}
+
 }  // namespace
 }  // namespace quorate::group

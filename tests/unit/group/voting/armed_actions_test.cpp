@@ -164,5 +164,91 @@ TEST(ArmedActions, ByAClockThatBeganAnewWithTheMachineAreMissed) {
     EXPECT_EQ(here.alarm.set_to.size(), 1u) << "that clock goes on";
 }
 
+TEST(ArmedActions, ThatAnOlderVersionPerformedAreNotReportedAgain) {
+    for (const ActionClock clock : {ActionClock::realtime, ActionClock::group}) {
+        Acting here;
+        here.armed.begin_recovery(10s + 30us, std::nullopt);
+        consensus::Action action = here.by(clock);
+        here.armed.arm(action);
+        action.poll = poll(2);
+        action.terms.at = 11s;
+        here.armed.arm(action);
+        here.armed.disarm_all("left");
+        const auto missed = here.told<ActionMissed>();
+        ASSERT_EQ(missed.size(), 1U);
+        EXPECT_EQ(missed[0].poll, poll(2));
+    }
+}
+
+TEST(ArmedActions, AreSettledEarlierOnASlowDisk) {
+    Acting here;
+    const SettledActions settled(here.context);
+    DurationHistogram& syncs = here.context.measurements.values().disk_syncs;
+    for (int i = 0; i < 100; ++i) syncs.add(1ms);
+    syncs.add(1min);
+    EXPECT_EQ(settled.write_ahead(), 10ms) << "one stall does not count";
+    for (int i = 0; i < 10; ++i) syncs.add(80ms);
+    EXPECT_EQ(settled.write_ahead(), 200ms);
+    for (int i = 0; i < 10; ++i) syncs.add(1min);
+    EXPECT_EQ(settled.write_ahead(), 1s);
+}
+
+/// A member whose group clock shows 60 s until a leader of version 0.1.0 restarts it.
+struct UnderAnOlderLeader : Acting {
+    static constexpr Nanos first_clock = GroupClock::lost;
+    static constexpr Nanos second_clock = 7 * GroupClock::lost;
+
+    UnderAnOlderLeader() {
+        context.options.member.clock = ActionClock::group;
+        pass(1h);
+        measure(1, 60s, first_clock);
+    }
+    void measure(raft::Term term, Nanos time, Nanos strayed) {
+        group_clock.learn(term, {time, strayed, context.time.raw, time}, context.time);
+        armed.follow(group_clock);
+    }
+    void restart_clock() { measure(2, 1ms, second_clock); }
+    /// Opens the poll. `stated` is 0 for a requester of version 0.1.0.
+    void request(Nanos at, Nanos stated) {
+        group.apply(consensus::OpenPoll{.poll = poll(1),
+                                        .requester = member(2),
+                                        .topic = "trip",
+                                        .timeout = 1s,
+                                        .action = {{at, 1ms, 50ms, ActionClock::group, stated}},
+                                        .stamp = {1ms, 1ms}});
+        armed.opened(open_poll(), group.machine);
+    }
+    /// Passes the vote without this member, and returns whether this member arms the action.
+    bool arms() {
+        for (const unsigned voter : {2U, 3U})
+            group.apply(consensus::CastVote{poll(1), member(voter), true});
+        group.apply(consensus::CloseAction{poll(1), {1ms, 1ms, second_clock}});
+        armed.agreed(group.machine.actions().at(poll(1)), group.machine);
+        EXPECT_EQ(alarm.set_to.size() + told<ActionMissed>().size(), 1U);
+        return !alarm.set_to.empty();
+    }
+};
+
+TEST(ArmedActions, AreMissedIfAnOlderLeaderMovesThemToItsRestartedClock) {
+    for (const Nanos stated : {UnderAnOlderLeader::first_clock, Nanos{0}}) {
+        for (const bool opens_first : {true, false}) {
+            UnderAnOlderLeader here;
+            if (opens_first) here.request(62s, stated);
+            here.restart_clock();
+            if (!opens_first) here.request(62s, stated);
+            EXPECT_FALSE(here.arms());
+        }
+    }
+}
+
+TEST(ArmedActions, RunIfTheyWereRequestedOnAnOlderLeadersRestartedClock) {
+    for (const Nanos stated : {UnderAnOlderLeader::second_clock, Nanos{0}}) {
+        UnderAnOlderLeader here;
+        here.restart_clock();
+        here.request(2s, stated);
+        EXPECT_TRUE(here.arms());
+    }
+}
+
 }  // namespace
 }  // namespace quorate::group

@@ -1,0 +1,55 @@
+// Records the timed actions that a member performs while its disk is full, so that a restart does
+// not report them as missed. Each marker is an empty file, which needs no data block.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "quorate/id.h"
+#include "storage/folder.h"
+
+namespace quorate::storage {
+
+class ActionMarkers {
+public:
+    explicit ActionMarkers(Folder& folder) : folder_(folder) {}
+
+    /// Finds the markers of earlier runs, and returns their actions.
+    Result<std::vector<PollId>> load() {
+        const auto names = folder_.names();
+        if (!names) return names.error();
+        for (const std::string& name : *names) {
+            if (!name.starts_with(prefix)) continue;
+            if (const auto id = PollId::from_hex(name.substr(prefix.size())))
+                marked_.push_back(*id);
+        }
+        return marked_;
+    }
+    /// Creates a marker if possible. A failure must not stop a member that is waiting for space.
+    void add(PollId action) {
+        is_adding_ = true;
+        if (folder_.create(file_of(action))) {
+            marked_.push_back(action);
+            (void)folder_.sync();
+        }
+        is_adding_ = false;
+    }
+    /// Returns true during add(), whose operations Folder::when_short() must not retry.
+    bool is_adding() const { return is_adding_; }
+    /// Removes all markers. Call it once the log lists their actions as settled.
+    void clear() {
+        for (const PollId action : marked_) (void)folder_.remove(file_of(action));
+        marked_.clear();
+    }
+
+private:
+    static constexpr std::string_view prefix = "performed-";
+    static std::string file_of(PollId action) { return std::string(prefix) + action.hex(); }
+
+    Folder& folder_;
+    std::vector<PollId> marked_;
+    bool is_adding_ = false;
+};
+
+}  // namespace quorate::storage
