@@ -187,6 +187,18 @@ struct ControlMachine {
   note @8 :ReplicaNote;        # replaces the sender's note
   waived @9 :List(UInt64);     # the sender's commands that it will never acknowledge; ascending
   closed @10 :Bool;            # deletes the sender's note
+  waivedFrom @11 :UInt64;      # if nonzero, waives the sender's stored commands from this index on
+  claim @12 :UInt64;           # if nonzero, replaces the digest in the sender's ReplyClaim
+  claimSnapshot @13 :UInt64;   # the id of the snapshot at which `claim` starts
+}
+
+# A digest of the replies that a member has received for its commands since the stored snapshot.
+struct ReplyClaim {
+  submitter :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  digest @2 :UInt64;
 }
 
 # The condition of one replica of a user state machine.
@@ -220,7 +232,8 @@ struct SnapshotReport {
   stateBytes @7 :UInt64;
   totalBytes @8 :UInt64;
   version @9 :UInt32;          # nonzero requires protocol level 5
-  ownReplies @10 :UInt64;      # a digest (src/group/component/reply_digests.h); 0 if there is none
+  ownReplies @10 :UInt64;      # a digest (src/io/reply_digest.h); 0 if there is none
+  allReplies @11 :UInt64;      # the same for all submitters
 }
 
 # A registry transaction. Either all parts are applied, in order, or none is.
@@ -482,6 +495,7 @@ struct UserMachine {
   commonVersionBefore @16 :UInt32;
   submitterVersionAfter @17 :UInt32;
   commonVersionAfter @18 :UInt32;
+  claims @19 :List(ReplyClaim);
 }
 
 struct Retiming {

@@ -118,7 +118,8 @@ public:
     ///   replay or another replica may apply it successfully. If returned immediately, this replica has
     ///   no valid state, and the command was not submitted.
     /// - reply_lost: the command is committed, but this replica cannot produce the reply.
-    /// - lost: the command was committed, but the group was reset before this replica applied it.
+    /// - lost: the command was committed, but the group was reset before this replica applied it; or the
+    ///   machine has been removed.
     Request submit(std::string command, Completion done = {});
     template <ByteView Bytes>
     Request submit(const Bytes& command, Completion done = {}) {
@@ -134,8 +135,8 @@ public:
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
     /// Deletes the machine's snapshot and commands from the group. All its replicas report `lost` and
-    /// stop. A new Replicated of that name starts a new machine, and so does a command that is still
-    /// under way. Fails with `refused` while the group has a member of Quorate 0.1.0.
+    /// stop, and no longer affect the lease. A Replicated of that name that is created after the completion
+    /// starts a new machine. Fails with `refused` while the group has a member of Quorate 0.1.0.
     Request remove(Completion done = {});
 
     /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and

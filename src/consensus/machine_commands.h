@@ -90,6 +90,7 @@ struct SnapshotReport {
     std::uint32_t version = 0;      ///< ReplicatedOptions::version
     /// A digest of the replica's replies to its own member since the stored snapshot; 0 if none.
     std::uint64_t own_replies = 0;
+    std::uint64_t all_replies = 0;  ///< the same for all submitters; 0 if apply() threw
     bool operator==(const SnapshotReport&) const = default;
 };
 
@@ -104,6 +105,14 @@ struct ReplicaNote {
     std::optional<std::uint64_t> cursor = {};
     std::string problem = {};  ///< printable UTF-8
     bool operator==(const ReplicaNote&) const = default;
+};
+
+/// A digest of the replies that a member has received for its commands since the stored snapshot.
+/// It replaces SnapshotReport::own_replies if that member misses a checkpoint.
+struct ReplyClaim {
+    MemberId submitter;
+    std::uint64_t digest = 0;
+    bool operator==(const ReplyClaim&) const = default;
 };
 
 /// One step of a checkpoint (docs/internals/protocol.md, User state machines). Every step is
@@ -128,11 +137,20 @@ struct ControlMachine {
 
     // An annotation abandons checkpoint 0, which never exists, so members of level 4 ignore it.
     std::optional<ReplicaNote> note = {};
-    /// The sender's commands for which its apply() threw at the first attempt, in ascending order.
+    /// The sender's commands that it will never acknowledge, in ascending order.
     std::vector<std::uint64_t> waived = {};
     bool closed = false;  ///< true if the sender's replica has been destroyed
+    /// If nonzero, also waives all of the sender's stored commands from this index on.
+    std::uint64_t waived_from = 0;
+    std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
+    std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
+    /// Returns whether the sender knew no such machine. From level 5, no other entry creates one,
+    /// so entries that are under way during a removal do not undo it.
+    bool creates_machine() const {
+        return checkpoint == 0 && (step == Step::attach || step == Step::open);
+    }
     bool has_version() const { return report.version != 0 || (note && note->version != 0); }
 };
 

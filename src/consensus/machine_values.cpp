@@ -11,8 +11,8 @@ namespace quorate::consensus {
 
 namespace {
 
-constexpr std::size_t words_per_report = 9;
-constexpr std::size_t words_per_machine = 30 + 2 * words_per_report;
+constexpr std::size_t words_per_report = 10;
+constexpr std::size_t words_per_machine = 32 + 2 * words_per_report;
 
 void write_report(schema_log::SnapshotReport::Builder builder, const SnapshotReport& report) {
     write_id(builder.getReplica(), report.replica);
@@ -25,6 +25,7 @@ void write_report(schema_log::SnapshotReport::Builder builder, const SnapshotRep
     builder.setTotalBytes(report.total_bytes);
     builder.setVersion(report.version);
     builder.setOwnReplies(report.own_replies);
+    builder.setAllReplies(report.all_replies);
 }
 
 bool read_report(schema_log::SnapshotReport::Reader reader, SnapshotReport& report) {
@@ -37,7 +38,8 @@ bool read_report(schema_log::SnapshotReport::Reader reader, SnapshotReport& repo
               reader.getStateBytes(),
               reader.getTotalBytes(),
               reader.getVersion(),
-              reader.getOwnReplies()};
+              reader.getOwnReplies(),
+              reader.getAllReplies()};
     return report.state_bytes <= report.total_bytes &&
            report.total_bytes <= UserMachines::max_snapshot_bytes;
 }
@@ -99,6 +101,11 @@ void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& 
     auto notes = builder.initNotes(count_of(control.notes.size()));
     for (unsigned i = 0; i < notes.size(); ++i) write_note(notes[i], control.notes[i]);
     builder.setWaived(kj::arrayPtr(control.waived.data(), control.waived.size()));
+    auto claims = builder.initClaims(count_of(control.claims.size()));
+    for (unsigned i = 0; i < claims.size(); ++i) {
+        write_id(claims[i].getSubmitter(), control.claims[i].submitter);
+        claims[i].setDigest(control.claims[i].digest);
+    }
     builder.setCreatedAt(control.created_at);
     builder.setSubmitterVersionBefore(control.before_checkpoint.submitter);
     builder.setCommonVersionBefore(control.before_checkpoint.common);
@@ -110,6 +117,7 @@ bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Ex
     UserMachine::Control& control = machine.control;
     Checkpoint& checkpoint = control.checkpoint;
     if (reader.getReplicas().size() > StateMachine::max_roster ||
+        reader.getClaims().size() > UserMachines::max_claims ||
         reader.getNotes().size() > StateMachine::max_roster ||
         reader.getReports().size() > StateMachine::max_roster) {
         return false;
@@ -127,6 +135,9 @@ bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Ex
     }
     for (const auto note : reader.getNotes()) {
         if (!read_note(note, control.notes.emplace_back())) return false;
+    }
+    for (const auto claim : reader.getClaims()) {
+        control.claims.push_back({read_id<MemberId>(claim.getSubmitter()), claim.getDigest()});
     }
     control.created_at = reader.getCreatedAt();
     control.before_checkpoint = {reader.getSubmitterVersionBefore(),
@@ -158,6 +169,9 @@ void write_control(schema_log::ControlMachine::Builder builder, const ControlMac
         builder.setWaived(kj::arrayPtr(command.waived.data(), command.waived.size()));
     }
     builder.setClosed(command.closed);
+    builder.setWaivedFrom(command.waived_from);
+    builder.setClaim(command.claim);
+    builder.setClaimSnapshot(command.claim_snapshot);
 }
 
 bool read_control(schema_log::ControlMachine::Reader reader, const Payload& bytes,
@@ -170,6 +184,9 @@ bool read_control(schema_log::ControlMachine::Reader reader, const Payload& byte
     command.offset = reader.getOffset();
     command.data = Payload(view(reader.getData()), bytes.owner());
     command.closed = reader.getClosed();
+    command.waived_from = reader.getWaivedFrom();
+    command.claim = reader.getClaim();
+    command.claim_snapshot = reader.getClaimSnapshot();
     if (reader.hasNote() && (!read_note(reader.getNote(), command.note.emplace()) ||
                              command.note->replica != command.from)) {
         return false;
@@ -197,7 +214,7 @@ bool read_machines(schema_log::UserMachines::Reader reader, std::uint64_t applie
 
 std::size_t words_of(const ControlMachine& command) {
     return words_per_report + words_for(command.machine.size() + 1) +
-           words_for(command.data.size()) + 2 + command.waived.size() +
+           words_for(command.data.size()) + 5 + command.waived.size() +
            (command.note ? words_of_note(*command.note) : 0);
 }
 
@@ -206,7 +223,7 @@ std::size_t words_of(const UserMachines& machines) {
     for (const UserMachine& machine : machines.all()) {
         words += words_per_machine + 2 * machine.control->replicas.size() +
                  words_per_report * machine.control->checkpoint.reports.size() +
-                 machine.control->waived.size();
+                 machine.control->waived.size() + 3 * machine.control->claims.size();
         for (const ReplicaNote& note : machine.control->notes) words += words_of_note(note);
     }
     return words;

@@ -1,7 +1,6 @@
 #include "consensus/user_machines.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -60,6 +59,7 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
+    control.claims.clear();
     std::erase_if(control.waived, [&](std::uint64_t index) { return index < control.snapshot_id; });
 }
 
@@ -128,15 +128,46 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
     }
 }
 
-void annotate(UserMachine& machine, const ControlMachine& command) {
-    if (command.note) set_note(machine, *command.note);
-    if (command.closed) erase_note(edit(machine), command.from);
-    if (command.waived.empty()) return;
-    std::vector<std::uint64_t> all;
-    std::ranges::set_union(machine.control->waived, command.waived, std::back_inserter(all));
+void set_claim(UserMachine& machine, const ReplyClaim& claim) {
+    std::vector<ReplyClaim>& claims = edit(machine).claims;
+    std::erase_if(claims, [&](const auto& each) { return each.submitter == claim.submitter; });
+    if (claims.size() == UserMachines::max_claims) claims.erase(claims.begin());
+    claims.push_back(claim);
+}
+
+/// Returns the indexes of the stored commands of `sender`, starting at the index `first`.
+std::vector<std::uint64_t> commands_of(const UserMachine& machine, MemberId sender,
+                                       std::uint64_t first) {
+    std::vector<std::uint64_t> indexes;
+    for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
+        const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
+        if (record.sender == sender && record.index >= first) indexes.push_back(record.index);
+        at += record.size();
+    }
+    return indexes;
+}
+
+void add_waivers(UserMachine& machine, const std::vector<std::uint64_t>& indexes) {
+    if (indexes.empty()) return;
+    std::vector<std::uint64_t> all = machine.control->waived;
+    all.insert(all.end(), indexes.begin(), indexes.end());
+    std::ranges::sort(all);
+    all.erase(std::unique(all.begin(), all.end()), all.end());
     std::erase_if(all, [&](std::uint64_t index) { return index < machine.control->snapshot_id; });
     if (all.size() > machine.commands.size() / CommandRecord::header_bytes) return;
     edit(machine).waived = std::move(all);
+}
+
+void annotate(UserMachine& machine, const ControlMachine& command) {
+    if (command.note) set_note(machine, *command.note);
+    if (command.closed) erase_note(edit(machine), command.from);
+    if (command.claim != 0 && command.claim_snapshot == machine.control->snapshot_id) {
+        set_claim(machine, {command.from, command.claim});
+    }
+    add_waivers(machine, command.waived);
+    if (command.waived_from != 0) {
+        add_waivers(machine, commands_of(machine, command.from, command.waived_from));
+    }
 }
 
 /// Accounts for a new command of `sender` in Control::after_checkpoint.
@@ -283,6 +314,13 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, std::uint16_
         return Error{ErrorCode::too_large,
                      "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
     }
+    if (level >= level_of_machine_versions && find(command.machine) == nullptr) {
+        return check_name(command.machine)
+            .value_or(
+                Error{ErrorCode::lost, "the command was not applied, because the state machine \"" +
+                                           std::string(command.machine) +
+                                           "\" has been removed or does not exist yet"});
+    }
     UserMachine* const machine = find_or_create(index, level, command.machine);
     if (machine == nullptr) return check_name(command.machine);
     if (machine->commands.size() >= machine->command_limit()) {
@@ -302,9 +340,8 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, std::uint16_
 void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMachine command) {
     if (level < level_of_machine_versions) {
         command.report.version = 0;  // Members of level 4 must choose the same snapshot.
-    } else if (command.step != ControlMachine::Step::attach || command.checkpoint != 0) {
-        // A step that was under way during a removal must not create the machine again.
-        if (find(command.machine) == nullptr) return;
+    } else if (!command.creates_machine() && find(command.machine) == nullptr) {
+        return;
     }
     UserMachine* const machine = find_or_create(index, level, command.machine);
     if (machine == nullptr) return;

@@ -70,6 +70,7 @@ struct UserMachine {
         std::uint64_t created_at = 0;
         CommandVersions before_checkpoint = {};
         CommandVersions after_checkpoint = {};
+        std::vector<ReplyClaim> claims = {};  ///< oldest first; they outlast their submitters
 
         bool has_replica(MemberId id) const;
         /// Returns null if the member has announced no replica.
@@ -95,6 +96,7 @@ struct UserMachine {
 class UserMachines {
 public:
     static constexpr std::size_t max_machines = 64;
+    static constexpr std::size_t max_claims = 256;  ///< per machine; the oldest is dropped
     /// The limit on SnapshotReport::total_bytes: 512 MiB of state and 64 MiB of replies.
     static constexpr std::uint64_t max_snapshot_bytes = 576 << 20;
     static constexpr std::uint64_t max_command_bytes = 48 << 20;
@@ -106,8 +108,8 @@ public:
 
     // In these four functions, `index` is the log index of the entry that is being applied, and
     // `level` is the group's protocol level.
-    /// Stores a command, and creates its machine if necessary. Returns an error, and changes
-    /// nothing, if the name is invalid or a limit is reached.
+    /// Stores a command. Below level 5, creates its machine if necessary. Returns an error, and
+    /// changes nothing, if the name is invalid, the machine is missing or a limit is reached.
     std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
                                      std::int64_t timestamp_ns, const AddressedCommand& command);
     void control(std::uint64_t index, std::uint16_t level, ControlMachine command);

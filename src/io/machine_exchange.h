@@ -16,6 +16,7 @@
 
 #include "base/time.h"
 #include "consensus/user_machines.h"
+#include "io/reply_digest.h"
 #include "quorate/events.h"
 
 namespace quorate::io {
@@ -58,18 +59,24 @@ struct LocalSnapshot {
     base::Nanos took{};  ///< the time that the replica needed to take it
     std::vector<FailedCommand> failed = {};
     /// For each submitter, a digest of the replies since the stored snapshot.
-    std::map<MemberId, std::uint64_t> reply_digests = {};
+    std::map<MemberId, ReplyDigest> reply_digests = {};
     std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
     bool inert = false;  ///< true if the replica's snapshot has never differed from the initial one
     /// True if the state may lack data that a newer version has put into the stored snapshot.
     bool downgraded = false;
+    bool has_unmet_claim = false;  ///< true if find_unmet_claim() found one at the last checkpoint
 };
 
 /// The values of a replica that change too often to be published, or that other threads write.
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
-    std::atomic<bool> removing{false};  ///< true once Replicated::remove() has been called
-    std::atomic<bool> removed{false};   ///< true once either side has seen the machine's removal
+    /// ReplyClaim::digest, or 0, and its snapshot. `claim` is 0 while `claim_snapshot` changes.
+    std::atomic<std::uint64_t> claim{0};
+    std::atomic<std::uint64_t> claim_snapshot{0};
+    /// The commands that a destroyed replica has not applied belong to the first thread that sets
+    /// this. A leaving worker waives them, and the component passes them to its next replica.
+    std::atomic<bool> rest_taken{false};
+    std::atomic<bool> removed{false};  ///< true once either side has seen the machine's removal
 };
 
 struct LocalReplica {
@@ -88,17 +95,19 @@ struct LocalReplica {
     std::uint32_t version = 0;
     bool required_for_lease = false;
     std::shared_ptr<ReplicaSignals> signals = {};  ///< never null; also identifies the replica
-    bool restoring =
-        false;  ///< true while restore() is due or running, unless it has failed before
+    /// True while restore() is due or running, unless it has failed before.
+    bool restoring = false;
     /// True if the replica has been current, and has had no fault or restore since.
     bool ready = false;
     std::uint64_t current_in = 0;  ///< the MachineView::synced for which it is current, or 0
     std::string problem = {};      ///< empty if there is none
     std::uint64_t errors = 0;      ///< the number of problems so far
     std::optional<Error> last_error = {};
-    /// This member's commands for which apply() threw at the first attempt, in ascending order.
+    /// This member's commands that it will never acknowledge, in ascending order.
     std::vector<std::uint64_t> waived = {};
-    /// True if the replica has ended. It is listed only so that `waived` still reaches the log.
+    /// The last command of `member` that this process has applied or waived. Set only if `closed`.
+    std::uint64_t last_own = 0;
+    /// True if the replica has ended. It is listed so that its waivers and claim reach the log.
     bool closed = false;
 };
 

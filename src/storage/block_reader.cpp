@@ -1,8 +1,9 @@
 #include "storage/block_reader.h"
-#include "base/shared_array.h"
 
 #include <algorithm>
 #include <limits>
+
+#include "base/shared_array.h"
 
 namespace quorate::storage {
 

@@ -48,6 +48,17 @@ TEST_F(MirrorCurrent, IsNotCurrentWhileTheNewestBlockExceedsItsCapacity) {
     ASSERT_TRUE(small.problem());
 }
 
+TEST_F(MirrorCurrent, BecomesCurrentWhenTheLastHolderOfAnOversizedBlockIsUpdated) {
+    const Mirror small(plant.group(1), "pid", 8);
+    ASSERT_TRUE(active->publish(block));
+    ASSERT_TRUE(plant.await([&] { return small.problem().has_value(); }));
+    EXPECT_FALSE(becomes_current(small));
+    active.emplace(plant.group(0), "pid", 8);
+    ASSERT_TRUE(becomes_current(small));
+    EXPECT_FALSE(small.info());
+    EXPECT_FALSE(small.problem());
+}
+
 TEST_F(MirrorCurrent, ASilentLeaderDoesNotDelayTheTakeover) {
     const Mirror first(plant.group(1), "pid", 16);
     const Mirror second(plant.group(2), "pid", 16);

@@ -7,7 +7,12 @@ namespace quorate::testing {
 namespace {
 
 TEST(ReplicatedOperation, ShowsDivergedFailedAndStalledReplicasAtEveryMember) {
+    std::string log;
     TableGroup plant(5);
+    plant.adjust = [&](CoordinatorOptions& options) {
+        options.log.levels.fill(LogLevel::warning);
+        options.log.sink = [&](const LogLine& line) { log += line.name + ' ' + line.text + '\n'; };
+    };
     plant.start_replicas();
     ASSERT_TRUE(plant.submit(0, "a 1").ok());
     plant.cluster.run_for(10s);
@@ -29,6 +34,12 @@ TEST(ReplicatedOperation, ShowsDivergedFailedAndStalledReplicasAtEveryMember) {
     EXPECT_TRUE(replica(2).problem.starts_with("restore() rejected"));
     EXPECT_TRUE(replica(3).problem.starts_with("stalled"));
     EXPECT_EQ(replica(3).lag_bytes, 48u);
+    for (const char* line : {R"(host-1 state machine "table": this replica's state differs)",
+                             R"(host-2 state machine "table": restore() rejected)",
+                             R"(host-3 state machine "table": stalled)"}) {
+        EXPECT_NE(log.find(line), std::string::npos) << log;
+    }
+    EXPECT_LE(std::ranges::count(log, '\n'), 4) << log;  // Two snapshots are rejected.
     plant.remove_replica(2);
     plant.cluster.resume(plant.host(3));
     plant.cluster.run_for(1min);
@@ -52,6 +63,69 @@ TEST(ReplicatedOperation, APreferredMemberLeadsOnlyWithItsRequiredReplica) {
     plant[0].table.before_restore = nullptr;
     ASSERT_TRUE(plant.await([&] { return has_lease(0); }));
     EXPECT_TRUE(plant[0].replicated.is_current());
+}
+
+TEST(ReplicatedOperation, ANewRequiredReplicaSuspendsTheLeaseAtOnce) {
+    TableGroup plant(3);
+    plant.start_all();
+    plant.cluster.elect(plant.host(0));
+    ASSERT_TRUE(plant.group(0).fencing_token());
+    plant.add_replica(0, {.required_for_lease = true});
+    EXPECT_FALSE(plant.group(0).fencing_token());
+    EXPECT_FALSE(plant.group(0).status().lease);
+}
+
+TEST(ReplicatedOperation, AGroupFormsAlthoughEveryMemberRequiresAReplica) {
+    for (const std::uint32_t size : {1, 3}) {
+        TableGroup plant(size);
+        for (std::size_t i = 0; i < size; ++i) {
+            plant.start(i);
+            plant.add_replica(i, {.required_for_lease = true});
+        }
+        EXPECT_TRUE(plant.await([&] { return plant.cluster.leader() != nullptr; }));
+    }
+}
+
+TEST(ReplicatedOperation, CommandsThatAreUnderWayDoNotUndoARemoval) {
+    for (const std::size_t remover : {0, 1, 2}) {
+        TableGroup plant(3);
+        plant.start_replicas();
+        ASSERT_TRUE(plant[remover].replicated.remove());
+        int refused = 0;
+        for (std::size_t i = 0; i < 90; ++i) {
+            (void)plant[i % 3].replicated.submit("a 1", [&](const RequestDone& done) {
+                if (done.error && done.error->code == ErrorCode::lost) ++refused;
+            });
+            plant.cluster.run_for(50us);
+        }
+        plant.cluster.run_for(20s);
+        EXPECT_GT(refused, 0);
+        EXPECT_TRUE(plant.group(0).metrics().machines.empty());
+    }
+}
+
+TEST(ReplicatedOperation, RemovalStopsAReplicaThatHasNotStarted) {
+    TableGroup plant(1);
+    plant.start_all();
+    plant.cluster.hang(plant.host(0));
+    ASSERT_TRUE(plant.add_replica(0).replicated.remove());
+    ASSERT_TRUE(plant[0].replicated.submit("a 1"));
+    plant.cluster.run_for(1s);
+    plant.cluster.resume(plant.host(0));
+    plant.cluster.run_for(20s);
+    EXPECT_TRUE(plant[0].has_error(ErrorCode::lost, "removed"));
+    EXPECT_TRUE(plant.group(0).metrics().machines.empty());
+}
+
+TEST(ReplicatedOperation, AStoppedReplicaDoesNotRemoveTheNextMachine) {
+    TableGroup plant(3);
+    plant.start_replicas();
+    ASSERT_TRUE(plant.group(0).await(plant[0].replicated.remove()));
+    plant.add_replica(0);
+    ASSERT_TRUE(plant.submit(0, "a 1").ok());
+    ASSERT_TRUE(plant.await([&] { return plant[1].has_error(ErrorCode::lost); }));
+    ASSERT_TRUE(plant.group(1).await(plant[1].replicated.remove()));
+    EXPECT_EQ(plant.submit(0, "a 1").data.view(), "2");
 }
 
 TEST(ReplicatedOperation, RemovalFreesTheName) {

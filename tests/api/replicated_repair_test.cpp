@@ -1,5 +1,6 @@
 // Automatic repair never destroys the last copy of an acknowledged command.
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 
 #include "table_group.h"
@@ -88,6 +89,127 @@ TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsSubmitt
     ASSERT_FALSE(plant.group(0).await(plant[0].replicated.submit("pumps 1")));
     plant.stop(0);
     expect_pumps(0);
+}
+
+TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsReplicaIsDestroyed) {
+    start();
+    for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
+    ASSERT_TRUE(plant[0].replicated.submit("pumps 1"));
+    plant.remove_replica(0);
+    expect_pumps(0);
+    EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "disk full"));
+}
+
+TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockIfItsSubmitterCannotRestore) {
+    start();
+    for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
+    plant.add_replica(0).table.before_restore = [] { throw 7; };
+    EXPECT_EQ(plant.submit(0, "pumps 1").error.value().code, ErrorCode::reply_lost);
+    pass_checkpoints();
+    EXPECT_TRUE(plant[1].replicated.is_current());
+}
+
+/// The parameters are whether the group is durable, and whether member 0 is its leader.
+class DepartingSubmitter : public ReplicatedRepair,
+                           public ::testing::WithParamInterface<std::tuple<bool, bool>> {
+protected:
+    DepartingSubmitter() {
+        plant.spec.durable = std::get<0>(GetParam());
+        start();
+        plant.cluster.elect(plant.host(std::get<1>(GetParam()) ? 0 : 1));
+        // This command starts the next snapshot interval.
+        plant.cluster.run_for(1s);
+        EXPECT_TRUE(plant.submit(0, "valves 1").ok());
+        plant.cluster.run_for(1s);
+    }
+    void submit_unknown_command() {
+        for (const std::size_t i : {1, 2}) plant[i].table.unknown_keys = {"pumps"};
+        ASSERT_EQ(plant.submit(0, "pumps 11").data.view(), "11");
+    }
+    void expect_recovery_by_an_update() {
+        pass_checkpoints();
+        EXPECT_TRUE(plant[1].has_error(ErrorCode::diverged, "replies differ"));
+        plant.remove_replica(1);
+        pass_checkpoints();
+        plant.add_replica(1);
+        pass_checkpoints();
+        plant.add_replica(2);
+        expect_pumps(11);
+    }
+};
+INSTANTIATE_TEST_SUITE_P(Groups, DepartingSubmitter,
+                         ::testing::Combine(::testing::Bool(), ::testing::Bool()));
+
+TEST_P(DepartingSubmitter, WaivesTheCommandsThatItHasNotApplied) {
+    for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
+    ASSERT_TRUE(plant[0].replicated.submit("pumps 1"));
+    plant.stop(0);
+    expect_pumps(0);
+    EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "disk full"));
+}
+
+TEST_P(DepartingSubmitter, DoesNotWaiveTheCommandsOfItsPreviousProcess) {
+    for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
+    acknowledge_alone("pumps 11");
+    plant.stop(0);
+    plant.start(0);
+    plant.add_replica(0).table.before_apply = reject_pumps;
+    pass_checkpoints();
+    plant.stop(0);
+    pass_checkpoints();
+    expect_in_doubt(1, "disk full");
+    plant.add_replica(2);
+    expect_pumps(11);
+}
+
+TEST_P(DepartingSubmitter, KeepsACommandThatTheOthersIgnore) {
+    submit_unknown_command();
+    ASSERT_TRUE(plant[0].replicated.submit("valves 1"));
+    plant.stop(0);
+    expect_recovery_by_an_update();
+}
+
+TEST_P(DepartingSubmitter, KeepsACommandThatTheOthersIgnoreThroughACrash) {
+    submit_unknown_command();
+    plant.cluster.run_for(200ms);
+    plant.cluster.crash(plant.host(0));
+    plant.remove_replica(0);
+    expect_recovery_by_an_update();
+}
+
+TEST_F(ReplicatedRepair, ReplicasThatIgnoreACommandDoNotOutvoteABusySubmitter) {
+    start();
+    ASSERT_TRUE(plant.submit(0, "valves 1").ok());
+    plant.cluster.run_for(1s);
+    for (const std::size_t i : {1, 2}) plant[i].table.unknown_keys = {"pumps"};
+    acknowledge_alone("pumps 11");
+    pass_checkpoints();
+    plant.cluster.resume(plant.host(0));
+    pass_checkpoints();
+    EXPECT_EQ(plant[0].table.sum("pumps"), 11);
+    replace_all();
+    expect_pumps(11);
+}
+
+TEST_F(ReplicatedRepair, RepliesThatDependOnTheHostDoNotPreventSnapshots) {
+    plant.start_replicas();
+    plant.cluster.run_for(1s);
+    for (std::size_t i = 0; i < 3; ++i) plant[i].table.reply_prefix = std::to_string(i);
+    ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
+    plant.stop(0);
+    expect_pumps(1);
+    EXPECT_TRUE(plant[1].errors.empty());
+}
+
+TEST_F(ReplicatedRepair, ReportsOnceThatARestoreCannotBeVerified) {
+    start();
+    SumTable& table = plant.add_replica(1).table;
+    table.before_snapshot = [&] {
+        if (table.restores > 0) throw 7;
+    };
+    ASSERT_TRUE(plant.await([&] { return table.restores == 3; }));
+    expect_in_doubt(1, "snapshot() threw for the restored state");
+    EXPECT_EQ(plant[1].errors.size(), 1u);
 }
 
 TEST_F(ReplicatedRepair, ALossyRestoreDoesNotOverwriteTheSnapshot) {

@@ -15,7 +15,13 @@ public:
 
     /// Starts member `i`, or restarts it after stop().
     Group& start(std::size_t i) {
-        const auto join = [this](Coordinator& host) { (void)host.join_group("plant", "A", spec); };
+        const auto join = [this](Coordinator& host) {
+            if (spec.durable) {
+                (void)host.join_group("plant", "A", spec, {.data_dir = "data"});
+            } else {
+                (void)host.join_group("plant", "A", spec);
+            }
+        };
         CoordinatorOptions options{.component = "host-" + std::to_string(i)};
         if (adjust) adjust(options);
         if (i < cluster.hosts().size()) {

@@ -10,11 +10,12 @@ import signal
 import subprocess
 import sys
 import threading
+import urllib.request
 import weakref
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from members import PATIENCE, until
+from members import PATIENCE, Plant, Program, until
 
 import quorate
 
@@ -126,6 +127,33 @@ def test_inspector_and_alerted_metrics_show_a_stalled_replica(plant):
     names = re.findall(r"quorate_(?:machine|replica)_\w+", rules)
     text = quorate.prometheus_text("feeder.A", anna.metrics())
     assert names and all(re.search(name + r'\{.*machine="table".*\} [1-9]', text) for name in names)
+
+
+def test_status_and_page_show_a_stalled_replica(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    replica = start(plant, anna, Table())
+    replica.submit("a=1")
+    until(lambda: any(each.problem for machine in anna.metrics().machines for each in machine.replicas))
+    command, member = os.environ["QUORATE"], f"--connect={anna.status().endpoint}"
+    status = subprocess.check_output([command, "status", member], text=True)
+    assert "anna: not current, 48 bytes behind, stalled" in status
+    page = Program(command, "page", "--listen=127.0.0.1:0", member)
+    try:
+        url = page.says(r"http://\S+/")[0] + "data"
+        client = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        until(lambda: b"a problem with the state machine" in client.open(url, timeout=PATIENCE).read())
+    finally:
+        page.end(signal.SIGKILL)
+
+
+def test_command_that_raises_everywhere_does_not_block_after_its_coordinator_closes(plant: Plant) -> None:
+    replicas = [start(plant, group, Table(raising(ValueError("poison")))) for group in plant.found(3)]
+    errors: list[quorate.Error] = []
+    replicas[0].on_error(errors.append)
+    replicas[2].submit("hook")
+    until(lambda: errors, *plant.coordinators[:2])
+    plant.coordinators.pop().close()
+    plant.until(replicas[0].is_current)
 
 
 def test_machine_and_handlers_run_inside_wait(plant):

@@ -108,6 +108,9 @@ Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platf
 
 Coordinator::Impl::~Impl() {
     served_.clear();
+    for (const auto& group : groups_) {
+        if (!in_child()) group->impl_->replicas().remove_all();
+    }
     // All of them first, so that they leave side by side.
     for (const auto& group : groups_) (void)group->impl_->leave(true);
 }

@@ -17,6 +17,7 @@ std::optional<FencingToken> Group::Impl::fencing_token() const {
     // opposite order, a thread preempted between the two reads could take an expired lease for a
     // valid one.
     if (clock_.elapsed() >= now.lease_until) return std::nullopt;
+    if (published_.replication().blocks_lease()) return std::nullopt;
     return FencingToken{now.epoch, now.term};
 }
 
@@ -34,6 +35,7 @@ GroupStatus Group::Impl::status() const {
     const std::chrono::steady_clock::time_point now(clock_.monotonic());
     const base::Nanos elapsed = clock_.elapsed();
     status.lease = elapsed < until && status.state == State::leader;
+    if (published_.replication().blocks_lease()) status.lease = false;
     // Leases use an unslewed clock, whereas a time service may slew steady_clock by up to 10%. So
     // only 90% of the remaining time is reported.
     if (status.lease) status.lease_until = now + (until - elapsed) / 10 * 9;

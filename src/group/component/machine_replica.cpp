@@ -45,19 +45,20 @@ MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
     status_.signals = std::make_shared<io::ReplicaSignals>();
 }
 
-ClosedReplica MachineReplica::remains() const {
-    ClosedReplica closed{status_, last_own_};
-    closed.status.member = submitter_;
-    closed.status.snapshot = {};
-    closed.status.retries_restore = false;
-    closed.status.closed = true;
-    return closed;
+io::LocalReplica MachineReplica::closed_status() const {
+    io::LocalReplica status = status_;
+    status.member = submitter_;
+    status.last_own = last_own_;
+    status.snapshot = {};
+    status.retries_restore = false;
+    status.closed = true;
+    return status;
 }
 
-void MachineReplica::succeed(ClosedReplica previous) {
-    submitter_ = previous.status.member;
+void MachineReplica::succeed(io::LocalReplica previous) {
+    submitter_ = previous.member;
     last_own_ = previous.last_own;
-    status_.waived = std::move(previous.status.waived);
+    status_.waived = std::move(previous.waived);
 }
 
 /// Returns this machine in the current view, or an empty machine if the group has none yet.
@@ -213,6 +214,8 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     awaits_verdict_ = has_replayed_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
     digests_ = ReplyDigests(view.member);
+    has_submitted_ = false;
+    signals().claim = 0;
 }
 
 void MachineReplica::invalidate() {
@@ -321,7 +324,7 @@ void MachineReplica::restore(const UserMachine& stored) {
     has_common_origin_ = control.snapshot_id != 0;
     if (control.snapshot_id > status_.passed) {
         dispute_.reset();
-        is_disputed_ = false;
+        is_disputed_ = has_unmet_claim_ = false;
     }
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
@@ -360,11 +363,12 @@ void MachineReplica::apply_next(const UserMachine& stored) {
     const bool is_first_attempt = record.sender == status_.member && record.index > last_own_ &&
                                   record.index - view.machines.index_base() > view.restarted_at;
     if (is_first_attempt) last_own_ = record.index;
+    has_submitted_ |= is_first_attempt;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
     // With only two captures, the std::function does not allocate.
     const auto what =
         exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
-    if (compares_snapshots_) digests_.add(record, call.reply.text);
+    if (compares_snapshots_) digests_.add(record, call.reply.text, what.has_value());
     if (what) {
         failed_.push_back({record.index, record.sender});
         if (is_first_attempt) status_.waived.push_back(record.index);
@@ -401,9 +405,21 @@ void MachineReplica::update_status(const UserMachine& stored) {
     status_changed_ |= std::exchange(status_.ready, ready) != ready;
     status_changed_ |= std::exchange(status_.current_in, period) != period;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
+    publish_claim();
     // The command that creates a machine has the index of the first checkpoint, but follows it.
     status_.waived.erase(status_.waived.begin(),
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
+}
+
+/// A version protects the commands by itself, so only a replica without one makes claims.
+void MachineReplica::publish_claim() {
+    if (!has_submitted_ || status_.version != 0) return;
+    if (signals().claim_snapshot != digests_.snapshot()) {
+        signals().claim = 0;
+        signals().claim_snapshot = digests_.snapshot();
+    }
+    const bool is_valid = is_trusted() && digests_.is_complete();
+    signals().claim.store(is_valid ? digests_.claim() : 0, std::memory_order_release);
 }
 
 bool MachineReplica::is_current() const {
@@ -446,6 +462,10 @@ void MachineReplica::fill_reply(RequestDone& done) {
     done.index += backend_.feed.view().machines.index_base();
     std::optional<RecentReplies::Reply> reply = replies_.take(done.index);
     if (!reply) {
+        if (done.index > last_own_) {
+            status_.waived.push_back(last_own_ = done.index);
+            status_changed_ = true;
+        }
         done.error = Error{
             ErrorCode::reply_lost,
             "the command was committed at index " + std::to_string(done.index) +
@@ -456,7 +476,8 @@ void MachineReplica::fill_reply(RequestDone& done) {
         done.error = Error{ErrorCode::machine_failed, std::move(reply->text)};
     } else if (std::ranges::binary_search(status_.waived, done.index)) {
         done.error = Error{ErrorCode::machine_failed,
-                           "apply() threw for the command in this member's previous Replicated"};
+                           "the command is committed, but an earlier attempt to apply it failed: "
+                           "do not submit it again"};
     } else if (!reply->text.empty()) {
         done.data = Payload(std::move(reply->text));
     }

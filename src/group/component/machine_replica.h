@@ -36,12 +36,6 @@ struct ReplicaBackend {
     std::function<base::Nanos()> monotonic;
 };
 
-/// The data of a destroyed replica that is kept until a snapshot covers its member's commands.
-struct ClosedReplica {
-    io::LocalReplica status;
-    std::uint64_t last_own = 0;  ///< the index of the last such command that it applied
-};
-
 class MachineReplica {
 public:
     MachineReplica(const ReplicaBackend& backend, std::string name, StateMachine& machine,
@@ -61,10 +55,11 @@ public:
     void stop();
     /// Reports `error` and stops the replica before it has started.
     void reject(Error error);
-    ClosedReplica remains() const;
+    /// Returns the status that outlasts this replica's destruction.
+    io::LocalReplica closed_status() const;
     /// Takes over from this member's previous replica of the machine. Call it before
     /// inspect_view().
-    void succeed(ClosedReplica previous);
+    void succeed(io::LocalReplica previous);
 
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
     bool is_behind(std::uint64_t log_index) const { return pending_from_ <= log_index; }
@@ -109,6 +104,7 @@ private:
     void apply_next(const UserMachine& stored);
     void invalidate();
     void update_status(const UserMachine& stored);
+    void publish_claim();
     /// Queues an error for the handler. If it `persists`, problem() returns it too.
     void report(ErrorCode code, const std::string& what, bool persists = true);
     void clear_problem();
@@ -160,10 +156,12 @@ private:
     std::vector<io::FailedCommand> failed_;  ///< exceptions that are not yet verified
     ReplyDigests digests_;
     std::optional<io::Dispute> dispute_;
-    bool is_disputed_ = false;        ///< true if `dispute_` has outlasted the claimant's replay
-    bool inert_ = true;               ///< see io::LocalSnapshot
-    bool downgraded_ = false;         ///< see io::LocalSnapshot
-    bool is_placeholder_ = false;     ///< true for an observer whose restore() keeps nothing
+    bool is_disputed_ = false;      ///< true if `dispute_` has outlasted the claimant's replay
+    bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
+    bool has_submitted_ = false;    ///< true once it was the first to apply a command of its member
+    bool inert_ = true;             ///< see io::LocalSnapshot
+    bool downgraded_ = false;       ///< see io::LocalSnapshot
+    bool is_placeholder_ = false;   ///< true for an observer whose restore() keeps nothing
     bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
     /// The earliest time of another replay for the same fault, and the pause that led to it.
     base::Nanos replay_at_ = base::long_ago;

@@ -112,6 +112,7 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.failed = failed_;
     snapshot.reply_digests = digests_.mark(checkpoint);
     snapshot.dispute = dispute_;
+    snapshot.has_unmet_claim = has_unmet_claim_;
     snapshot.downgraded = downgraded_;
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
@@ -130,6 +131,7 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     } else if (!is_placeholder_) {
         snapshot.inert = inert_ = inert_ && state == initial_state_;
         snapshot.report.own_replies = inert_ ? 0 : digests_.claim();
+        snapshot.report.all_replies = digests_.total();
         std::string replies = replies_.encode();
         // A snapshot of 0 bytes would be stored without an upload, which its replica may decline.
         if (state.empty() && replies.empty()) replies.push_back('\0');
@@ -189,6 +191,14 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
                                         "run the same program on all members");
     }
     if (was_disputed && is_trusted()) clear_problem();
+    const MemberId claimant = find_unmet_claim(own, control);
+    has_unmet_claim_ = static_cast<bool>(claimant);
+    if (claimant && !problem_) {
+        report(ErrorCode::diverged,
+               "this replica's replies differ from those that " + backend_.name_of(claimant) +
+                   " received, so the group keeps all commands: run that member's program on all "
+                   "members, or set the machine's version to accept this state");
+    }
     const auto is_newer = [this](const auto& note) { return note.version > status_.version; };
     if (!problem_ && is_outdated(own, control) && std::ranges::none_of(control.notes, is_newer)) {
         report(
@@ -229,7 +239,7 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
                                   const consensus::Checkpoint& checkpoint) {
     const consensus::SnapshotReport own = status_.snapshot.report;
     const std::uint64_t id = status_.snapshot.checkpoint;
-    has_replayed_ = is_disputed_ = false;
+    has_replayed_ = is_disputed_ = has_unmet_claim_ = false;
     dispute_.reset();
     replay_at_ = base::long_ago;
     replay_pause_ = {};

@@ -45,8 +45,10 @@ std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& ma
     auto replica = std::make_shared<MachineReplica>(backend_, problem ? "" : std::move(name),
                                                     machine, options);
     if (problem) replica->reject(std::move(*problem));
-    if (auto previous = closed_.extract(replica->name()))
+    if (auto previous = closed_.extract(replica->name())) {
+        take_rest(previous.mapped());
         replica->succeed(std::move(previous.mapped()));
+    }
     replicas_.push_back(replica);
     was_used_ = true;
     publish();
@@ -57,12 +59,18 @@ std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& ma
 
 void Replicas::remove(MachineReplica& replica) {
     std::erase_if(replicas_, [&](const auto& each) { return each.get() == &replica; });
-    if (ClosedReplica closed = replica.remains();
-        closed.last_own != 0 && !replica.signals().removed) {
-        closed_[replica.name()] = std::move(closed);
+    if (!replica.name().empty() && !replica.signals().removed) {
+        closed_[replica.name()] = replica.closed_status();
     }
     publish();
     replica.stop();
+}
+
+void Replicas::remove_all() {
+    while (!empty()) {
+        const std::shared_ptr<MachineReplica> replica = replicas_.back();
+        remove(*replica);
+    }
 }
 
 MachineReplica* Replicas::find(std::string_view name) const {
@@ -76,9 +84,7 @@ void Replicas::publish() {
         replica->take_status_change();
         if (!replica->name().empty()) statuses.push_back(replica->status());
     }
-    for (const auto& [name, closed] : closed_) {
-        if (!closed.status.waived.empty()) statuses.push_back(closed.status);
-    }
+    for (const auto& [name, closed] : closed_) statuses.push_back(closed);
     backend_.feed.publish_replicas(statuses);
     backend_.wake_worker();
 }
@@ -86,11 +92,26 @@ void Replicas::publish() {
 void Replicas::prune_closed() {
     const io::MachineView& view = backend_.feed.view();
     const auto is_obsolete = [&](const auto& entry) {
-        const consensus::UserMachine* const machine = view.machines.find(entry.first);
-        return machine == nullptr || machine->control->snapshot_id > entry.second.last_own ||
-               view.member != entry.second.status.member;
+        if (view.machines.find(entry.first) != nullptr) return false;
+        take_rest(entry.second);
+        return true;
     };
     if (std::erase_if(closed_, is_obsolete) > 0) publish();
+}
+
+void Replicas::take_rest(const io::LocalReplica& closed) {
+    if (closed.signals->rest_taken.exchange(true)) waived_on_leave_.insert(closed.name);
+}
+
+void Replicas::waive(const RequestDone& tagged) {
+    const io::MachineView& view = backend_.feed.view();
+    const auto found = closed_.find(tagged.data.str());
+    if (found == closed_.end() || io::tagged_member(tagged) != view.member) return;
+    io::LocalReplica& closed = found->second;
+    const std::uint64_t index = view.machines.index_base() + tagged.index;
+    if (closed.member != view.member || index <= closed.last_own) return;
+    closed.waived.push_back(closed.last_own = index);
+    publish();
 }
 
 std::size_t Replicas::run(std::size_t& budget) {
@@ -139,10 +160,13 @@ bool Replicas::holds_back(const Event& event) const {
 
 RequestDone Replicas::with_reply(const RequestDone& tagged) {
     RequestDone done{tagged.request, {}, tagged.index, tagged.poll};
-    if (MachineReplica* const replica = find(tagged.data.view())) {
+    MachineReplica* const replica = find(tagged.data.view());
+    if (replica != nullptr && !waived_on_leave_.contains(tagged.data.view())) {
         replica->fill_reply(done);
+        if (replica->take_status_change()) publish();
         return done;
     }
+    waive(tagged);
     done.poll = {};
     done.error = Error{ErrorCode::reply_lost,
                        "the command was committed, but its Replicated was destroyed before it "
@@ -152,6 +176,8 @@ RequestDone Replicas::with_reply(const RequestDone& tagged) {
 
 void Replicas::member_left() {
     backend_.feed.reset();
+    prune_closed();
+    waived_on_leave_.clear();
     if (empty()) return;
     for (const auto& replica : replicas_) replica->member_left();
     due_ = true;

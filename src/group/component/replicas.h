@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ public:
     std::shared_ptr<MachineReplica> add(std::string name, StateMachine& machine,
                                         const ReplicatedOptions& options);
     void remove(MachineReplica& replica);
+    /// Calls remove() for every replica, so that a leaving worker waives their unapplied commands.
+    void remove_all();
     /// Removes all replicas. None of them calls its machine or its handlers again.
     void stop_all();
     bool empty() const { return replicas_.empty(); }
@@ -49,11 +52,19 @@ private:
     MachineReplica* find(std::string_view name) const;
     void publish();
     void prune_closed();
+    /// Keeps the worker from waiving the commands that `closed` has not applied, unless it has.
+    void take_rest(const io::LocalReplica& closed);
+    /// Waives the command of an outcome whose replica has been destroyed.
+    void waive(const RequestDone& tagged);
 
     const ReplicaBackend backend_;
     std::vector<std::shared_ptr<MachineReplica>> replicas_;
-    std::map<std::string, ClosedReplica> closed_;  ///< by name
-    bool was_used_ = false;                        ///< true once a replica has been added
+    /// The destroyed replicas by name. Each is kept until it has a successor or its machine is
+    /// gone.
+    std::map<std::string, io::LocalReplica> closed_;
+    /// The machines whose unapplied commands the worker has waived, because the member is leaving.
+    std::set<std::string, std::less<>> waived_on_leave_;
+    bool was_used_ = false;   ///< true once a replica has been added
     bool due_ = false;        ///< true if run() has work even without a newer view
     bool advancing_ = false;  ///< true while a user's machine may be running
     std::size_t first_ = 0;   ///< the replica with which the next run() starts

@@ -59,10 +59,11 @@ public:
         return group.submit(Payload(view, std::move(bytes)), has_version_, std::move(done));
     }
     Request remove(Group::Impl& group, Completion done) {
-        const consensus::AddressedCommand removal{"", replica_->name()};
+        // After a removal, the name may belong to a new machine, so name none.
+        const std::string name = replica_->signals().removed ? "" : replica_->name();
+        const consensus::AddressedCommand removal{"", name};
         std::string bytes(removal.size(), '\0');
         removal.write(bytes.data());
-        replica_->signals().removing = true;
         return group.submit(Payload(std::move(bytes)), true, std::move(done));
     }
     Request sync(Group::Impl& group, Completion done) {

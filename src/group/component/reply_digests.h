@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "consensus/machine_commands.h"
+#include "io/reply_digest.h"
 
 namespace quorate::group {
 
@@ -15,12 +16,12 @@ std::uint64_t keyed_checksum(std::string_view bytes, std::uint64_t key = 0);
 
 class ReplyDigests {
 public:
-    using Sums = std::map<MemberId, std::uint64_t>;
+    using Sums = std::map<MemberId, io::ReplyDigest>;
 
     ReplyDigests() = default;
     explicit ReplyDigests(MemberId own) : own_(own) {}
 
-    void add(const consensus::CommandRecord& command, std::string_view reply);
+    void add(const consensus::CommandRecord& command, std::string_view reply, bool threw);
     /// Records that the replica is at `checkpoint`, and returns the digests.
     const Sums& mark(std::uint64_t checkpoint);
     /// Removes the replies before the last mark() if that checkpoint has produced `snapshot`.
@@ -30,6 +31,11 @@ public:
     /// Returns this member's digest. Returns 0 if it has no commands, or if a replay gave other
     /// replies: keeping the commands would then not preserve the acknowledged results.
     std::uint64_t claim() const;
+    /// Returns the sum of all digests, or 0 unless is_complete().
+    std::uint64_t total() const;
+    /// Returns false if apply() threw for one of the commands.
+    bool is_complete() const { return last_failure_ == 0 || last_failure_ < snapshot_; }
+    std::uint64_t snapshot() const { return snapshot_; }
 
 private:
     MemberId own_;
@@ -37,6 +43,7 @@ private:
     std::uint64_t snapshot_ = 0;  ///< the snapshot at which `sums_` start
     Sums marked_sums_;
     std::uint64_t marked_ = 0;
+    std::uint64_t last_failure_ = 0;
     /// This member's last command, and its digest after the first application of that command.
     std::uint64_t last_own_ = 0;
     std::uint64_t first_sum_ = 0;

@@ -14,7 +14,7 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
     if (own.inert && own.report.state_bytes == 0) return !own.reply_digests.empty();
     const auto digest = own.reply_digests.find(other.replica);
     return other.own_replies != 0 && digest != own.reply_digests.end() &&
-           digest->second != other.own_replies;
+           digest->second.value() != other.own_replies;
 }
 
 }  // namespace
@@ -42,9 +42,36 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
 }
 
+MemberId find_unmet_claim(const io::LocalSnapshot& own,
+                          const consensus::UserMachine::Control& control) {
+    if (own.report.version != 0 || own.report.all_replies == 0) return {};
+    // A claim has no checksum, and replies may depend on the host. So it counts only if two
+    // replicas give equal replies, or if their states differ as well.
+    std::size_t equal_replies = 0;
+    bool states_differ = false;
+    for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
+        if (report.all_replies == own.report.all_replies) ++equal_replies;
+        states_differ |= report.all_replies != 0 && report.checksum != own.report.checksum;
+    }
+    if (equal_replies < 2 && !states_differ && !own.has_unmet_claim) return {};
+    for (const consensus::ReplyClaim& claim : control.claims) {
+        const auto digest = own.reply_digests.find(claim.submitter);
+        if (digest == own.reply_digests.end() || !digest->second.contradicts(claim.digest))
+            continue;
+        const consensus::SnapshotReport* const report =
+            control.checkpoint.report_of(claim.submitter);
+        if (report == nullptr || !report->has_snapshot ||
+            report->own_replies == digest->second.value()) {
+            return claim.submitter;
+        }
+    }
+    return {};
+}
+
 bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine) {
     const consensus::UserMachine::Control& control = *machine.control;
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
+    if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     // A conversion between versions cannot be verified, so keep its source while an older replica
     // uses it. That must not block the group after an exception, or at the commands' limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {

@@ -23,6 +23,11 @@ bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Con
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
+/// Returns a submitter whose stored claim contradicts the replies of `own`, although its report
+/// does not, or no member if there is none. The checkpoint must have been decided.
+MemberId find_unmet_claim(const io::LocalSnapshot& own,
+                          const consensus::UserMachine::Control& control);
+
 /// Returns whether `own`, which the checkpoint has chosen, may replace the stored data.
 bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine);
 

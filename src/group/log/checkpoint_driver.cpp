@@ -63,6 +63,37 @@ void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
     }
 }
 
+void CheckpointDriver::before_command(RequestId request, std::string_view data,
+                                      std::span<const io::LocalReplica> replicas) {
+    const auto command = consensus::AddressedCommand::read(data);
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    if (!command || !context_.joined || machines.find(command->machine) != nullptr) return;
+    const bool is_removal = command->machine.empty();
+    const std::string name(is_removal ? command->command : command->machine);
+    const auto replica = std::ranges::find(replicas, name, &io::LocalReplica::name);
+    Progress& progress = progress_[name];
+    if (is_removal) {
+        if (replica == replicas.end()) return;
+        progress.remover = replica->signals;
+        progress.removal = request;
+        progress.removal_until = context_.now() + request_timeout;
+    } else if (replica == replicas.end() ? !progress.replica : may_create(*replica, progress)) {
+        // Unlike an Attach, this does not make checkpoints wait for a replica that has not started.
+        propose_(consensus::ControlMachine{context_.self, name, Step::open});
+    }
+}
+
+void CheckpointDriver::on_removal(RequestId request) {
+    for (const auto& [name, progress] : progress_) {
+        if (progress.remover && progress.removal == request) progress.remover->removed = true;
+    }
+}
+
+bool CheckpointDriver::may_create(const io::LocalReplica& replica, const Progress& progress) const {
+    return !replica.signals->removed && progress.replica != replica.signals &&
+           (progress.remover != replica.signals || context_.now() >= progress.removal_until);
+}
+
 /// Keeps a destroyed replica's progress until its Detach has taken effect. It also waits for a step
 /// that is still on its way, because an Attach or Report would attach the replica again.
 void CheckpointDriver::detach_removed(std::span<const io::LocalReplica> replicas) {
@@ -95,7 +126,7 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
         return;
     }
     if (machine == nullptr) {
-        if (replica.signals->removing) return;
+        if (!may_create(replica, progress)) return;
         if (!machines.check_name(replica.name) && should_propose(Step::attach, 0, progress)) {
             propose_(consensus::ControlMachine{context_.self, replica.name, Step::attach});
         }

@@ -46,6 +46,12 @@ public:
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
     void on_turn(std::span<const io::LocalReplica> replicas);
+    /// Creates the machine for a new replica's command, or records a removal. Call it before
+    /// proposing `data`, which is a consensus::AddressedCommand.
+    void before_command(RequestId request, std::string_view data,
+                        std::span<const io::LocalReplica> replicas);
+    /// Stops the replica whose removal `request` has been applied.
+    void on_removal(RequestId request);
     /// Returns whether a checkpoint has advanced since the last on_turn().
     bool has_work() const {
         return !progress_.empty() && group_.machine->user_machines().control_changed_at() != seen_;
@@ -65,8 +71,14 @@ private:
         /// The last replica that has coexisted with the machine, and the machine's `created_at`.
         std::shared_ptr<const io::ReplicaSignals> replica;
         std::uint64_t created_at = 0;
+        /// The last replica that has requested a removal, its request, and the request's deadline.
+        std::shared_ptr<io::ReplicaSignals> remover;
+        RequestId removal = 0;
+        Nanos removal_until = base::long_ago;
     };
 
+    /// Returns false if the replica's machine is missing because of a removal, or is being removed.
+    bool may_create(const io::LocalReplica& replica, const Progress& progress) const;
     void detach_removed(std::span<const io::LocalReplica> replicas);
     void drive(const io::LocalReplica& replica, Progress& progress);
     std::optional<Step> next_step(const io::LocalReplica& replica,

@@ -19,6 +19,8 @@ constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
 constexpr std::size_t max_waivers_per_entry = 8192;
+/// The minimum time between claims. A checkpoint waits twice as long for a stalled submitter.
+constexpr Nanos claim_interval = std::chrono::milliseconds(500);
 
 /// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.
 std::string printable_problem(std::string_view text) {
@@ -44,8 +46,14 @@ void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
         log_errors(replica, tracked);
         const auto* const machine = group_.machine->user_machines().find(replica.name);
         if (machine == nullptr || replica.signals->removed) continue;
-        if (replica.member == context_.self) propose_waivers(replica, *machine->control, tracked);
-        if (replica.closed) continue;
+        if (replica.member == context_.self) {
+            propose_waivers(replica, *machine->control, tracked);
+            propose_claim(replica, *machine->control, tracked);
+        }
+        if (replica.closed) {
+            if (!std::exchange(tracked.is_closed, true)) withdrawal_due_ = base::long_ago;
+            continue;
+        }
         update_note(replica, *machine, tracked);
         const consensus::ReplicaNote* const known = machine->control->note_of(context_.self);
         if ((known != nullptr && *known == tracked.note) || !take_attempt(tracked.note_due))
@@ -56,6 +64,25 @@ void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
     }
     if (tracked_.size() > replicas.size() || take_attempt(withdrawal_due_))
         withdraw_notes(replicas);
+}
+
+void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
+                               std::uint64_t restarted_at) {
+    if (!context_.joined) return;
+    for (auto& [name, tracked] : tracked_) tracked.claim_due = base::long_ago;
+    on_turn(replicas);
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    for (const io::LocalReplica& replica : replicas) {
+        if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
+            continue;
+        // Until a sync, commands of an earlier process may follow `restarted_at`.
+        if (restarted_at != 0 && !replica.ready) continue;
+        if (replica.signals->rest_taken.exchange(true)) continue;
+        const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
+        consensus::ControlMachine command = annotation(replica.name);
+        command.waived_from = std::max(last_own, machines.index_base() + restarted_at) + 1;
+        propose_(std::move(command));
+    }
 }
 
 void ReplicaReporter::warn(const std::string& text) const {
@@ -121,6 +148,29 @@ void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
         if (is_missing(index)) command.waived.push_back(index);
         if (command.waived.size() == max_waivers_per_entry) break;
     }
+    propose_(std::move(command));
+}
+
+/// A claim waits for a pause in the member's commands, so that it does not compete with them.
+void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
+                                    const consensus::UserMachine::Control& control,
+                                    Tracked& tracked) {
+    const io::ReplicaSignals& signals = *replica.signals;
+    if (control.replicas.size() < 2 || signals.claim_snapshot != control.snapshot_id) return;
+    // The component is never ahead of the worker, so `claim_snapshot` cannot change any more.
+    const consensus::ReplyClaim claim{context_.self, signals.claim};
+    if (std::exchange(tracked.claim, claim.digest) != claim.digest && !context_.leaving) {
+        tracked.claim_due =
+            std::max(tracked.claim_due, context_.now() + context_.timing().heartbeat);
+    }
+    if (claim.digest == 0 || context_.now() < tracked.claim_due ||
+        std::ranges::count(control.claims, claim) > 0) {
+        return;
+    }
+    tracked.claim_due = context_.now() + claim_interval;
+    consensus::ControlMachine command = annotation(replica.name);
+    command.claim = claim.digest;
+    command.claim_snapshot = control.snapshot_id;
     propose_(std::move(command));
 }
 

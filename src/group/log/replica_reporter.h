@@ -1,8 +1,8 @@
-// Announces the condition and the waivers of this member's replicas through annotations
+// Announces the condition, waivers and claims of this member's replicas through annotations
 // (docs/internals/protocol.md, User state machines), and logs their problems.
 //
 // Like CheckpointDriver, it repeats a proposal until the replicated state reflects it. A replica
-// that keeps up causes no proposals. Lives as long as an incarnation.
+// that keeps up and submits nothing causes no proposals. Lives as long as an incarnation.
 #pragma once
 
 #include <cstdint>
@@ -24,12 +24,16 @@ public:
     /// Also call it before handling the component's requests, so that a replica's version precedes
     /// its commands, and its waivers precede the member's Leave.
     void on_turn(std::span<const io::LocalReplica> replicas);
+    /// Proposes the last claims, and waives the commands that destroyed replicas have not applied.
+    /// Call it when the member begins to leave. `restarted_at` is MachineView::restarted_at.
+    void on_leave(std::span<const io::LocalReplica> replicas, std::uint64_t restarted_at);
 
 private:
     struct Tracked {
         std::shared_ptr<const io::ReplicaSignals> signals;
         consensus::ReplicaNote note;  ///< the note that the group should have
         std::string problem;          ///< note.problem before it was made printable
+        bool is_closed = false;
         Nanos note_due = base::long_ago;
         std::uint64_t last_waived = 0;  ///< the last index in the last proposal of waivers
         Nanos waivers_due = base::long_ago;
@@ -37,6 +41,8 @@ private:
         /// The replica lags if it has not reached the offset `target` at the time `target_due`.
         std::uint64_t target = 0;
         Nanos target_due = base::long_ago;
+        std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
+        Nanos claim_due = base::long_ago;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;
         Nanos diverged_until = base::long_ago;
@@ -48,6 +54,8 @@ private:
                      Tracked& tracked);
     void propose_waivers(const io::LocalReplica& replica,
                          const consensus::UserMachine::Control& control, Tracked& tracked);
+    void propose_claim(const io::LocalReplica& replica,
+                       const consensus::UserMachine::Control& control, Tracked& tracked);
     void withdraw_notes(std::span<const io::LocalReplica> replicas);
     consensus::ControlMachine annotation(std::string_view machine) const;
     /// Returns whether the time `due` has come, and if so, sets it to that of the next attempt.

@@ -88,6 +88,11 @@ struct GroupLoop::Impl::Commands {
             !supports_machine_versions(loop.group_, loop.peers_)) {
             return context.failed(command.request, io::machine_versions_unsupported());
         }
+        if (command.for_machine && loop.inside_) {
+            loop.inside_->checkpoints.before_command(
+                command.request, staged != nullptr ? staged->data().view() : command.data.view(),
+                loop.mailbox_.replicas());
+        }
         loop.proposer_.send_ordered(command, deadline, staged);
     }
 
@@ -270,6 +275,11 @@ struct GroupLoop::Impl::Commands {
         if (loop.founding_.is_under_way())
             loop.founding_.abandon("this member is leaving the group");
         loop.joining_.stop();
+        if (!loop.inside_) return;
+        loop.inside_->replica_reporter.on_leave(
+            loop.mailbox_.replicas(),
+            loop.machine_publisher_.restarted_at(loop.inside_->replica.applied_index()));
+        loop.inside_->forwarder.flush();  // A durable follower stops within this iteration.
     }
 
     void operator()(io::Subscribe& command) const { loop.news_.subscribe(command); }

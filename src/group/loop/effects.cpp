@@ -117,6 +117,9 @@ struct GroupLoop::Impl::Effects {
     void operator()(consensus::CommandStored& effect) const {
         if (effect.from != context.self) return;
         loop.machine_publisher_.on_own_command(effect.request, effect.index);
+        if (effect.machine.size() == 0 && !effect.error && loop.inside_) {
+            loop.inside_->checkpoints.on_removal(effect.request);
+        }
         loop.proposer_.applied(effect.error
                                    ? RequestDone{effect.request, std::move(effect.error), 0, {}}
                                    : io::tagged_outcome(effect.request, effect.index,

@@ -1,9 +1,10 @@
 #include "group/messages/mirrors.h"
-#include "base/shared_array.h"
 
 #include <algorithm>
 #include <memory>
 #include <utility>
+
+#include "base/shared_array.h"
 
 namespace quorate::group {
 
@@ -59,6 +60,12 @@ void Mirrors::on_turn() {
             mirror.rejected = {};
             mirror.subscribers.clear();
         }
+        if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
+            // Start over, because the block is gone once its last holder has been updated too.
+            mirror.rejected = {};
+            mirror.was_complete = false;
+            mirror.checking_since = base::never;
+        }
         if (leader_changed || mirror.checking_since == base::never) {
             mirror.ask_voters_at = mirror.query_at = base::long_ago;
             mirror.checked.clear();
@@ -86,8 +93,10 @@ void Mirrors::update_current(OpenMirror& mirror) {
     if (!mirror.is_complete && leader_) {
         const auto is_open = [&](const MemberRecord& member) { return must_check(mirror, member); };
         // A block of this term outranks all that the other members can have from earlier terms.
-        mirror.is_complete =
-            newest_seen(mirror).token == token_ || std::ranges::none_of(group_.roster(), is_open);
+        const bool has_newest =
+            newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
+        mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
+        if (mirror.is_complete && !is_too_small(mirror)) mirror.channel->rejected_bytes.store(0);
         mirror.was_complete |= mirror.is_complete;
         if (!mirror.is_complete && context_.now() >= mirror.query_at) {
             mirror.query_at = context_.now() + context_.timing().heartbeat;
@@ -96,8 +105,12 @@ void Mirrors::update_current(OpenMirror& mirror) {
             }
         }
     }
-    const bool fits = mirror.rejected.sequence == 0 || mirror.rejected < newest_seen(mirror);
-    mirror.channel->current.store(mirror.is_complete && fits, std::memory_order_release);
+    mirror.channel->current.store(mirror.is_complete && !is_too_small(mirror),
+                                  std::memory_order_release);
+}
+
+bool Mirrors::is_too_small(const OpenMirror& mirror) const {
+    return mirror.rejected.sequence != 0 && mirror.rejected == newest_seen(mirror);
 }
 
 bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) const {

@@ -68,6 +68,8 @@ private:
     base::BlockVersion newest_seen(const OpenMirror& mirror) const;
     void subscribe(OpenMirror& mirror);
     void update_current(OpenMirror& mirror);
+    /// Returns whether the newest block that was offered exceeds the capacity.
+    bool is_too_small(const OpenMirror& mirror) const;
     /// Returns whether `member` may have a newer block, and is worth waiting for.
     bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
     /// Records that the newest block of `member` has `version`.

@@ -8,7 +8,7 @@
 namespace quorate::group {
 
 void MachinePublisher::on_turn(Syncs& syncs, std::span<const io::LocalReplica> replicas) {
-    has_replicas_ = !replicas.empty();
+    has_replicas_ = !std::ranges::all_of(replicas, &io::LocalReplica::closed);
     wakes_replicas_ = std::ranges::any_of(replicas, &io::LocalReplica::retries_restore);
     const bool stalled = stall_ended_at_ != context_.stall_ended_at;
     stall_ended_at_ = context_.stall_ended_at;
@@ -20,6 +20,11 @@ void MachinePublisher::on_own_command(std::uint64_t request, std::uint64_t index
     if (submitter_ == context_.self || request <= context_.numbers_before_run()) return;
     submitter_ = context_.self;
     first_command_at_ = index;
+}
+
+std::uint64_t MachinePublisher::restarted_at(std::uint64_t applied) const {
+    if (context_.run <= 1) return 0;
+    return submitter_ == context_.self ? first_command_at_ - 1 : applied;
 }
 
 void MachinePublisher::publish(std::uint64_t applied, bool synced) {
@@ -56,8 +61,7 @@ void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     view_.supported = supported;
     view_.supports_versions = supports_versions;
     view_.is_observer = context_.options.member.role == Role::observer;
-    view_.restarted_at = submitter_ == context_.self ? first_command_at_ - 1 : applied;
-    if (context_.run <= 1) view_.restarted_at = 0;
+    view_.restarted_at = restarted_at(applied);
     view_.machines = machines;
     mailbox_.publish_machines(view_);
 }

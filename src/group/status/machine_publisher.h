@@ -30,6 +30,8 @@ public:
     /// Records that this member's command with the number `request` was stored at log index
     /// `index`.
     void on_own_command(std::uint64_t request, std::uint64_t index);
+    /// Returns MachineView::restarted_at for the applied log index `applied`.
+    std::uint64_t restarted_at(std::uint64_t applied) const;
 
 private:
     bool is_connected() const { return context_.joined && watch_.has_quorum(); }

@@ -118,6 +118,7 @@ public:
     /// For whoever serves clients from the registry.
     ClientsFeed& clients() { return clients_; }
     ReplicationFeed& replication() { return replication_; }
+    const ReplicationFeed& replication() const { return replication_; }
     ReturnedBatches& returned_batches() { return returned_batches_; }
     PublishedSession& session() { return session_; }
     const PublishedSession& session() const { return session_; }

@@ -2,6 +2,7 @@
 // component. Neither thread blocks, and each frees only what it has published.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -38,8 +39,11 @@ public:
     void follow() { view_.latest(); }
     const io::MachineView& view() const { return view_.now(); }
     void publish_replicas(const std::vector<io::LocalReplica>& replicas) {
+        blocks_lease_.store(std::ranges::any_of(replicas, [](const io::LocalReplica& each) {
+            return each.required_for_lease && !each.closed && !each.ready;
+        }));
         replicas_.show(replicas);
-        has_replicas_.store(!replicas.empty());
+        has_replicas_.store(!std::ranges::all_of(replicas, &io::LocalReplica::closed));
     }
     /// Frees the local snapshots that the worker no longer reads.
     void release_replicas() { replicas_.release_unused(); }
@@ -57,6 +61,9 @@ public:
     // ---- any thread ----
     /// Returns MachineView::synced of the latest view.
     std::uint64_t synced() const { return synced_.load(); }
+    /// Returns true if a replica that is required for the lease is new or has failed. The worker
+    /// withdraws the lease only in its next iteration.
+    bool blocks_lease() const { return blocks_lease_.load(); }
 
 private:
     LatestValue<io::MachineView> view_;
@@ -64,6 +71,7 @@ private:
     LatestValue<std::vector<std::shared_ptr<io::MirrorChannel>>> mirrors_;
     std::atomic<std::uint64_t> synced_{0};
     std::atomic<bool> has_replicas_{false};
+    std::atomic<bool> blocks_lease_{false};
 };
 
 }  // namespace quorate::group

@@ -24,7 +24,7 @@ struct SumTable : StateMachine {
         std::int64_t value = 0;
         words >> key >> value;
         if (unknown_keys.contains(key)) return "unknown";
-        return std::to_string(sums[key] += value);
+        return reply_prefix + std::to_string(sums[key] += value);
     }
     std::string snapshot() const override {
         if (before_snapshot) before_snapshot();
@@ -48,6 +48,7 @@ struct SumTable : StateMachine {
     std::map<std::string, std::int64_t> sums;
     std::size_t padding = 0;  ///< the number of spaces that follow the state in a snapshot
     std::set<std::string> unknown_keys;  ///< apply() and restore() silently ignore these
+    std::string reply_prefix;
     std::vector<CommandInfo> infos;
     int restores = 0;
     std::function<void(std::string_view)> before_apply;

@@ -227,6 +227,9 @@ void ReplicaHost::dispatch() {
     if (violation_) broken(violation_->rule, violation_->details);
     for (const auto& [name, local] : open_) {
         if (local->unreported) broken("a replica reports exceptions", local->who + " did not");
+        if (local->replica->status().retries_restore && !local->replica->problem()) {
+            broken("a replica reports exceptions", local->who + " hides a failed restore");
+        }
         if (local->replica->is_current()) local->check_usable();
     }
     while (!outcomes_.empty() && (replicas_.empty() || !replicas_.holds_back(outcomes_.front()))) {

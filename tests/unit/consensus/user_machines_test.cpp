@@ -246,6 +246,7 @@ TEST_F(UserMachineStorage, RemovesAMachineOnlyFromLevel5AndIgnoresItsLateSteps) 
     const ControlMachine late{member(2), "table", CheckpointStep::attach, checkpoint().id};
     EXPECT_FALSE(submit("table", ""));
     group.apply(late);
+    EXPECT_EQ(submit("late").value().code, ErrorCode::lost);
     EXPECT_TRUE(group.machine.user_machines().all().empty());
 }
 
@@ -253,16 +254,20 @@ TEST_F(UserMachineStorage, ReadsTheSamplesOfLevel5) {
     group.apply(RaiseLevel{level_of_machine_versions});
     step(1, CheckpointStep::open);
     const ReplicaNote note{member(1), 7, true, true, 48, "disk full"};
-    const SnapshotReport sample{.replica = member(1), .version = 7, .own_replies = 99};
+    const SnapshotReport sample{
+        .replica = member(1), .version = 7, .own_replies = 99, .all_replies = 98};
     const ControlMachine annotation{.from = member(1),
                                     .machine = "table",
                                     .step = CheckpointStep::abandon,
                                     .note = note,
-                                    .waived = {2}};
+                                    .waived = {2},
+                                    .waived_from = 3,
+                                    .claim = 97};
     const std::vector<Command> samples{
         annotation,
         ControlMachine{member(1), "table", CheckpointStep::report, checkpoint().id, sample},
-        message("a", "kept"), message("a", "removed"), message("removed", "")};
+        ControlMachine{member(1), "kept", CheckpointStep::open},
+        ControlMachine{member(1), "removed", CheckpointStep::attach}, message("removed", "")};
     std::vector<std::string> written;
     for (const Command& command : samples) written.push_back(encode(command).str());
     for (const std::string& bytes : kept_bytes("5/machine_commands.txt", written)) {
@@ -277,6 +282,7 @@ TEST_F(UserMachineStorage, ReadsTheSamplesOfLevel5) {
         const UserMachine::Control& control = *state.user_machines().find("table")->control;
         EXPECT_EQ(control.notes, std::vector{note});
         EXPECT_EQ(control.waived, annotation.waived);
+        EXPECT_EQ(control.claims, (std::vector{ReplyClaim{member(1), 97}}));
         EXPECT_EQ(control.checkpoint.reports, std::vector{sample});
         EXPECT_EQ(control.before_checkpoint.submitter, 7u);
     }

@@ -27,6 +27,16 @@ TEST(Protocol, DecodesTheMessageCountInAFarewellOfLevel5) {
     expect_frames_read_as_meant("5/messages_frames.txt", {Farewell{3, true, 41}});
 }
 
+TEST(Protocol, DecodesTheMirrorQueriesAndMachineStatusOfLevel5) {
+    const base::BlockVersion version{{2, 3}, 4};
+    const ReplicaStatus replica{{5, 6}, "relay 7", 8, true, 48, "disk full"};
+    expect_frames_read_as_meant(
+        "5/machine_frames.txt",
+        {MirrorRequest{"pid", version, 4096, base::Nanos(55), 3},
+         MirrorBlock{"pid", version, {}, 0, {}, 3},
+         Inspection{55, "relay 7", status(), {MachineStatus{"table", 10, 96, 1000, {replica}}}}});
+}
+
 TEST(Protocol, FramesOfLevel4AreReadAsTheyWereMeant) {
     expect_frames_read_as_meant("4/frames.txt", bodies_of_level_4());
 }

@@ -1,0 +1,38 @@
+// A digest of a replica's replies to one submitter. It can be compared with the digest of a replica
+// that has applied slightly fewer commands.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+namespace quorate::io {
+
+class ReplyDigest {
+public:
+    /// Returns the number of replies in the low 24 bits, and the sum of their hashes in the others.
+    std::uint64_t value() const { return value_; }
+    void add(std::uint64_t hash) {
+        const std::uint64_t term = (hash & ~count_mask) + 1;
+        recent_[added_++ % recent_.size()] = term;
+        value_ += term;
+    }
+    /// Removes the replies that an earlier value() covered.
+    void drop_prefix(std::uint64_t earlier) { value_ -= earlier; }
+    /// Returns true if `other`, another replica's value(), is known to cover different replies.
+    /// Returns false if that replica is ahead, or is over 64 replies behind.
+    bool contradicts(std::uint64_t other) const {
+        const auto behind = static_cast<std::size_t>((value_ - other) & count_mask);
+        if (behind > recent_.size()) return false;
+        for (std::size_t i = 1; i <= behind; ++i) other += recent_[(added_ - i) % recent_.size()];
+        return other != value_;
+    }
+
+private:
+    static constexpr std::uint64_t count_mask = 0xffffff;
+    std::uint64_t value_ = 0;
+    std::array<std::uint64_t, 64> recent_{};
+    std::size_t added_ = 0;
+};
+
+}  // namespace quorate::io
