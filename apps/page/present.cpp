@@ -162,7 +162,7 @@ void find_machine_problems(const std::vector<MachineStatus>& machines, Findings&
         for (const ReplicaStatus& replica : machine.replicas) {
             if (!replica.problem.empty()) faulty.push_back(as_text(replica.name));
         }
-        const std::string name = "the state machine " + as_text(machine.name);
+        const std::string name = "the state machine \"" + as_text(machine.name) + "\"";
         if (!faulty.empty()) {
             findings.warning(with_verb(faulty, "has", "have") + " a problem with " + name + ".");
         }

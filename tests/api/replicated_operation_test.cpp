@@ -32,6 +32,7 @@ TEST(ReplicatedOperation, ShowsDivergedFailedAndStalledReplicasAtEveryMember) {
     EXPECT_EQ(replica(0).problem, "");
     EXPECT_TRUE(replica(1).problem.starts_with("diverged"));
     EXPECT_TRUE(replica(2).problem.starts_with("restore() rejected"));
+    EXPECT_EQ(replica(2).lag_bytes, plant.group(4).metrics().machines.at(0).command_bytes);
     EXPECT_TRUE(replica(3).problem.starts_with("stalled"));
     EXPECT_EQ(replica(3).lag_bytes, 48u);
     for (const char* line : {R"(host-1 state machine "table": this replica's state differs)",
