@@ -79,7 +79,10 @@ Json describe(const Evicted& e) {
     return {{"event", "evicted"}, {"incarnation", e.incarnation.hex()}};
 }
 Json describe(const GroupReset& e) {
-    return {{"event", "group_reset"}, {"previous", e.previous.hex()}, {"id", e.id.hex()}};
+    return {{"event", "group_reset"},
+            {"previous", e.previous.hex()},
+            {"id", e.id.hex()},
+            {"carries_state", e.carries_state}};
 }
 Json describe(const StateRestored& e) {
     return {{"event", "state_restored"},

@@ -32,6 +32,7 @@ OptionGroups member_options() {
     all.add("Leadership").add_options()
         ("priority", none(), "leadership priority, 0 to 255; the leader hands over to an up-to-date member with a higher priority (default: 0, or 1 for quorate run)")
         ("drop-stale-leader-messages", po::bool_switch(), "drop unordered messages that arrive from a leader after it has been replaced")
+        ("keep-state-on-reset", po::bool_switch(), "carry the registry over to the next incarnation even if a majority has crashed; recent writes may be missing")
         ("component-timeout", text("0"), "give up leadership and locks after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
     all.add("Network and discovery").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
@@ -50,7 +51,7 @@ OptionGroups member_options() {
         ("election-min-ms", text("150"), "minimum election timeout, in ms; less than --election-max-ms")
         ("election-max-ms", text("300"), "maximum election timeout, in ms; less than --peer-timeout-ms")
         ("peer-timeout-ms", text("1000"), "evict a member after this many ms without a message from it, up to 86400000")
-        ("refound-after-ms", text("10000"), "abandon the group and form it again after this many ms without a quorum; at least --election-max-ms, or never; does not apply with --data-dir");
+        ("refound-after-ms", text("10000"), "wait this many ms for silent voters before forming the group again with restarted members; at least --election-max-ms, or never; does not apply with --data-dir");
     all.add("Timed actions and real time").add_options()
         ("clock", text("realtime"), "clock for timed actions: realtime, tai, monotonic (one host only), or group (the group's own timeline)")
         ("clock-error-us", none(), "error bound of the clock for timed actions, in microseconds, 0 to 3600000000; not for --clock group (default: the kernel's estimate)")
@@ -159,6 +160,7 @@ void take_leadership(const Values& values, MemberOptions& member) {
         member.priority = static_cast<std::uint8_t>(number_in(values, "priority", 0, 255));
     }
     member.drop_stale_leader_messages = values.map["drop-stale-leader-messages"].as<bool>();
+    member.keep_state_on_reset = values.map["keep-state-on-reset"].as<bool>();
     member.component_timeout =
         std::chrono::milliseconds(number_in(values, "component-timeout", 0, 86'400'000));
 }

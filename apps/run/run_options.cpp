@@ -93,6 +93,7 @@ void fit_member(const Values& values, GroupOptions& group) {
                "quorate member instead");
     }
     member.keeps_lease = member.waits_for_resign = true;
+    member.keep_state_on_reset = true;  // The registry holds the operator's orders.
     if (!values.has("priority")) member.priority = priority_of_run;
     // Enable the component timeout by default. If the event loop of `quorate run` hangs, the guard
     // stops the program. The timeout then makes this member give up leadership, so that another

@@ -87,7 +87,13 @@ void SharedState::record_activation(Duration now, FencingToken token) {
 bool SharedState::read(KnownNode& node) {
     const Node found = group_.registry().find(node.path);
     node.version = found ? std::optional(found.version()) : std::nullopt;
-    if (!found || found.changed_at() == node.changed_at) return false;
+    if (found && found.changed_at() == node.changed_at) return false;
+    // A lagging survivor may have carried an earlier version of the node over.
+    node.is_outdated =
+        found ? found.created_at() == node.created_at && found.changed_at() < node.changed_at
+              : !node.data.empty();
+    if (!found || node.is_outdated) return false;
+    node.created_at = found.created_at();
     node.changed_at = found.changed_at();
     node.data = found.data();
     return true;
@@ -102,10 +108,10 @@ void SharedState::read_history() {
     const auto has_remembered_epoch = [&](const standby::Switchover& entry) {
         return entry.token.epoch == merged.front().token.epoch;
     };
-    history_is_incomplete_ = !stored.empty() && !merged.empty() &&
-                             stored.front().cause == Cause::start &&
-                             std::ranges::none_of(stored, has_remembered_epoch);
-    if (!history_is_incomplete_) return;
+    history_node_.is_outdated = !stored.empty() && !merged.empty() &&
+                                stored.front().cause == Cause::start &&
+                                std::ranges::none_of(stored, has_remembered_epoch);
+    if (!history_node_.is_outdated) return;
     std::erase_if(merged, [&](const standby::Switchover& entry) {
         return entry.token.epoch == stored.front().token.epoch;
     });
@@ -133,11 +139,11 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     read_history();
     if (awaits_orders_) end_wait_for_orders(now, status);
     if (is_writing_ || now < next_write_at_ || !status.quorum || !status.leader) return;
-    if (!control_node_.version && control_ != standby::Control{}) {
+    if (control_node_.is_outdated) {
         write(control_node_, control_node_.data);
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
         write(control_node_, standby::encode(standby::Control{control_.maintenance}));
-    } else if (history_is_incomplete_ || (!history_node_.version && !history_.empty())) {
+    } else if (history_node_.is_outdated) {
         write(history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
         write_activation();

@@ -1,8 +1,9 @@
 // A `quorate run` member's access to its standby group's registry nodes: the operator's orders
 // (standby/control.h) and the history of switch-overs (standby/switchovers.h). No method blocks.
 //
-// The member remembers both nodes, and creates them again if they disappear. A volatile group thus
-// keeps them through a reset, provided that one `quorate run` keeps running.
+// The library carries both nodes through a volatile group's reset (keep_state_on_reset), but only
+// from the survivors that take part in the founding. A member that joins later restores the orders
+// and the history that the new registry lacks.
 #pragma once
 
 #include <deque>
@@ -45,8 +46,10 @@ private:
     struct KnownNode {
         const char* path;
         std::string data = {};  ///< kept if the node disappears
+        std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
+        bool is_outdated = false;  ///< true if the registry lacks `data`, which must be restored
     };
     struct Activation {
         standby::Switchover entry;
@@ -66,7 +69,6 @@ private:
     KnownNode history_node_{standby::switchovers_path};
     standby::Control control_;
     standby::Switchovers history_;
-    bool history_is_incomplete_ = false;  ///< the stored node lacks older entries of `history_`
     std::optional<std::uint64_t> withdrawn_revision_;
     bool awaits_orders_;
     std::optional<Duration> has_leader_since_;

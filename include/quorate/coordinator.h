@@ -63,6 +63,7 @@ struct CoordinatorOptions {
     Duration component_timeout = MemberOptions{}.component_timeout;
     bool keeps_lease = MemberOptions{}.keeps_lease;
     bool drop_stale_leader_messages = MemberOptions{}.drop_stale_leader_messages;
+    bool keep_state_on_reset = MemberOptions{}.keep_state_on_reset;
 
     /// The same, as join_group() takes it.
     MemberOptions member() const;

@@ -103,7 +103,14 @@ struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t 
 struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct Evicted { IncarnationId incarnation; };
-struct GroupReset { IncarnationId previous; MemberId id; };
+/// This member has abandoned the incarnation `previous`, and has a new `id`.
+struct GroupReset {
+    IncarnationId previous;
+    MemberId id;
+    /// True if this member offers its registry and state machines to the next incarnation, which starts from the most
+    /// up-to-date offer. Recent writes may be missing there, even acknowledged ones. If false, any write may be missing.
+    bool carries_state = false;
+};
 struct StateRestored { std::uint64_t index = 0; std::vector<MemberInfo> members; };
 /// How many seats the group has for its quorum, and how many of them living members hold, as this member sees
 /// it. Told whenever one of the numbers changes while this member is in. A newcomer gets its seat some time

@@ -83,8 +83,9 @@ struct GroupSpec {
     std::uint32_t max_voters = 7;  ///< seats: the most Raft voters, 1 to 15, odd
     Kind kind = Kind::coordinated;
     Timing timing = {};
-    /// How long a volatile group stays in an incarnation without a quorum; at least election_max.
-    /// Nothing: never gives up.
+    /// How long the survivors of a volatile group wait for silent voters before they may found a new incarnation with
+    /// restarted members; at least election_max. Time alone never resets a group. With nullopt, the survivors wait
+    /// until the restarted members are a majority by themselves.
     std::optional<Duration> refound_after = std::chrono::seconds(10);
     /// Members keep what the group has agreed on in their data directories (MemberOptions::data_dir;
     /// observers need none), so all of them may end and start again. Such a group gives its incarnation
@@ -186,6 +187,10 @@ struct MemberOptions {
     /// send(), send_to_member(), publish() and ask(), but neither answers nor ordered messages. Each dropped message
     /// counts as DropCause::stale_leader, and causes no MessagesLost. Set it on the receivers.
     bool drop_stale_leader_messages = false;
+    /// Carries the registry and the state machines of a volatile group into its next incarnation even if a majority of
+    /// the voters is known to have crashed. Recent writes may be missing (GroupReset::carries_state). Set it on every
+    /// full member. It has no effect in a durable group, or if the others found without reaching this member.
+    bool keep_state_on_reset = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

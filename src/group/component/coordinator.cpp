@@ -98,7 +98,8 @@ MemberOptions CoordinatorOptions::member() const {
             .autoreply = autoreply,
             .component_timeout = component_timeout,
             .keeps_lease = keeps_lease,
-            .drop_stale_leader_messages = drop_stale_leader_messages};
+            .drop_stale_leader_messages = drop_stale_leader_messages,
+            .keep_state_on_reset = keep_state_on_reset};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

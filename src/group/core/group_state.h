@@ -46,6 +46,9 @@ struct GroupState {
     /// The registry that this member saved when it abandoned its incarnation, or nullopt if it
     /// saved none. It is discarded once the next incarnation commits an entry.
     std::optional<Inheritance> inheritance;
+    /// True between two incarnations if the registry is expected to survive. The component then
+    /// keeps its last registry, so that its watches report no false deletions.
+    bool shows_last_registry = false;
 
     void enter(std::unique_ptr<Raft> its_raft,
                std::unique_ptr<consensus::StateMachine> its_machine) {
@@ -56,6 +59,7 @@ struct GroupState {
     void leave() {
         raft.reset();
         machine.reset();
+        shows_last_registry = false;
     }
 
     const std::vector<MemberRecord>& roster() const {

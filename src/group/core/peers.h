@@ -52,8 +52,8 @@ struct Peer {
     /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
     /// after that.
     bool sent_farewell = false;
-    /// True if the peer left the roster voluntarily, or saved its registry for the next incarnation
-    /// when it abandoned the current one. Not set in a leaderless group.
+    /// True if the peer left the roster voluntarily, or abandoned the incarnation expecting its
+    /// registry to survive. Not set in a leaderless group.
     bool left_cleanly = false;
     /// The time when this member learned the durable peer's latest run (start number), or
     /// base::never if it has learned none.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "group/loop/loop_impl.h"
+#include "group/membership/outsiders.h"
 
 namespace quorate::group {
 
@@ -250,6 +251,11 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
         return;
     }
     const wire::Standing& theirs = reply.standing;
+    // A restarted peer may complete the founders. In a large group, leave that to the heartbeat.
+    if (inside_ && !theirs.incarnation && !ours.durable && !watch_.has_quorum() &&
+        !in_a_crowd(context_, peers_)) {
+        context_.wake_at(now());
+    }
     if (!inside_ || !theirs.incarnation || theirs.incarnation == group_.incarnation()) return;
     if (const auto why = watch_.met_other_incarnation(from.sender, *peer)) {
         give_up(*why);

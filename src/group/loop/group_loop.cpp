@@ -339,10 +339,13 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Stop if all peers have been rejecting this member's key or token, but only while this member
-    // is still alone. A member that is already in a group keeps trying, because its key may not
-    // have reached all peers yet. QuorumWatch decides when such a member abandons its incarnation.
-    if (!inside_ && group_.members_met.size() <= 1 && !context_.leaving) {
+    // Stop if all peers have been rejecting this member's key or token. A member of a group keeps
+    // trying, because its key may not have reached all peers yet. A volatile member does so until
+    // refound_after has passed.
+    const bool is_alone =
+        inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
+                : group_.members_met.size() <= 1;
+    if (is_alone && !context_.leaving) {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }
     links_.on_heartbeat();

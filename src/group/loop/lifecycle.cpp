@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "group/loop/loop_impl.h"
+#include "group/membership/inheritance.h"
 #include "group/membership/joining.h"
 
 namespace quorate::group {
@@ -188,7 +189,13 @@ void GroupLoop::Impl::report_joined() {
 /// granted: it supports no leader of another incarnation until they have expired.
 void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
-    context_.log_info("resetting the group (abandoning its incarnation): " + why);
+    const bool carries_state = group_.inheritance.has_value();
+    const bool survives = carries_state || (!context_.options.spec.durable &&
+                                            state_survives(context_, group_, peers_));
+    context_.log_info(
+        "resetting the group (abandoning its incarnation): " + why +
+        (carries_state ? "; the state is carried over, but recent writes may be missing" : ""));
+    if (watch_.has_had_founders_for(context_.timing().election_max)) founding_.skip_wait();
     const IncarnationId previous = group_.incarnation();
     promises_.back(previous, promised_until());
     withdraw_leases();
@@ -197,7 +204,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
-        sender_.send_to(id, farewell_to(id, group_.inheritance.has_value()));
+        sender_.send_to(id, farewell_to(id, survives));
     }
     watch_.report_leader_lost();
     observation_.elections().left(now());
@@ -218,6 +225,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
     leave_incarnation();
+    group_.shows_last_registry = survives;
     reset_identity();
     joining_.stop();
     founding_.restart_wait();
@@ -225,7 +233,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // Peers may also have taken new ids, so send a Hello to every endpoint.
     peers_.greet_all_again(now());
     context_.status_changed();
-    context_.outbox.post(GroupReset{previous, context_.self});
+    context_.outbox.post(GroupReset{previous, context_.self, carries_state});
 }
 
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.

@@ -66,12 +66,11 @@ void Founding::begin_if_possible() {
         return id < context_.self && peers_.find(id)->intro.role != Role::witness;
     });
     Nanos ready_at = majority_seen_at_;
-    if (!all) {
-        ready_at = std::max(ready_at + context_.timing().election_max,
-                            when_over(promises_.withhold_until()));
-    }
-    if (may_have_kept_lease()) ready_at = std::max(ready_at, when_over(promises_.withhold_until()));
-    if (smaller > 0) ready_at += delay_;
+    const bool waits = context_.now() >= skips_wait_until_;
+    if (!all && waits) ready_at += context_.timing().election_max;
+    if (!all || may_have_kept_lease())
+        ready_at = std::max(ready_at, when_over(promises_.withhold_until()));
+    if (smaller > 0 && waits) ready_at += delay_;
     ready_at = std::max({ready_at, retry_at_, when_over(promises_.until())});
     // If many members propose at once, none gets a majority. So stagger them by id: the 4 smallest
     // go first, then the next 4, then 8, 16 and so on.

@@ -48,6 +48,9 @@ public:
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
     void may_try_at_once() { retry_at_ = base::long_ago; }
+    /// Lets this member propose without waiting for further members, if it can do so within
+    /// election_max. Call it if the member has already waited in its previous incarnation.
+    void skip_wait() { skips_wait_until_ = context_.now() + context_.timing().election_max; }
 
     /// Replies to another member's proposal. Returns true if this member accepted it.
     bool proposed(const wire::Header& from, const wire::FoundingProposal& proposal);
@@ -92,6 +95,7 @@ private:
     /// The extra wait before proposing if a full member with a smaller id could propose instead.
     Nanos delay_{};
     Nanos retry_at_ = base::long_ago;
+    Nanos skips_wait_until_ = base::long_ago;
 };
 
 }  // namespace quorate::group

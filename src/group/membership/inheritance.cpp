@@ -9,34 +9,40 @@
 
 namespace quorate::group {
 
-namespace {
-
-/// Returns whether some voters left cleanly, and a quorum would be possible had they stayed.
-bool misses_leavers(const raft::Configuration& configuration, const Peers& peers) {
-    const auto has_left = [&](MemberId id) {
-        const Peer* peer = peers.find(id);
-        return peer != nullptr && peer->left_cleanly;
-    };
-    const bool any =
-        std::any_of(configuration.voters.begin(), configuration.voters.end(), has_left) ||
-        std::any_of(configuration.outgoing.begin(), configuration.outgoing.end(), has_left);
-    return any && raft::is_quorum(configuration,
-                                  [&](MemberId id) { return has_left(id) || !peers.is_dead(id); });
+bool holds_state(const GroupState& group) {
+    const consensus::StateMachine& machine = *group.machine;
+    if (machine.registry_changed_at() != 0 || !machine.user_machines().all().empty()) return true;
+    // The leader may have acknowledged the first write without notifying this member of the commit.
+    const raft::Log& log = group.raft->log();
+    const raft::Index first = std::max(group.raft->handed_out() + 1, log.first_index());
+    for (raft::Index index = first; index <= log.last_index(); ++index) {
+        if (log.at(index).kind == raft::EntryKind::application) return true;
+    }
+    return false;
 }
 
-}  // namespace
+bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
+    const auto has_not_crashed = [&](MemberId id) {
+        const Peer* peer = peers.find(id);
+        return peer == nullptr || !peer->dead || peer->left_cleanly;
+    };
+    // Once a peer carries its registry over, a more recent one must compete with it.
+    const auto carries_over = [&](const auto& each) {
+        const wire::Standing& theirs = each.second.standing;
+        return theirs.inheritance && !theirs.incarnation && answers(context, peers, each.second);
+    };
+    return context.options.member.keep_state_on_reset ||
+           raft::is_quorum(group.raft->configuration(), has_not_crashed) ||
+           std::ranges::any_of(peers.all(), carries_over);
+}
 
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
                                              const Peers& peers) {
-    const GroupSpec& spec = context.options.spec;
     const bool founds = context.options.member.role == Role::member && !context.leaving;
-    if (!founds || spec.durable || !spec.refound_after) return std::nullopt;
+    if (!founds || context.options.spec.durable) return std::nullopt;
     if (group.inheritance) return group.inheritance->as_of;
-    if (!group.raft) return std::nullopt;
-    if (group.machine->registry_changed_at() == 0 && group.machine->user_machines().all().empty()) {
+    if (!group.raft || !holds_state(group) || !state_survives(context, group, peers))
         return std::nullopt;
-    }
-    if (!misses_leavers(group.raft->configuration(), peers)) return std::nullopt;
     const raft::Log& log = group.raft->log();
     return wire::LogEnd{group.epoch(), log.last_term(), log.last_index()};
 }
@@ -65,18 +71,6 @@ bool has_better_claim(const Context& context, const GroupState& group, MemberId 
     if (!theirs || !group.inheritance) return theirs.has_value();
     const wire::LogEnd& ours = group.inheritance->as_of;
     return *theirs == ours ? id < context.self : ours < *theirs;
-}
-
-std::size_t count_founders(const Context& context, const Peers& peers) {
-    const auto& all = peers.all();
-    return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
-        const Peer& peer = each.second;
-        // Count a peer even if its group size differs. If a resize was in progress, the members
-        // converge on one size only after they have abandoned the incarnation (sizes.h).
-        return answers(context, peers, peer) && peer.same_but_size &&
-               peer.intro.role != Role::observer &&
-               (!peer.standing.incarnation || peer.standing.inheritance);
-    }));
 }
 
 }  // namespace quorate::group

@@ -1,11 +1,9 @@
-// Preserves a volatile group's registry across clean leaves (docs/internals/protocol.md,
+// Carries a volatile group's registry over to its next incarnation (docs/internals/protocol.md,
 // Inheritance). User state machines are treated as part of the registry.
 //
-// If clean leaves cost the group its quorum, each remaining full member whose registry was ever
-// changed becomes an "heir", unless refound_after is disabled. An heir stays in the incarnation,
-// where the registry remains readable, until enough members are available to found the next
-// incarnation. The heir with the most up-to-date log founds that incarnation, and puts the registry
-// in the initial snapshot.
+// A full member without a quorum offers its registry, and is then called an "heir". The heir with
+// the most up-to-date log founds the next incarnation, and puts the registry in the initial
+// snapshot. QuorumWatch decides whether and when there is a next incarnation.
 #pragma once
 
 #include <optional>
@@ -15,6 +13,15 @@
 #include "group/core/peers.h"
 
 namespace quorate::group {
+
+/// Returns whether the registry was ever changed, or may be changed by an unapplied entry. This
+/// member must be in an incarnation.
+bool holds_state(const GroupState& group);
+
+/// Returns whether the next incarnation should start from this one's registry. That is false only
+/// if crashes have made a quorum impossible, and no member asks to keep the registry regardless.
+/// This member must be in an incarnation.
+bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
 
 /// Returns the epoch, last term and last index of the log whose registry this member would carry
 /// over to the next incarnation. Heirs compare these to find the most recent registry. Returns
@@ -32,10 +39,5 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
 /// an incarnation.
 bool has_better_claim(const Context& context, const GroupState& group, MemberId id,
                       const Peer& peer);
-
-/// Returns the number of peers that could found the next incarnation with this member. A peer
-/// counts if it is in no incarnation or is also an heir. It must also have replied recently, have
-/// the same spec apart from the size, and not be an observer.
-std::size_t count_founders(const Context& context, const Peers& peers);
 
 }  // namespace quorate::group

@@ -72,6 +72,9 @@ Nanos Introductions::greeting_interval(const HelloTarget& greeting) const {
     if (context_.is_leaderless() && greeting.answered) {
         return std::clamp(4 * beat, resting_interval, 4 * resting_interval);
     }
+    // QuorumWatch needs replies that stay valid without a gap (fresh_for()).
+    if (group_.raft && !context_.options.spec.durable && !watch_.is_led())
+        return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     if (greeting.answered) return beat;
     const Nanos longest = 4 * context_.timing().heartbeat;

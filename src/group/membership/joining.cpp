@@ -62,7 +62,8 @@ const Peer* Joining::find_best() const {
 void Joining::take_another_id() {
     context_.take_another_id();
     promises_.forget_founding();
-    context_.outbox.post(GroupReset{target_->incarnation, context_.self});
+    context_.outbox.post(
+        GroupReset{target_->incarnation, context_.self, group_.inheritance.has_value()});
 }
 
 void Joining::ask(IncarnationId incarnation, const std::string& endpoint) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "group/membership/founders.h"
 #include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
 #include "raft/quorum.h"
@@ -138,25 +139,59 @@ std::optional<std::string> QuorumWatch::check_quorum() {
         context_.log_info(seen_.has_quorum ? "quorum regained" : "quorum lost");
     }
     report_quorum();
-    std::optional<std::string> why = reason_to_abandon();
-    if (seen_.has_quorum || !carry_over_claim(context_, group_, peers_)) return why;
-    // This member has a registry to carry over, so it stays until a new incarnation can be founded.
-    // If it has a reason to abandon this one (`why`), it counts itself among the founders. Without
-    // such a reason the quorum may still return, so it stays until the peers alone are enough for a
-    // founding. It must leave then, because those peers wait for its registry before they found.
-    const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
-    if (count_founders(context_, peers_) < others_needed) return std::nullopt;
-    return "the quorum was lost because voters left, and enough members are now available to found "
-           "the group again with the same registry";
+    if (context_.leaving || (seen_.has_quorum && is_led())) {
+        seen_.founders_since = base::never;
+        return std::nullopt;
+    }
+    if (context_.options.spec.durable) return can_be_replaced() ? why_overdue() : std::nullopt;
+    greet_members();
+    return reason_to_refound();
 }
 
-std::optional<std::string> QuorumWatch::reason_to_abandon() const {
+/// Keeps sending Hellos to all members, however long they are silent. The replies reveal restarted
+/// members and other incarnations, and revive members that were wrongly declared dead.
+void QuorumWatch::greet_members() {
+    for (const auto& [id, peer] : peers_.all()) {
+        if (!group_.counts(id)) continue;
+        const std::string& endpoint = sender_.endpoint_of(id);
+        if (!endpoint.empty()) peers_.greet(endpoint, context_.now());
+    }
+}
+
+/// Returns why this volatile member must abandon its incarnation now, or nullopt if it stays.
+std::optional<std::string> QuorumWatch::reason_to_refound() {
+    const Nanos now = context_.now();
+    const Founders founders = find_founders(context_, group_, peers_);
+    if (founders.include_quorum) seen_.quorum_at = now;
+    seen_.founders_since = founders.suffice ? std::min(seen_.founders_since, now) : base::never;
+    // These peers would already have founded, but they wait for this member's registry.
+    if (founders.outsiders_suffice && !seen_.has_quorum && !founders.include_quorum &&
+        carry_over_claim(context_, group_, peers_)) {
+        return "a majority of the members has restarted";
+    }
+    std::optional<std::string> why = why_overdue();
+    if (!why) return std::nullopt;
+    if (!is_possible()) {
+        // A firewall can fake the deaths, so wait unless there is no state to lose. A witness
+        // cannot know that.
+        const bool is_empty = context_.options.member.role != Role::witness && !holds_state(group_);
+        return founders.suffice || is_empty ? why : std::nullopt;
+    }
+    // Links do not all return at the same instant, so allow time for further voters to reply. A
+    // quorum that is already connected gets the time for several elections.
+    const Nanos election = 2 * context_.timing().election_max;
+    Nanos grace = founders.are_all ? Nanos{} : election;
+    if (seen_.has_quorum)
+        grace = std::max<Nanos>(2 * election, *context_.options.spec.refound_after / 2);
+    return has_had_founders_for(grace) ? why : std::nullopt;
+}
+
+std::optional<std::string> QuorumWatch::why_overdue() const {
     const auto& refound_after = context_.options.spec.refound_after;
-    if (context_.leaving || !refound_after) return std::nullopt;
-    if (context_.options.spec.durable && !can_be_replaced()) return std::nullopt;
+    if (!refound_after) return std::nullopt;
     if (seen_.has_quorum) {
-        // Abandon even with a quorum if no leader emerges. An election can be impossible: the last
-        // leader may have committed entries that only a witness holds, and a witness never leads.
+        // An election can be impossible even with a quorum: the last leader may have committed
+        // entries that only a witness holds, and a witness never leads.
         if (seen_.leader_heard_at + *refound_after > context_.now()) return std::nullopt;
         return "no leader for " + in_ms(*refound_after) + " despite a quorum";
     }
@@ -250,7 +285,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     // leave the other incarnation without a quorum.
     const bool keeps = context_.options.spec.durable && context_.run > 0;
     if (keeps && was_used(group_.raft->commit_index())) return std::nullopt;
-    if (seen_.has_quorum && !(split && theirs_is_older)) return std::nullopt;
+    const bool is_stuck = !keeps && !is_led() && why_overdue();
+    if (seen_.has_quorum && !is_stuck && !(split && theirs_is_older)) return std::nullopt;
     return "another incarnation (" + theirs.incarnation.hex().substr(0, 8) +
            ") has a leader and a quorum";
 }

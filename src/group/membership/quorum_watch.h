@@ -38,7 +38,10 @@ public:
     void left();
     /// Restarts the leader timeout after this member stalled, because the leader may still be
     /// alive.
-    void on_local_stall() { seen_.leader_heard_at = context_.now(); }
+    void on_local_stall() {
+        seen_.leader_heard_at = context_.now();
+        seen_.founders_since = base::never;
+    }
 
     // ---- the leader ----
     /// Returns true on the first call after this member became the leader.
@@ -69,6 +72,14 @@ public:
     /// Reevaluates the quorum and notifies the component of a change. Returns the reason if the
     /// incarnation must be abandoned, otherwise nullopt.
     std::optional<std::string> check_quorum();
+    /// Returns why this member no longer expects a leader in its incarnation, or nullopt if it
+    /// does.
+    std::optional<std::string> why_overdue() const;
+    /// Returns whether enough members for a founding have been available throughout the last
+    /// `time`.
+    bool has_had_founders_for(Nanos time) const {
+        return seen_.founders_since <= context_.now() - time;
+    }
     /// Posts QuorumLost or QuorumRegained if this member has joined and has_quorum() changed since
     /// the last such event. The two events strictly alternate, even across evictions and
     /// incarnations.
@@ -84,7 +95,8 @@ public:
 
 private:
     bool hears_quorum() const;
-    std::optional<std::string> reason_to_abandon() const;
+    void greet_members();
+    std::optional<std::string> reason_to_refound();
     bool can_be_replaced() const;
     std::uint32_t alive_count() const;
     bool has_coexisted_with(const wire::Standing& theirs);
@@ -103,7 +115,8 @@ private:
         Nanos leader_heard_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;
-        Nanos quorum_at{};  ///< The last time that this member had a quorum.
+        Nanos quorum_at{};  ///< The last time that this member had or reached a quorum.
+        Nanos founders_since = base::never;  ///< The time since which Founders::suffice has held.
     } seen_;
     bool reported_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
     std::set<IncarnationId> reported_splits_;

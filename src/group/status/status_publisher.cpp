@@ -89,11 +89,11 @@ void StatusPublisher::publish() {
     if (lease != lease_) show_lease(lease);
 }
 
-/// Publishes the registry's tree, or an empty tree if this member is in no incarnation. A rejoining
+/// Publishes the registry's tree, or an empty tree if this member has discarded it. A rejoining
 /// member replays old entries and publishes nothing meanwhile, because the component may already
 /// have read a newer tree.
 void StatusPublisher::show_registry() {
-    if (group_.machine && !context_.joined) return;
+    if (group_.machine ? !context_.joined : group_.shows_last_registry) return;
     const registry::Tree& tree = group_.machine ? group_.machine->registry().tree() : empty_tree_;
     if (!(tree == registry_)) mailbox_.publish_registry(registry_ = tree);
 }

@@ -1,0 +1,55 @@
+#include "group/membership/founders.h"
+
+#include <algorithm>
+
+#include "group/membership/outsiders.h"
+#include "raft/quorum.h"
+
+namespace quorate::group {
+
+namespace {
+
+struct FounderCount {
+    std::size_t members = 0;
+    std::size_t witnesses = 0;
+
+    void add(Role role) { ++(role == Role::witness ? witnesses : members); }
+    /// Returns the size of the initial roster, at most half of which may be witnesses.
+    std::size_t usable() const { return members + std::min(witnesses, members); }
+};
+
+}  // namespace
+
+Founders find_founders(const Context& context, const GroupState& group, const Peers& peers) {
+    const GroupSpec& spec = context.options.spec;
+    const raft::Configuration& configuration = group.raft->configuration();
+    if (context.options.member.role == Role::observer) return {};
+    FounderCount all;
+    FounderCount outsiders;
+    all.add(context.options.member.role);
+    bool has_evidence = false;
+    for (const auto& [id, peer] : peers.all()) {
+        has_evidence |= peer.dead && configuration.is_voter(id);
+        // Count a peer even if its group size differs. If a resize was in progress, the members
+        // converge on one size only after they have abandoned the incarnation (sizes.h).
+        if (!may_found(context, peers, peer, peer.size)) continue;
+        const wire::Standing& theirs = peer.standing;
+        const bool is_here = theirs.incarnation == group.incarnation();
+        if (theirs.quorum && (theirs.leader || !is_here)) continue;
+        all.add(peer.intro.role);
+        if (!theirs.incarnation) outsiders.add(peer.intro.role);
+        // If there is a seat for every member, a peer without one has only just started.
+        has_evidence |= !is_here || (spec.size <= spec.max_voters && !configuration.is_voter(id));
+    }
+    const auto is_reachable = [&](MemberId id) {
+        const Peer* peer = peers.find(id);
+        return id == context.self || (peer != nullptr && answers(context, peers, *peer) &&
+                                      peer->standing.incarnation == group.incarnation());
+    };
+    return {.suffice = has_evidence && all.usable() >= spec.founders(),
+            .are_all = all.usable() >= spec.size,
+            .outsiders_suffice = outsiders.usable() >= spec.founders(),
+            .include_quorum = raft::is_quorum(configuration, is_reachable)};
+}
+
+}  // namespace quorate::group

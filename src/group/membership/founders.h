@@ -1,0 +1,25 @@
+// Determines whether a volatile member without a leader could found a new incarnation with the
+// peers that reply to its Hellos (docs/internals/protocol.md, Lost quorum).
+#pragma once
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/core/peers.h"
+
+namespace quorate::group {
+
+struct Founders {
+    /// True if this member and its leaderless peers are enough for a founding, and there is
+    /// evidence that a process has ended or started. Silence alone never makes it true.
+    bool suffice = false;
+    bool are_all = false;  ///< True if they make up the whole group, so that no voter can return.
+    /// True if the peers in no incarnation could found one without this member.
+    bool outsiders_suffice = false;
+    /// True if they include a quorum of this incarnation, which may therefore elect a leader.
+    bool include_quorum = false;
+};
+
+/// Evaluates the peers' latest replies. This member must be in an incarnation.
+Founders find_founders(const Context& context, const GroupState& group, const Peers& peers);
+
+}  // namespace quorate::group
