@@ -54,7 +54,7 @@ endfunction()
 set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")
 
 add_subdirectory(unit)
-set(rooms house compatibility scenarios sim kit api exploration integration blackbox run page examples tutorial fuzz install zookeeper python)
+set(rooms house compatibility scenarios sim model kit api exploration integration blackbox run page examples tutorial fuzz install zookeeper python)
 if(QUORATE_ARCHITECTURE)
   set(rooms sim arm)  # the others start programs, and know of no emulator
 endif()
