@@ -323,6 +323,12 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto why = watch_.check_quorum()) {
             group_.inheritance = inherit(context_, group_, peers_);
             give_up(*why);
+        } else if (!watch_.has_quorum() && !context_.options.spec.durable && watch_.why_overdue() &&
+                   majority_has_crashed(group_, peers_)) {
+            // The reset waits for restarted members, but the survivor must not act alone meanwhile.
+            armed_actions_.disarm_all(
+                "a majority of the voters crashed after the action was agreed");
+            armed_actions_.release_outcomes();
         }
         if (watch_.has_quorum() && group_.leader()) detection_.reconsider();
     }

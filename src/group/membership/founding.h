@@ -49,7 +49,8 @@ public:
     void reset();
     void may_try_at_once() { retry_at_ = base::long_ago; }
     /// Lets this member propose without waiting for further members, if it can do so within
-    /// election_max. Call it if the member has already waited in its previous incarnation.
+    /// election_max. Call it if the member has already waited in its previous incarnation. Leases
+    /// stay safe, because a peer in its startup wait still does not count (choose_roster()).
     void skip_wait() { skips_wait_until_ = context_.now() + context_.timing().election_max; }
 
     /// Replies to another member's proposal. Returns true if this member accepted it.

@@ -9,6 +9,13 @@
 
 namespace quorate::group {
 
+namespace {
+wire::LogEnd log_end_of(const GroupState& group) {
+    const raft::Log& log = group.raft->log();
+    return {group.epoch(), log.last_term(), log.last_index()};
+}
+}  // namespace
+
 bool holds_state(const GroupState& group) {
     const consensus::StateMachine& machine = *group.machine;
     if (machine.registry_changed_at() != 0 || !machine.user_machines().all().empty()) return true;
@@ -21,19 +28,24 @@ bool holds_state(const GroupState& group) {
     return false;
 }
 
-bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
-    const auto has_not_crashed = [&](MemberId id) {
+bool majority_has_crashed(const GroupState& group, const Peers& peers) {
+    return !raft::is_quorum(group.raft->configuration(), [&](MemberId id) {
         const Peer* peer = peers.find(id);
         return peer == nullptr || !peer->dead || peer->left_cleanly;
-    };
-    // Once a peer carries its registry over, a more recent one must compete with it.
-    const auto carries_over = [&](const auto& each) {
+    });
+}
+
+bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
+    // If a peer offers its registry, a more recent one must compete with it. Of the peers that are
+    // still in an incarnation, only older offers count, so that two cannot sustain each other.
+    const auto offers = [&](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
-        return theirs.inheritance && !theirs.incarnation && answers(context, peers, each.second);
+        return theirs.inheritance &&
+               (!theirs.incarnation || *theirs.inheritance < log_end_of(group)) &&
+               answers(context, peers, each.second);
     };
-    return context.options.member.keep_state_on_reset ||
-           raft::is_quorum(group.raft->configuration(), has_not_crashed) ||
-           std::ranges::any_of(peers.all(), carries_over);
+    return context.options.member.keep_state_on_reset || !majority_has_crashed(group, peers) ||
+           std::ranges::any_of(peers.all(), offers);
 }
 
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
@@ -43,8 +55,7 @@ std::optional<wire::LogEnd> carry_over_claim(const Context& context, const Group
     if (group.inheritance) return group.inheritance->as_of;
     if (!group.raft || !holds_state(group) || !state_survives(context, group, peers))
         return std::nullopt;
-    const raft::Log& log = group.raft->log();
-    return wire::LogEnd{group.epoch(), log.last_term(), log.last_index()};
+    return log_end_of(group);
 }
 
 std::optional<Inheritance> inherit(const Context& context, const GroupState& group,

@@ -18,6 +18,10 @@ namespace quorate::group {
 /// member must be in an incarnation.
 bool holds_state(const GroupState& group);
 
+/// Returns whether a quorum would be impossible even if no voter had left voluntarily. This member
+/// must be in an incarnation.
+bool majority_has_crashed(const GroupState& group, const Peers& peers);
+
 /// Returns whether the next incarnation should start from this one's registry. That is false only
 /// if crashes have made a quorum impossible, and no member asks to keep the registry regardless.
 /// This member must be in an incarnation.

@@ -11,6 +11,9 @@
 namespace quorate::group {
 
 namespace {
+/// An upper bound on the time that the transport needs to reconnect after an outage has ended.
+constexpr Nanos time_to_reconnect = std::chrono::milliseconds(1500);
+
 std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
@@ -141,6 +144,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     report_quorum();
     if (context_.leaving || (seen_.has_quorum && is_led())) {
         seen_.founders_since = base::never;
+        seen_.logged_wait = false;
         return std::nullopt;
     }
     if (context_.options.spec.durable) return can_be_replaced() ? why_overdue() : std::nullopt;
@@ -171,6 +175,11 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     }
     std::optional<std::string> why = why_overdue();
     if (!why) return std::nullopt;
+    if (!std::exchange(seen_.logged_wait, true) && !founders.suffice) {
+        context_.log_info(
+            *why +
+            ": waiting for the missing voters, or for restarted members to found the group again");
+    }
     if (!is_possible()) {
         // A firewall can fake the deaths, so wait unless there is no state to lose. A witness
         // cannot know that.
@@ -180,9 +189,10 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     // Links do not all return at the same instant, so allow time for further voters to reply. A
     // quorum that is already connected gets the time for several elections.
     const Nanos election = 2 * context_.timing().election_max;
-    Nanos grace = founders.are_all ? Nanos{} : election;
-    if (seen_.has_quorum)
-        grace = std::max<Nanos>(2 * election, *context_.options.spec.refound_after / 2);
+    const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
+    Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
+    if (founders.are_all) grace = {};
+    if (seen_.has_quorum) grace = std::max(2 * election, refound_after / 2);
     return has_had_founders_for(grace) ? why : std::nullopt;
 }
 

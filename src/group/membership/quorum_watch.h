@@ -117,6 +117,7 @@ private:
         bool has_quorum = false;
         Nanos quorum_at{};  ///< The last time that this member had or reached a quorum.
         Nanos founders_since = base::never;  ///< The time since which Founders::suffice has held.
+        bool logged_wait = false;
     } seen_;
     bool reported_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
     std::set<IncarnationId> reported_splits_;
