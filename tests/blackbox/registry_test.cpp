@@ -152,6 +152,18 @@ Json await_session(Member& member, const char* session) {
     });
 }
 
+TEST(Registry, KeepStateOnResetSurvivesACrashedMajority) {
+    GroupOfMembers group(3, {"--keep-state-on-reset"});
+    Member& last = group.follower();
+    EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
+    for (Member* other : group.others(last)) other->process.kill();
+    Member& second = group.add("second");
+    EXPECT_EQ(last.process.await_event("group_reset")["carries_state"], true);
+    EXPECT_EQ(second.ask("view /kept")["ok"], true);
+    EXPECT_EQ(await_node(second, [](const Json& node) { return node["exists"] == true; })["data"],
+              "1");
+}
+
 TEST(Registry, restores_presences_and_views_after_a_group_reset) {
     GroupOfMembers group(3, {"--refound-after-ms", "2000"});
     Member& last = group.follower();
@@ -162,11 +174,11 @@ TEST(Registry, restores_presences_and_views_after_a_group_reset) {
     for (Member* other : group.others(last)) other->process.send_signal(SIGSTOP);
     EXPECT_FALSE(await_session(last, "suspended").is_null());
     EXPECT_EQ(last.ask("get /kept")["data"], "1") << "as it was";
-    EXPECT_FALSE(await_session(last, "lost").is_null());
-    await_node(last, [](const Json& node) { return node["exists"] == false; });
     for (Member* other : group.others(last)) other->process.kill();
 
     Member& second = group.add("second");
+    EXPECT_FALSE(await_session(last, "lost").is_null());
+    await_node(last, [](const Json& node) { return node["exists"] == false; });
     EXPECT_EQ(second.ask("view /web/here")["ok"], true);
     EXPECT_FALSE(await_session(last, "connected").is_null());
     const Json here = await_node(second, [](const Json& node) { return node["exists"] == true; });

@@ -14,7 +14,7 @@ quorate_test(run_operation SOURCES planned_stop_test.cpp signals_test.cpp status
              LINK test_run own_network LABELS blackbox)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
-quorate_test(run_connections SOURCES connections_test.cpp LINK test_run quorate_hosts LABELS netns.slow)
+quorate_test(run_connections SOURCES connections_test.cpp outage_test.cpp LINK test_run quorate_hosts LABELS netns.slow)
 foreach(test run_program run_operation run_deadline run_connections)
   add_dependencies(${test} quorate_cli run_subject)
 endforeach()

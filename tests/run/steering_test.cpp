@@ -188,8 +188,9 @@ TEST_F(StandbySteering, MaintenanceAndHistorySurviveGroupReset) {
     const std::string anna = listed("anna")["endpoint"];
     member("bert").kill();
     member("third").kill();
-    ASSERT_FALSE(member("anna").await_event("group_reset").is_null());
+    ASSERT_FALSE(program_event(member("anna"), "ended").is_null());
     start_third(resets + " --seed " + anna);
+    EXPECT_EQ(member("anna").await_event("group_reset")["carries_state"], true);
     EXPECT_EQ(switchover(2), "anna>anna partition");
     start("bert", resets + " --priority 2");
     EXPECT_TRUE(becomes("bert", "maintenance"));

@@ -1,6 +1,7 @@
 #include "tests/sim/world/profile.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::sim {
 
@@ -194,6 +195,8 @@ Profile draw_profile(std::uint64_t seed) {
     if (profile.resigns) profile.member.component_timeout = profile.spec.timing.election_max;
     profile.member.keeps_lease = seed % 11 < 2;
     profile.member.drop_stale_leader_messages = seed % 31 < 8;
+    // No pinned seed has these remainders.
+    profile.member.keep_state_on_reset = seed % 43 >= 10 && seed % 43 <= 13;
     // One seed in nineteen is of machines that get other addresses.
     profile.renumbers = seed % 19 == 4;
     // One seed in four is of members that serve clients, too.
@@ -203,6 +206,28 @@ Profile draw_profile(std::uint64_t seed) {
         if (random.one_in(2)) profile.old_level = consensus::level_of_machines - 1;
         // Each chunk of an uploaded snapshot is a log entry, so tiny chunks would flood the log.
         profile.compaction.chunk_bytes = std::max<std::size_t>(profile.compaction.chunk_bytes, 500);
+    }
+    return profile;
+}
+
+bool has_outages(std::uint64_t seed) {
+    // No seed that is pinned for another bug has these remainders.
+    return seed % 37 == 2 || seed % 37 == 10 || seed % 37 == 18 || seed % 37 == 25;
+}
+
+Profile draw_outage_profile(std::uint64_t seed) {
+    Profile profile = draw_profile(seed);
+    profile.outages = true;
+    profile.resize_to = 0;
+    profile.machines = profile.spec.size + profile.observers;
+    profile.updates = profile.renumbers = false;
+    if (seed % 3 == 0 && profile.spec.size > 3) profile.spec.max_voters = 3;
+    const auto drawn = std::exchange(profile.weights, {});
+    for (const Fault fault :
+         {Fault::cut_pair, Fault::cut_one_way, Fault::isolate, Fault::split_in_two,
+          Fault::split_one_way, Fault::break_connections, Fault::storm}) {
+        const auto kind = static_cast<std::size_t>(fault);
+        profile.weights[kind] = drawn[kind] + 1;
     }
     return profile;
 }

@@ -91,6 +91,7 @@ struct Profile {
     bool observers_keep_data = true;    ///< in a durable group, where they need not
     bool lists_access = false;  ///< of nodes some have access lists, and some go after a time
     bool sets_min_yes = false;  ///< true if some polls have a minimum of yes votes
+    bool outages = false;       ///< true if only the network fails, also for long (outages.h)
     /// The group is retimed, to this one and back. Members start with that of `spec` all the same.
     std::optional<Timing> other_timing = {};
 
@@ -124,6 +125,11 @@ struct Profile {
 /// Returns whether the seed runs user state machines and a mirror, as about one seed in six does.
 bool has_user_machines(std::uint64_t seed);
 Profile draw_profile(std::uint64_t seed);
+/// Returns whether the seed has only network faults in the world `groups`, as one seed in nine
+/// does.
+bool has_outages(std::uint64_t seed);
+/// Returns draw_profile(seed) without the faults that end a process or fake its death.
+Profile draw_outage_profile(std::uint64_t seed);
 /// The same for a durable one. Who is one too many comes once there is a group (operator.h).
 Profile draw_durable_profile(std::uint64_t seed);
 /// The same for a default group: without witnesses, and without what goes wrong about leaders

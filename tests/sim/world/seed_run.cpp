@@ -7,6 +7,7 @@
 #include "tests/sim/world/faults.h"
 #include "tests/sim/world/hostile.h"
 #include "tests/sim/world/operator.h"
+#include "tests/sim/world/outages.h"
 #include "tests/sim/world/outside_clients.h"
 #include "tests/sim/world/put_back.h"
 #include "tests/sim/world/renumbering.h"
@@ -44,6 +45,7 @@ public:
           clients_(world_, seed),
           renumbering_(world_, seed),
           put_back_(world_, seed),
+          outages_(world_, seed),
           replication_(world_, seed) {
         world_.on_start = [this](Process& process) {
             workload_.begin(process);
@@ -56,6 +58,7 @@ public:
         };
         world_.on_turned = [this](Process& process) {
             workload_.turned(process);
+            outages_.turned(process);
             clients_.turned(process);
             replication_.turned(process);
         };
@@ -74,6 +77,7 @@ public:
         clients_.begin();
         renumbering_.begin();
         put_back_.begin();
+        outages_.begin();
         world_.scheduler().run_until(profile_.chaos);
         workload_.calm_down();
         replication_.calm_down();
@@ -100,6 +104,7 @@ private:
     OutsideClients clients_;
     Renumbering renumbering_;
     PutBack put_back_;
+    Outages outages_;
     Replication replication_;
 };
 
@@ -139,7 +144,8 @@ Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options
 }  // namespace
 
 Verdict run_seed(std::uint64_t seed, const RunOptions& options) {
-    return run_world<Settling>(draw_profile(seed), seed, options);
+    return run_world<Settling>(has_outages(seed) ? draw_outage_profile(seed) : draw_profile(seed),
+                               seed, options);
 }
 
 Verdict run_durable_seed(std::uint64_t seed, const RunOptions& options) {

@@ -33,18 +33,23 @@ TEST(QuorumWatch, ReportsEachLeaderChangeOnce) {
     EXPECT_EQ(here.told<LeaderLost>().size(), 1u);
 }
 
-TEST(QuorumWatch, AbandonsTheIncarnationAfterRefoundAfterWithoutAQuorum) {
+TEST(QuorumWatch, AbandonsTheIncarnationOnlyWhenItCanFoundAnother) {
     Hearer here(3);
     here.context.options.spec.refound_after = 2s;
     EXPECT_FALSE(here.watch.check_quorum()) << "an election takes a moment";
     here.pass(1s);
     EXPECT_FALSE(here.watch.check_quorum());
     EXPECT_EQ(here.told<QuorumLost>().size(), 1u);
-    here.pass(1s);
+    here.pass(1h);
+    EXPECT_FALSE(here.watch.check_quorum());
+    here.meet(7);
+    EXPECT_FALSE(here.watch.check_quorum()) << "a voter may reply a moment later";
+    here.pass(1500ms);
+    here.meet(7);
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
-TEST(QuorumWatch, AbandonsTheIncarnationAtOnceIfAMajorityIsDead) {
+TEST(QuorumWatch, AbandonsAnEmptyIncarnationAtOnceIfAMajorityIsDead) {
     Hearer here(3);
     here.context.options.spec.refound_after = 2s;
     here.mark_dead(2);

@@ -1,0 +1,98 @@
+// A standby group on three hosts keeps the operator's orders through a network outage.
+#include <array>
+
+#include "network.h"
+#include "shell.h"
+
+namespace quorate::blackbox {
+namespace {
+
+class RunOutage : public testing::Test {
+protected:
+    enum Host : std::size_t { anna, bert, third };
+
+    void SetUp() override {
+        if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
+        network.emplace(3);
+        start(third);
+        start(anna);
+        ASSERT_FALSE(program_event(*members[anna], "active").is_null());
+        start(bert);
+        ASSERT_TRUE(eventually([&] { return redundancy(bert) == "good"; }));
+    }
+    void start(Host host) {
+        constexpr std::array commands{"run --name anna --priority 2", "run --name bert",
+                                      "member --hold"};
+        members[host].emplace(
+            on(host, commands[host] +
+                         std::string(" --group test.A --size 3 --beacon off --json "
+                                     "--election-min-ms 400 --election-max-ms 500 "
+                                     "--peer-timeout-ms 2000 --refound-after-ms 500 --listen ") +
+                         endpoint(host) + " --seed " + endpoint(third) +
+                         (host == third ? "" : " -- sleep 1000")));
+    }
+    std::string endpoint(Host host) const { return "tcp://" + network->address(host) + ":5600"; }
+    Process::Program on(Host host, const std::string& command) const {
+        return shell("exec ip netns exec " + network->space(host) + " $quorate " + command);
+    }
+    std::string redundancy(Host host) const {
+        const Json status =
+            Process(on(host, "status --json --connect " + endpoint(host))).await([](const Json&) {
+                return true;
+            });
+        return status.is_object() ? status.value("/standby/redundancy"_json_pointer, "") : "";
+    }
+    void order_maintenance(const std::string& name) const {
+        Process order(on(bert, "maintenance on " + name + " --absent --connect " + endpoint(bert)));
+        EXPECT_EQ(order.await_exit(), 0) << order.errors();
+    }
+    /// Orders maintenance while anna is unplugged, and then disconnects all hosts.
+    void cut_after_an_order_that_anna_misses() {
+        network->part({{anna}, {bert, third}});
+        ASSERT_FALSE(program_event(*members[anna], "ended").is_null());
+        ASSERT_FALSE(program_event(*members[bert], "active").is_null());
+        order_maintenance("anna");
+        network->part({{anna}, {bert}, {third}});
+        ASSERT_FALSE(members[bert]->await_event("quorum_lost").is_null());
+    }
+
+    std::optional<netns::Network> network;
+    std::array<std::optional<Process>, 3> members;
+};
+
+TEST_F(RunOutage, MaintenanceHoldsIfTheAbsentMemberReconnectsFirst) {
+    cut_after_an_order_that_anna_misses();
+    EXPECT_TRUE(members[bert]->await_event("group_reset", Duration(2000)).is_null());
+    for (const Host host : {anna, bert, third}) EXPECT_EQ(redundancy(host), "down");
+    network->part({{anna, third}, {bert}});
+    ASSERT_FALSE(members[anna]->await_event("leader_elected").is_null());
+    network->heal();
+    EXPECT_FALSE(program_event(*members[bert], "active").is_null());
+    EXPECT_TRUE(program_event(*members[anna], "started", Duration(1000)).is_null());
+}
+
+TEST_F(RunOutage, MaintenanceHoldsIfAllLinksReturnAtOnce) {
+    cut_after_an_order_that_anna_misses();
+    EXPECT_TRUE(members[bert]->await_event("group_reset", Duration(2000)).is_null());
+    network->heal();
+    EXPECT_FALSE(program_event(*members[bert], "active").is_null());
+    EXPECT_TRUE(program_event(*members[anna], "started", Duration(1000)).is_null());
+}
+
+TEST_F(RunOutage, ALateSurvivorRestoresAnOrderThatTheCarriedRegistryLacks) {
+    order_maintenance("carl");
+    ASSERT_EQ(Process(on(anna, "registry create /synced --connect " + endpoint(anna))).await_exit(),
+              0);
+    cut_after_an_order_that_anna_misses();
+    members[third]->kill();
+    start(third);
+    network->part({{anna, third}, {bert}});
+    EXPECT_EQ(members[anna]->await_event("group_reset")["carries_state"], true);
+    ASSERT_FALSE(program_event(*members[anna], "active").is_null());
+    network->heal();
+    EXPECT_EQ(members[anna]->await_event("hand_over")["detail"], "maintenance");
+    EXPECT_FALSE(program_event(*members[bert], "active").is_null());
+}
+
+}  // namespace
+}  // namespace quorate::blackbox
