@@ -323,6 +323,12 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto why = watch_.check_quorum()) {
             group_.inheritance = inherit(context_, group_, peers_);
             give_up(*why);
+        } else if (!watch_.has_quorum() && !context_.options.spec.durable && watch_.why_overdue() &&
+                   majority_has_crashed(group_, peers_)) {
+            // The reset waits for restarted members, but the survivor must not act alone meanwhile.
+            armed_actions_.disarm_all(
+                "a majority of the voters crashed after the action was agreed");
+            armed_actions_.release_outcomes();
         }
         if (watch_.has_quorum() && group_.leader()) detection_.reconsider();
     }
@@ -339,10 +345,13 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Stop if all peers have been rejecting this member's key or token, but only while this member
-    // is still alone. A member that is already in a group keeps trying, because its key may not
-    // have reached all peers yet. QuorumWatch decides when such a member abandons its incarnation.
-    if (!inside_ && group_.members_met.size() <= 1 && !context_.leaving) {
+    // Stop if all peers have been rejecting this member's key or token. A member of a group keeps
+    // trying, because its key may not have reached all peers yet. A volatile member does so until
+    // refound_after has passed.
+    const bool is_alone =
+        inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
+                : group_.members_met.size() <= 1;
+    if (is_alone && !context_.leaving) {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }
     links_.on_heartbeat();
