@@ -1,5 +1,5 @@
-// What a version of the protocol has written, a line of hexadecimal digits each: every later one
-// reads it as it was meant. README.md beside this file says how such a file is made.
+// Stored samples of each protocol level, one per line in hexadecimal. Every later version must
+// decode them to the same values. README.md in this folder explains how to create a sample file.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -30,7 +30,8 @@ inline std::string from_hex(std::string_view text) {
     return bytes;
 }
 
-/// `written`: by this version, in the same order; more of them may have come behind.
+/// Returns the samples in `file`. `written` holds this version's encodings in the same order, and
+/// may have further samples at its end.
 inline std::vector<std::string> kept_bytes(const std::string& file,
                                            const std::vector<std::string>& written) {
     const std::string path = std::string(QUORATE_PROTOCOL) + '/' + file;

@@ -1,4 +1,4 @@
-// What the page makes of answers that are hard to get from real members on demand.
+// How the page presents responses that are hard to provoke from real members.
 #include <gtest/gtest.h>
 
 #include "apps/page/history.h"
@@ -39,19 +39,19 @@ Json page_of(const std::vector<StatusSample>& sightings) {
     return Present().describe("plant.A", sightings, {}, 0);
 }
 
-TEST(PagePresent, believes_a_later_term_over_a_leader_that_knows_nothing_of_it) {
+TEST(PagePresent, prefers_a_later_term_to_a_stale_leader) {
     const Json page =
         page_of({sighting_of(status_of(ada, ada, 1)), sighting_of(status_of(cleo, bob, 2))});
     EXPECT_EQ(page["leader"]["name"], "bob");
     EXPECT_EQ(page["leader"]["may_act"], nullptr) << "bob hasn't said so";
 }
 
-TEST(PagePresent, shows_a_lease_only_while_its_holder_tells_of_it) {
+TEST(PagePresent, shows_a_lease_only_while_its_holders_status_is_fresh) {
     EXPECT_EQ(page_of({sighting_of(status_of(ada, ada, 1))})["leader"]["may_act"], true);
     EXPECT_EQ(page_of({sighting_of(status_of(ada, ada, 1), 600ms)})["leader"]["may_act"], nullptr);
 }
 
-TEST(PagePresent, tells_of_a_split_before_a_full_disk) {
+TEST(PagePresent, ranks_a_split_brain_above_a_full_disk) {
     InspectedStatus apart = status_of(cleo, cleo, 1);
     apart.status.incarnation = {0, 8};
     InspectedStatus full = status_of(bob, ada, 2);
@@ -75,7 +75,7 @@ InspectedPolls action_at(std::size_t member, ActionFate fate) {
     return {"plant.A", three[member].name, three[member].id, {action}};
 }
 
-TEST(PageHistory, asks_on_until_each_has_told_and_worries_about_a_miss_for_ten_minutes) {
+TEST(PageHistory, awaits_each_members_action_result_and_warns_of_a_miss_for_ten_minutes) {
     History history;
     history.take(action_at(ada, ActionFate::armed), true);
     history.take(action_at(bob, ActionFate::armed), false);
@@ -89,7 +89,7 @@ TEST(PageHistory, asks_on_until_each_has_told_and_worries_about_a_miss_for_ten_m
     EXPECT_TRUE(history.warnings(1'601'000).empty());
 }
 
-TEST(PageHistory, leaves_no_vote_open_that_the_group_has_forgotten) {
+TEST(PageHistory, marks_an_open_vote_as_lost_when_the_group_no_longer_lists_it) {
     InspectedPolls response = action_at(ada, ActionFate::none);
     response.polls[0].subject = Subject::value;
     response.polls[0].outcome.reset();

@@ -1,4 +1,4 @@
-// Clients outside of the group: what is done for them, how often, and until when.
+// The sessions of external clients: ordering, deduplication, moves between servers, and closing.
 #include "consensus/clients.h"
 
 #include "tests/unit/consensus/group_story.h"
@@ -30,7 +30,7 @@ struct ClientStory : GroupStory {
     std::uint64_t request = 0;
 };
 
-TEST(Clients, HaveSessionsThatNoMemberHas) {
+TEST(Clients, GetSessionIdsDistinctFromThoseOfMembers) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     const ClientOpened other = group.open(1);
@@ -41,7 +41,7 @@ TEST(Clients, HaveSessionsThatNoMemberHas) {
     }
 }
 
-TEST(Clients, HaveTheirChangesDoneOnceAndInOrder) {
+TEST(Clients, HaveTheirChangesAppliedOnceAndInOrder) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     EXPECT_TRUE(group.create(client, 2, "/second").empty()) << "the first is missing";
@@ -52,7 +52,7 @@ TEST(Clients, HaveTheirChangesDoneOnceAndInOrder) {
     EXPECT_FALSE(group.has("/again"));
 }
 
-TEST(Clients, HaveATurnForWhatIsRefused) {
+TEST(Clients, UseUpASequenceNumberForARejectedChange) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     group.create(client, 1, "/a");
@@ -64,7 +64,7 @@ TEST(Clients, HaveATurnForWhatIsRefused) {
     EXPECT_NE(only<ClientChanged>(group.create(client, 3, "/b")), nullptr);
 }
 
-TEST(Clients, GoOnElsewhereWithTheirNodes) {
+TEST(Clients, KeepTheirEphemeralNodesWhenMovingToAnotherServer) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     group.create(client, 1, "/mine");
@@ -76,7 +76,7 @@ TEST(Clients, GoOnElsewhereWithTheirNodes) {
     EXPECT_TRUE(group.has("/mine"));
 }
 
-TEST(Clients, GoOnWithTheirPasswordAlone) {
+TEST(Clients, ResumeASessionOnlyWithItsPassword) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     EXPECT_EQ(group.open(2, client.session, {'x'}).session, 0u);
@@ -84,7 +84,7 @@ TEST(Clients, GoOnWithTheirPasswordAlone) {
     EXPECT_NE(only<ClientChanged>(group.create(client, 1, "/a")), nullptr);
 }
 
-TEST(Clients, EndWithTheirNodes) {
+TEST(Clients, LoseTheirEphemeralNodesWhenTheSessionCloses) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     group.create(client, 1, "/mine");
@@ -95,7 +95,7 @@ TEST(Clients, EndWithTheirNodes) {
     EXPECT_EQ(group.open(1, client.session).session, 0u);
 }
 
-TEST(Clients, AreNotEndedByALeaderThatHasntHeardOfTheirMove) {
+TEST(Clients, AreNotExpiredByALeaderThatMissedTheirMove) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     const ClientOpened moved = group.open(2, client.session);
@@ -112,7 +112,7 @@ TEST(Clients, OutliveTheMemberThatServesThem) {
     EXPECT_EQ(group.open(2, client.session).session, client.session);
 }
 
-TEST(Clients, AreAsManyAsMayBe) {
+TEST(Clients, AreRefusedAtTheSessionLimitAndSurviveASnapshot) {
     ClientStory group;
     for (std::size_t i = 0; i < Clients::most; ++i) group.open(1);
     EXPECT_TRUE(group.open(1).is_refused);

@@ -1,4 +1,4 @@
-// The short way to an ordered message's bytes, beside Cap'n Proto's.
+// Compares the fast codec for ordered messages with Cap'n Proto's.
 #include "consensus/ordered_bytes.h"
 
 #include <gtest/gtest.h>
@@ -30,14 +30,14 @@ protected:
     std::mt19937_64 random_{1};
 };
 
-TEST_F(OrderedBytes, AreThoseOfCapnProto) {
+TEST_F(OrderedBytes, MatchCapnProtosEncoding) {
     for (int i = 0; i < 1000; ++i) {
         const OrderedMessage message = draw(random_);
         ASSERT_EQ(to_bytes(message), encode_by_schema(message));
     }
 }
 
-TEST_F(OrderedBytes, ComeBackAsTheMessage) {
+TEST_F(OrderedBytes, DecodeToTheOriginalMessage) {
     for (int i = 0; i < 1000; ++i) {
         const OrderedMessage message = draw(random_);
         const Payload bytes = to_bytes(message);
@@ -48,8 +48,8 @@ TEST_F(OrderedBytes, ComeBackAsTheMessage) {
     }
 }
 
-/// Of what differs by one bit: either it is left to Cap'n Proto, or both read the same.
-TEST_F(OrderedBytes, AreNeverReadOtherwiseThanCapnProtoDoes) {
+/// After any bit flip, the fast decoder either falls back to Cap'n Proto or agrees with it.
+TEST_F(OrderedBytes, NeverDecodeDifferentlyFromCapnProto) {
     const Payload bytes = to_bytes(draw(random_));
     int left = 0;
     for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
@@ -68,7 +68,7 @@ TEST_F(OrderedBytes, AreNeverReadOtherwiseThanCapnProtoDoes) {
     EXPECT_GT(left, 4 * 64) << "pointers, the version and the kind";
 }
 
-TEST_F(OrderedBytes, OfNobodyOrNotWholeAreLeftToCapnProto) {
+TEST_F(OrderedBytes, FallBackToCapnProtoIfTruncatedOrWithoutASender) {
     OrderedMessage read;
     EXPECT_FALSE(read_ordered_bytes(to_bytes({}), read));
     for (std::size_t size = 0; size < 88; size += 8) {

@@ -1,4 +1,4 @@
-// A long payload is sent from where it lies, and the bytes on the wire stay the same.
+// A long payload is sent without being copied, and the bytes on the wire stay the same.
 #include <gtest/gtest.h>
 
 #include "tests/unit/wire/samples.h"
@@ -24,7 +24,7 @@ std::vector<Body> bodies_ending_with(const Payload& payload) {
     return bodies;
 }
 
-TEST(LongTail, IsReferredToAndGivesTheSameBytesAsACopy) {
+TEST(LongTail, IsReferencedInPlaceAndEncodesLikeACopy) {
     for (std::size_t size = 100'000; size <= 100'008; ++size) {
         const Payload payload(std::string(size - 1, 'x') + 'y');
         for (const Body& body : bodies_ending_with(payload)) {

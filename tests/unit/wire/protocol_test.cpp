@@ -19,7 +19,7 @@ void expect_frames_read_as_meant(const std::string& file, const std::vector<Body
     }
 }
 
-TEST(Protocol, FramesOfLevel1AreReadAsTheyWereMeant) {
+TEST(Protocol, FramesOfLevel1DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("1/frames.txt", all_bodies());
 }
 
@@ -27,11 +27,11 @@ TEST(Protocol, DecodesTheMessageCountInAFarewellOfLevel5) {
     expect_frames_read_as_meant("5/messages_frames.txt", {Farewell{3, true, 41}});
 }
 
-TEST(Protocol, FramesOfLevel4AreReadAsTheyWereMeant) {
+TEST(Protocol, FramesOfLevel4DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("4/frames.txt", bodies_of_level_4());
 }
 
-TEST(Protocol, FramesOfLevel5AreReadAsTheyWereMeant) {
+TEST(Protocol, FramesOfLevel5DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("5/frames.txt", bodies_of_level_5());
 }
 

@@ -1,4 +1,4 @@
-// A node that a component keeps, whatever becomes of its requests.
+// PersistentNode maintains a component's node despite failed requests and unknown outcomes.
 #include "group/component/persistent_node.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Whose member is in, and whose requests end as the test says.
+/// A component with a valid session. The test chooses the outcome of each request.
 struct NodeOwner {
     NodeOwner() {
         published.session().show(7, base::never);
@@ -32,7 +32,7 @@ struct NodeOwner {
     int asked = 0;
     int asked_again = 0;
     Completion open;
-    registry::Part last;  ///< that was asked for
+    registry::Part last;  ///< the most recently requested operation
     base::Nanos now{};
     std::vector<PartDone> told;
     const std::shared_ptr<const RegistryBackend> backend =
@@ -59,7 +59,7 @@ struct NodeOwner {
         add({.path = "/here", .lifetime = registry::Lifetime::ephemeral});
 };
 
-TEST(PersistentNode, IsAskedForAnewWhereNobodyRemembersWhyItWasRefused) {
+TEST(PersistentNode, IsRequestedAgainIfARetryReportsRolledBack) {
     NodeOwner owner;
     EXPECT_EQ(owner.asked, 0) << "in dispatch() alone";
     owner.dispatch();
@@ -73,7 +73,7 @@ TEST(PersistentNode, IsAskedForAnewWhereNobodyRemembersWhyItWasRefused) {
     EXPECT_TRUE(owner.told.empty());
 }
 
-TEST(PersistentNode, IsNotAskedForAnewWhereItCannotBe) {
+TEST(PersistentNode, IsNotRequestedAgainAfterAPermanentErrorUntilItsDataChanges) {
     NodeOwner owner;
     owner.dispatch();
     owner.end_request(ErrorCode::no_access);
@@ -93,7 +93,7 @@ RequestDone made_as(const std::string& path, std::uint64_t created_at) {
     return done;
 }
 
-TEST(PersistentNode, IsRemovedThoughNobodySaidThatItWasMade) {
+TEST(PersistentNode, IsRemovedIfDroppedWhileItsCreationIsUnconfirmed) {
     NodeOwner owner;
     owner.dispatch();
     registry::Registry made;

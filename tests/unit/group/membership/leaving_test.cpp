@@ -1,4 +1,4 @@
-// A member goes once the group has agreed that it is gone, and after 2 s in any case.
+// A member finishes leaving once its Leave command is applied, or after 2 s at the latest.
 #include "group/membership/leaving.h"
 
 #include <gtest/gtest.h>
@@ -19,14 +19,14 @@ struct Leaver : AmongOthers {
                     [this](const consensus::Command& command) { proposed.push_back(command); }};
 };
 
-TEST(Leaving, OutsideItIsOverAtOnce) {
+TEST(Leaving, FinishesImmediatelyIfTheMemberHasNotJoined) {
     Leaver here;
     here.leaving.begin(7, false);
     EXPECT_TRUE(here.leaving.on_turn());
     EXPECT_EQ(here.leaving.request(), 7u);
 }
 
-TEST(Leaving, AsksTheGroupAndWaitsUntilItHasAgreed) {
+TEST(Leaving, ProposesALeaveAndWaitsUntilItIsApplied) {
     Leaver here;
     here.enter();
     here.leaving.begin(7, false);
@@ -34,7 +34,7 @@ TEST(Leaving, AsksTheGroupAndWaitsUntilItHasAgreed) {
     EXPECT_FALSE(here.leaving.on_turn());
     ASSERT_EQ(here.proposed.size(), 1u) << "asked again after a while, not every turn";
     here.known.machine->apply(1, consensus::encode(here.proposed[0]));
-    // There is nobody to hand leadership on to: member 1 alone has a seat.
+    // No leadership transfer is needed, because member 1 is the only voter.
     EXPECT_TRUE(here.leaving.on_turn());
 }
 

@@ -1,4 +1,4 @@
-// Frames in their sender's order, what waits for others, and what counts as lost.
+// MessageOrder delivers frames in their sender's order, buffers early ones and counts losses.
 #include "group/messages/message_order.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ constexpr Nanos patience = 100ms;
 
 class AMessageOrder : public testing::Test {
 protected:
-    /// A frame with so many messages, behind `before` others.
+    /// Receives a frame of `count` messages, whose sender had already sent `before` messages.
     Place arrives(std::uint64_t before, std::size_t count, std::uint64_t sequence, Nanos now,
                   MemberId from = MemberId{1, 1}) {
         wire::Header header;
@@ -26,7 +26,7 @@ protected:
         messages.messages.resize(count);
         return order.place(header, messages, now);
     }
-    /// The numbers before the frames that were held and have their turn now.
+    /// Takes the buffered frames that are now deliverable, and returns their `before` values.
     std::string held() {
         std::string all;
         while (const auto next = order.next_held(sender)) {
@@ -39,7 +39,7 @@ protected:
     MessageOrder order{4, patience};
 };
 
-TEST_F(AMessageOrder, takes_frames_that_follow_each_other_and_each_of_them_once) {
+TEST_F(AMessageOrder, accepts_consecutive_frames_and_rejects_duplicates) {
     EXPECT_EQ(arrives(0, 3, 1, 0ms), Place::next);
     EXPECT_EQ(arrives(3, 1, 2, 0ms), Place::next);
     EXPECT_EQ(arrives(3, 1, 2, 0ms), Place::late);
@@ -48,7 +48,7 @@ TEST_F(AMessageOrder, takes_frames_that_follow_each_other_and_each_of_them_once)
     EXPECT_EQ(order.take_lost(sender), 0u);
 }
 
-TEST_F(AMessageOrder, holds_what_a_new_connection_brings_until_the_old_one_is_through) {
+TEST_F(AMessageOrder, buffers_early_frames_until_the_gap_is_filled) {
     EXPECT_EQ(arrives(0, 1, 1, 0ms), Place::next);
     EXPECT_EQ(arrives(3, 1, 4, 0ms), Place::early);
     EXPECT_EQ(arrives(4, 2, 5, 0ms), Place::early);
@@ -61,7 +61,7 @@ TEST_F(AMessageOrder, holds_what_a_new_connection_brings_until_the_old_one_is_th
     EXPECT_EQ(order.take_lost(sender), 0u);
 }
 
-TEST_F(AMessageOrder, counts_what_does_not_come_in_time_and_takes_it_no_more) {
+TEST_F(AMessageOrder, counts_a_gap_as_lost_after_the_timeout_and_rejects_its_late_frames) {
     arrives(0, 1, 1, 0ms);
     EXPECT_EQ(arrives(6, 1, 4, 0ms), Place::early);
     EXPECT_FALSE(order.give_up_waiting(patience - 1ns));
@@ -73,7 +73,7 @@ TEST_F(AMessageOrder, counts_what_does_not_come_in_time_and_takes_it_no_more) {
     EXPECT_EQ(arrives(7, 1, 5, patience), Place::next);
 }
 
-TEST_F(AMessageOrder, finds_a_loss_at_the_end_by_the_number_alone) {
+TEST_F(AMessageOrder, detects_a_trailing_loss_from_a_frame_with_only_a_count) {
     arrives(0, 1, 1, 0ms);
     EXPECT_EQ(arrives(3, 0, 3, 0ms), Place::early);
     EXPECT_EQ(order.give_up_waiting(patience), sender);
@@ -81,21 +81,21 @@ TEST_F(AMessageOrder, finds_a_loss_at_the_end_by_the_number_alone) {
     EXPECT_EQ(order.take_lost(sender), 2u);
 }
 
-TEST_F(AMessageOrder, waits_anew_where_this_member_was_stopped_itself) {
+TEST_F(AMessageOrder, restarts_the_timeout_after_a_local_stall) {
     arrives(1, 1, 2, 0ms);
     order.on_local_stall(4s);
     EXPECT_FALSE(order.give_up_waiting(4s));
     EXPECT_EQ(order.give_up_waiting(4s + patience), sender);
 }
 
-TEST_F(AMessageOrder, a_sender_that_counts_anew_is_heard_at_once) {
+TEST_F(AMessageOrder, accepts_a_sender_that_restarts_its_count) {
     arrives(0, 500, 7, 0ms);
     EXPECT_EQ(arrives(0, 1, 8, 0ms), Place::next);
     EXPECT_EQ(arrives(1, 1, 9, 0ms), Place::next);
     EXPECT_EQ(order.take_lost(sender), 0u);
 }
 
-TEST_F(AMessageOrder, a_forged_number_leaves_its_victim_unheard_for_seconds_only) {
+TEST_F(AMessageOrder, a_forged_count_blocks_the_real_sender_for_only_seconds) {
     arrives(0, 10, 1, 0ms);
     const std::uint64_t forged = std::uint64_t{1} << 63;
     EXPECT_EQ(arrives(forged, 1, forged, 0ms), Place::early);
@@ -109,7 +109,7 @@ TEST_F(AMessageOrder, a_forged_number_leaves_its_victim_unheard_for_seconds_only
     EXPECT_EQ(arrives(13, 1, 5, 4s), Place::next);
 }
 
-TEST_F(AMessageOrder, a_forged_number_is_forgotten_where_its_victim_speaks_all_the_time) {
+TEST_F(AMessageOrder, a_forged_count_expires_while_the_real_sender_keeps_sending) {
     EXPECT_EQ(arrives(1'000'000, 1, 1'000'000, 0ms), Place::early);
     std::uint64_t count = 0;
     for (Nanos now = 0ms; now < 11s; now += patience / 2) {
@@ -120,7 +120,7 @@ TEST_F(AMessageOrder, a_forged_number_is_forgotten_where_its_victim_speaks_all_t
     EXPECT_EQ(order.held_frames(), 0u);
 }
 
-TEST_F(AMessageOrder, what_is_held_is_bounded_and_what_is_not_held_counts_as_lost) {
+TEST_F(AMessageOrder, bounds_its_buffer_and_counts_the_overflow_as_lost) {
     constexpr std::uint64_t many = 5000;
     for (std::uint64_t i = 1; i <= many; ++i) EXPECT_EQ(arrives(i, 1, i, 0ms), Place::early);
     EXPECT_LT(order.held_frames(), many);
@@ -132,7 +132,7 @@ TEST_F(AMessageOrder, what_is_held_is_bounded_and_what_is_not_held_counts_as_los
     EXPECT_EQ(order.take_lost(sender), many + 1 - taken) << "the first, and those that had no room";
 }
 
-TEST_F(AMessageOrder, of_too_many_senders_one_that_was_forgotten_begins_where_it_says) {
+TEST_F(AMessageOrder, reports_no_loss_for_a_sender_evicted_from_its_full_table) {
     arrives(0, 70, 1, 0ms);
     for (std::uint64_t other = 2; other <= 5; ++other) {
         EXPECT_EQ(arrives(0, 1, 1, 1ms, {1, other}), Place::next);

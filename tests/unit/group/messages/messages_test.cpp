@@ -1,4 +1,4 @@
-// Messages beside the log: one frame a turn and receiver, and what is lost is told.
+// Unreplicated messages: one frame per receiver and loop iteration, and reports of losses.
 #include "group/messages/messages.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ struct Talker : AmongOthers {
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
 };
 
-TEST(Messages, OfOneTurnLeaveInOneFrame) {
+TEST(Messages, AreBatchedIntoOneFramePerReceiver) {
     Talker here;
     here.send(2, 1, "open");
     here.send(3, 2, "wait");
@@ -42,7 +42,7 @@ TEST(Messages, OfOneTurnLeaveInOneFrame) {
     EXPECT_EQ(here.told<RequestDone>().size(), 3u);
 }
 
-TEST(Messages, AFullLinkIsToldToWhoSends) {
+TEST(Messages, FailWithWouldBlockOnAFullLink) {
     Talker here;
     here.transport.is_full = true;
     here.send(2, 1, "open");
@@ -78,7 +78,7 @@ TEST(Messages, DoNotExpireBeforeEarlierOnesWhenThePeerTimeoutShrinks) {
     EXPECT_EQ(here.told<Message>().size(), 2u);
 }
 
-TEST(Messages, WhatIsMissingIsToldBeforeTheNext) {
+TEST(Messages, ReportALossBeforeTheNextMessage) {
     Talker here;
     here.messages.arrived(here.from(2), Talker::frame(1, 0, "one"));
     here.messages.arrived(here.from(2), Talker::frame(5, 4, "five"));

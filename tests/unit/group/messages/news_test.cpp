@@ -1,4 +1,4 @@
-// What somebody publishes is told to those who subscribed, and to nobody else.
+// Published messages are delivered only to subscribers of their topic.
 #include "group/messages/news.h"
 
 #include <gtest/gtest.h>
@@ -14,14 +14,14 @@ using Address = wire::AppMessage::Address;
 struct Reader : AmongOthers {
     Reader() : AmongOthers(3) { enter(); }
 
-    /// The error's code, if it was refused.
+    /// Returns the error code, or nullopt on success.
     std::optional<ErrorCode> subscribe(const std::string& topic, bool wanted = true) {
         news.subscribe({++request, topic, wanted});
         const auto answers = told<RequestDone>();
         if (answers.size() != 1) throw std::runtime_error("one answer for each request");
         return answers[0].error ? std::optional(answers[0].error->code) : std::nullopt;
     }
-    /// The topics that the component hears of when these bytes come.
+    /// Receives `bytes`, and returns the topics of the resulting News events.
     std::vector<std::string> hear(const std::string& bytes) {
         news.arrived(member(2), {Address::news, 0, Payload(bytes)});
         std::vector<std::string> topics;
@@ -38,7 +38,7 @@ std::string about(const std::string& topic) {
     return topic + '\0' + "12 m/s";
 }
 
-TEST(PubSub, TellsWhatBeginsWithATopicThatIsWanted) {
+TEST(PubSub, DeliversTopicsThatMatchASubscribedPrefix) {
     Reader here;
     EXPECT_EQ(here.hear(about("weather/wind")), Reader::Topics{});
     EXPECT_FALSE(here.subscribe("weather/"));
@@ -50,14 +50,14 @@ TEST(PubSub, TellsWhatBeginsWithATopicThatIsWanted) {
     EXPECT_EQ(here.hear(about("sport")), Reader::Topics{"sport"}) << "all of them";
 }
 
-TEST(PubSub, CountsWhatHasNoTopicAsGarbage) {
+TEST(PubSub, CountsAMessageWithoutATopicAsGarbage) {
     Reader here;
     EXPECT_FALSE(here.subscribe(""));
     EXPECT_EQ(here.hear("no end of a topic"), Reader::Topics{});
     EXPECT_EQ(here.context.drops.garbage, 1u);
 }
 
-TEST(PubSub, KeepsSoManyTopicsAndNoMore) {
+TEST(PubSub, LimitsTheNumberOfSubscriptions) {
     Reader here;
     for (int i = 0; i < 1024; ++i) ASSERT_FALSE(here.subscribe("topic/" + std::to_string(i)));
     EXPECT_EQ(here.subscribe("one more"), ErrorCode::too_large);

@@ -1,4 +1,4 @@
-// Questions between members: each answer finds its request, and whoever doesn't answer is told of.
+// Questions between members: an answer completes its request, and a missing answer gives an error.
 #include "group/messages/questions.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ struct Asker : AmongOthers {
         enter();
         context.joined = true;
     }
-    /// Asks 2, and returns the number of that question.
+    /// Sends a question to member 2, and returns the question's number.
     std::uint32_t ask(RequestId request, Nanos timeout = 1s) {
         io::Ask command{request, member(2), Payload("voltage?"), timeout};
         questions.ask(command);
@@ -42,7 +42,7 @@ struct Asker : AmongOthers {
     Questions questions{context, known, messages};
 };
 
-TEST(Questions, AnAnswerFindsItsRequest) {
+TEST(Questions, MatchEachAnswerToItsRequest) {
     Asker here;
     const std::uint32_t first = here.ask(7);
     const std::uint32_t second = here.ask(8);
@@ -58,7 +58,7 @@ TEST(Questions, AnAnswerFindsItsRequest) {
     EXPECT_EQ(here.context.drops.stale, 2u);
 }
 
-TEST(Questions, WhoeverDoesNotAnswerInTimeIsToldOf) {
+TEST(Questions, TimeOutWithoutAnAnswer) {
     Asker here;
     here.ask(7, 300ms);
     here.questions.on_heartbeat();
@@ -69,7 +69,7 @@ TEST(Questions, WhoeverDoesNotAnswerInTimeIsToldOf) {
     EXPECT_EQ(here.questions.next_deadline(), base::never);
 }
 
-TEST(Questions, WhoHasLeftWillNotAnswer) {
+TEST(Questions, FailWhenTheReceiverLeaves) {
     Asker here;
     here.ask(7);
     here.known.machine->apply(1, consensus::encode(consensus::Leave{member(2), Departure::lost}));
@@ -77,7 +77,7 @@ TEST(Questions, WhoHasLeftWillNotAnswer) {
     EXPECT_EQ(here.only_error(), ErrorCode::unknown_member);
 }
 
-TEST(Questions, AFullLinkIsToldAtOnceAndOnce) {
+TEST(Questions, FailImmediatelyAndOnlyOnceOnAFullLink) {
     Asker here;
     here.transport.is_full = true;
     io::Ask command{7, member(2), Payload("voltage?"), 1s};
@@ -105,7 +105,7 @@ TEST(Questions, AreAnsweredOnce) {
     EXPECT_EQ(here.only_error(), ErrorCode::too_late);
 }
 
-TEST(Questions, CanBeAnsweredByThemselves) {
+TEST(Questions, AreAnsweredAutomaticallyWithAutoreply) {
     Asker here;
     here.context.options.member.autoreply = true;
     here.arrives(2, Address::question, 41, "are you there?");
@@ -115,7 +115,7 @@ TEST(Questions, CanBeAnsweredByThemselves) {
     EXPECT_FALSE(asked[0].question) << "there is nothing left to answer";
 }
 
-TEST(Questions, GoBehindWhatWasSaidBefore) {
+TEST(Questions, AreSentAfterEarlierMessages) {
     Asker here;
     here.messages.send(member(2), Address::member, 6, Payload("open"));
     io::Ask command{7, member(2), Payload("is it open?"), 1s};

@@ -1,4 +1,4 @@
-// What each receiver was sent, and when it is told the number.
+// SentMessages counts the messages to each receiver, and decides when to send it that count.
 #include "group/messages/message_order.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 class TheSentMessages : public testing::Test {
 protected:
     void send(std::size_t count, Nanos now) { sent.add(sent.to(receiver), count, now); }
-    /// The numbers that are told up to `end`, looked at every 10 ms.
+    /// Polls every 10 ms from `from` to `end`, and returns the counts that were sent.
     std::string told(Nanos from, Nanos end) {
         std::string all;
         for (Nanos now = from; now < end; now += 10ms) {
@@ -29,7 +29,7 @@ protected:
     SentMessages sent{4, 25ms};
 };
 
-TEST_F(TheSentMessages, are_told_after_a_burst_once_more_later_and_never_again) {
+TEST_F(TheSentMessages, count_is_sent_after_a_burst_and_repeated_once) {
     send(3, 0ms);
     send(4, 20ms);
     EXPECT_EQ(told(20ms, 40ms), "") << "there may be more to come";
@@ -38,7 +38,7 @@ TEST_F(TheSentMessages, are_told_after_a_burst_once_more_later_and_never_again) 
     EXPECT_EQ(told(10s, 60s), "");
 }
 
-TEST_F(TheSentMessages, are_told_again_to_who_was_silent_since_they_were_sent) {
+TEST_F(TheSentMessages, count_is_resent_to_a_receiver_that_was_silent_since_the_last_message) {
     send(1, 0ms);
     told(0ms, 30s);
     sent.heard_again(receiver, 1s, 30s);
@@ -50,7 +50,7 @@ TEST_F(TheSentMessages, are_told_again_to_who_was_silent_since_they_were_sent) {
     EXPECT_EQ(told(40s, 60s), "") << "nothing was sent to it";
 }
 
-TEST_F(TheSentMessages, are_counted_anew_for_who_was_forgotten) {
+TEST_F(TheSentMessages, count_restarts_for_a_receiver_evicted_from_the_full_table) {
     send(5, 0ms);
     for (std::uint64_t other = 2; other <= 5; ++other) sent.add(sent.to({1, other}), 1, 1ms);
     EXPECT_EQ(sent.to(receiver).count, 0u);

@@ -1,4 +1,4 @@
-// Whose a lock is: the member's lease on its session, and what the leader makes of it.
+// The session leases that protect locks, at the member and at the leader.
 #include <gtest/gtest.h>
 
 #include "group/sessions/member_sessions.h"
@@ -25,7 +25,7 @@ struct ShowingMailbox final : io::Mailbox {
     }
 };
 
-/// Member 1, which leads, and whatever the log says next.
+/// Member 1 as the leader. The test applies commands directly to its state machine.
 struct Plant : AmongOthers {
     Plant() : AmongOthers(3) { enter(); }
 
@@ -51,7 +51,7 @@ struct Holder : Plant {
                        [this](const wire::KeepSession& ask) { asked.push_back(ask); }};
 };
 
-TEST(SessionLease, IsAskedForByWhoHasALockAlone) {
+TEST(SessionLease, IsRequestedOnlyWhileTheMemberHasALock) {
     Holder here;
     here.lease.on_turn();
     EXPECT_EQ(here.shown.session, 0u) << "the status may tell of no quorum yet";
@@ -68,7 +68,7 @@ TEST(SessionLease, IsAskedForByWhoHasALockAlone) {
     EXPECT_EQ(here.asked.size(), 2u);
 }
 
-TEST(SessionLease, CountsFromTheAsking) {
+TEST(SessionLease, IsMeasuredFromTheTimeOfTheRequest) {
     Holder here;
     here.take_lock(1);
     here.lease.on_turn();
@@ -87,7 +87,7 @@ TEST(SessionLease, CountsFromTheAsking) {
     EXPECT_EQ(here.shown.until, base::long_ago) << "its end is shown";
 }
 
-TEST(SessionLease, EndsBeforeAnybodyElseMayHaveTheLock) {
+TEST(SessionLease, EndsImmediatelyWhenWithdrawn) {
     Holder here;
     here.take_lock(1);
     here.lease.on_turn();
@@ -106,7 +106,7 @@ struct Keeper : Plant {
         context, known, post, own,
         [this](const consensus::Command& command) { proposed.push_back(command); }};
 
-    /// What that member is answered.
+    /// Requests a session lease for member `who`. Returns the response, or nullopt if none is sent.
     std::optional<wire::SessionKept> ask(std::uint64_t who, raft::Term applied) {
         meet(who);
         keeper.asked(member(who), {Nanos(7)}, applied);
@@ -116,7 +116,7 @@ struct Keeper : Plant {
     std::optional<wire::SessionKept> ask(std::uint64_t who) { return ask(who, known.term()); }
 };
 
-TEST(MemberSessionManager, ConfirmsUnderItsOwnLease) {
+TEST(MemberSessionManager, GrantsSessionLeasesOnlyWithinTheLeadersLease) {
     Keeper here;
     EXPECT_FALSE(here.ask(2)) << "somebody may hold a lock of the incarnation before this one";
     here.pass(1s);
@@ -134,12 +134,12 @@ TEST(MemberSessionManager, ConfirmsUnderItsOwnLease) {
     here.own.publish();
     here.keeper.asked(here.context.self, {here.context.time.elapsed}, here.known.term());
     EXPECT_GT(here.shown.until, here.context.time.elapsed) << "its own, at once";
-    // With a seat for itself alone, its lease ends by nothing but this.
+    // The only voter's own lease stays valid, so only this Leave can end the grants.
     here.apply(consensus::Leave{member(2), Departure::lost});
     EXPECT_FALSE(here.ask(2));
 }
 
-TEST(MemberSessionManager, EndsTheLocksOfALostMemberWhenItKnows) {
+TEST(MemberSessionManager, ReleasesTheLocksOfALostMemberAfterItsSessionLeaseExpires) {
     Keeper here;
     here.take_lock(2);
     here.keeper.on_turn();

@@ -1,4 +1,4 @@
-// What somebody outside of the group is answered.
+// A member's responses to inspection requests from outside the group.
 #include "group/status/inspections.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ struct Asked : AmongOthers {
         appender.emplace(context, known, post, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
-    /// What a stranger is answered at once, who is member of nothing.
+    /// Receives `question` from a non-member, and returns the immediate responses.
     std::vector<Sent<wire::Inspection>> ask(wire::Inspect question) {
         question.reply_to = "tcp://10.0.0.99:7";
         inspections.asked(from(99), question);
@@ -50,7 +50,7 @@ struct Asked : AmongOthers {
                             }};
 };
 
-TEST(Inspections, AnswerWithTheirNumber) {
+TEST(Inspections, EchoTheNonceOfTheRequest) {
     Asked here;
     const auto answers = here.ask({.subject = Subject::status, .nonce = 5, .reply_to = {}});
     ASSERT_EQ(answers.size(), 1u);
@@ -59,8 +59,8 @@ TEST(Inspections, AnswerWithTheirNumber) {
     EXPECT_EQ(std::get<GroupStatus>(answers[0].body.answer).term, 7u);
 }
 
-/// A flood of them takes a part of the loop's time, and no more.
-TEST(Inspections, WaitForTheirTurn) {
+/// A flood of requests may use only a bounded share of the loop's time.
+TEST(Inspections, AreRateLimited) {
     Asked here;
     std::size_t answered = 0;
     constexpr std::size_t asked = 500;
@@ -80,7 +80,7 @@ TEST(Inspections, WaitForTheirTurn) {
     EXPECT_EQ(here.inspections.next_deadline(), base::never);
 }
 
-TEST(Inspections, AreDroppedWhereTooManyWait) {
+TEST(Inspections, AreDroppedWhenTheQueueIsFull) {
     Asked here;
     std::size_t answered = 0;
     for (std::uint64_t nonce = 1; nonce <= 2000; ++nonce) {
@@ -96,7 +96,7 @@ TEST(Inspections, AreDroppedWhereTooManyWait) {
     EXPECT_GT(answered, 1000u);
 }
 
-TEST(Inspections, ReadARegistryInPiecesOfOneMoment) {
+TEST(Inspections, ReadAllRegistryPagesFromOneSnapshot) {
     Asked here;
     for (int i = 0; i < 1500; ++i) here.make("/" + std::to_string(10000 + i));
     wire::Inspect question{
@@ -105,14 +105,14 @@ TEST(Inspections, ReadARegistryInPiecesOfOneMoment) {
     EXPECT_TRUE(first.more);
     EXPECT_EQ(first.nodes.size(), wire::RegistryPage::most_nodes);
     here.make("/99999");
-    here.pass(10ms);  // its turn comes
+    here.pass(10ms);  // waits out the rate limit
     question.after = first.nodes.back().path;
     const auto rest = std::get<wire::RegistryPage>(here.ask(question).at(0).body.answer);
     EXPECT_FALSE(rest.more);
     EXPECT_EQ(first.nodes.size() + rest.nodes.size(), 1501u) << "what came meanwhile isn't in it";
 }
 
-TEST(Inspections, ShowTheDataThatAnybodyMayRead) {
+TEST(Inspections, WithholdDataThatIsNotWorldReadable) {
     Asked here;
     here.make("/a", {{"name:ann", registry::may_do_all}});
     here.make("/b", {{std::string(registry::anyone), registry::may_read}});
@@ -129,7 +129,7 @@ TEST(Inspections, ShowTheDataThatAnybodyMayRead) {
     EXPECT_EQ(page.nodes[3].data.view(), "x");
 }
 
-TEST(Inspections, ChangeTheRegistryForAsLongAsSomebodyAsks) {
+TEST(Inspections, KeepAcceptingRegistryChangesAfterThousandsOfRequests) {
     Asked here;
     const raft::Index before = here.known.raft->log().last_index();
     constexpr std::uint64_t changes = 2000;
@@ -144,7 +144,7 @@ TEST(Inspections, ChangeTheRegistryForAsLongAsSomebodyAsks) {
     EXPECT_EQ(here.known.raft->log().last_index(), before + changes);
 }
 
-TEST(Inspections, ChangeTheRegistryOnceHoweverOftenTheyAreAsked) {
+TEST(Inspections, ApplyARepeatedRegistryChangeOnce) {
     Asked here;
     const wire::Inspect question{.subject = Subject::change,
                                  .nonce = 8,

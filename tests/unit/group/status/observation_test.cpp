@@ -1,4 +1,4 @@
-// What a member shows of itself to whoever looks on.
+// The metrics and election records that a member publishes.
 #include "group/status/observation.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ struct Observed : AmongOthers {
     Observation observation{context, known, peers, post, transport, detection, watch, shown};
 };
 
-TEST(Observation, TellsOfALeaderAndItsGroup) {
+TEST(Observation, PublishesTheLeadersStateAndPeers) {
     Observed here;
     here.observation.publish_metrics();
     EXPECT_EQ(here.shown.metrics.state, State::outside);
@@ -61,7 +61,7 @@ TEST(Observation, RecordsTheElectionThatItSaw) {
     EXPECT_EQ(election.leader_name, "relay-1");
 }
 
-TEST(Observation, MeasuresRoundTripsButNoneThatWasMadeUp) {
+TEST(Observation, MeasuresRoundTripsAndIgnoresATimestampInTheFuture) {
     Observed here;
     here.enter();
     const Peer& peer = here.meet(2);

@@ -1,4 +1,4 @@
-// What a component can ask for at any moment, and in which order it is shown.
+// StatusPublisher publishes the registry, the status and the lease to the component, in that order.
 #include "group/status/status_publisher.h"
 
 #include <gtest/gtest.h>
@@ -43,7 +43,7 @@ struct ShownBoard : AmongOthers {
     StatusPublisher board{context, known, transport, watch, seats, leadership, disk, shown};
 };
 
-TEST(StatusPublisher, ShowsALeaseBehindTheStatusThatHasItsToken) {
+TEST(StatusPublisher, PublishesTheLeaseAfterTheStatusWithItsToken) {
     ShownBoard here;
     here.board.publish();
     EXPECT_EQ(here.shown.status.state, State::outside);
@@ -68,7 +68,7 @@ TEST(StatusPublisher, WithdrawsALeaseAtOnce) {
     EXPECT_EQ(here.shown.lease, base::long_ago);
 }
 
-TEST(StatusPublisher, ShowsTheRegistryWhenItHasChangedAlone) {
+TEST(StatusPublisher, PublishesTheRegistryOnlyWhenItHasChanged) {
     ShownBoard here;
     here.enter();
     here.watch.entered();
@@ -84,7 +84,7 @@ TEST(StatusPublisher, ShowsTheRegistryWhenItHasChangedAlone) {
     EXPECT_NE(here.shown.tree.find("/limit"), nullptr);
 }
 
-TEST(StatusPublisher, ShowsNoRegistryToWhoIsNotInYet) {
+TEST(StatusPublisher, PublishesNoRegistryChangeUntilTheMemberHasJoined) {
     ShownBoard here;
     here.enter();
     here.watch.entered();

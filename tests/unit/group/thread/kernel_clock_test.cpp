@@ -1,4 +1,4 @@
-// What the kernel says of its clock, and what of that is a bound on its error.
+// Deriving a bound on the clock error from the kernel's clock status.
 #include "group/thread/system_clock.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// As chrony sets it with rtcsync.
+/// Returns the status that chrony sets with rtcsync.
 KernelClock kept_clock() {
     KernelClock clock;
     clock.state = TIME_OK;
@@ -19,7 +19,7 @@ KernelClock kept_clock() {
     return clock;
 }
 
-/// `second`s after the first reading.
+/// Returns the status `second` seconds after the first reading.
 KernelClock reading(long second, long maxerror) {
     KernelClock clock = kept_clock();
     clock.read_at = 5000s + std::chrono::seconds(second);
@@ -27,11 +27,11 @@ KernelClock reading(long second, long maxerror) {
     return clock;
 }
 
-TEST(KernelClock, AnErrorThatWasWorkedOutIsABound) {
+TEST(KernelClock, UsesAMeasuredMaxerrorAsTheBound) {
     EXPECT_EQ(KeptBound().of(kept_clock()), 1234us);
 }
 
-TEST(KernelClock, AnUnsynchronisedOneHasNone) {
+TEST(KernelClock, HasNoBoundWhileUnsynchronised) {
     KeptBound kept;
     KernelClock clock = kept_clock();
     clock.told.status = STA_UNSYNC;
@@ -41,7 +41,7 @@ TEST(KernelClock, AnUnsynchronisedOneHasNone) {
     EXPECT_EQ(kept.of(clock), std::nullopt);
 }
 
-TEST(KernelClock, WhatIsStillToBeSlewedBelongsToTheError) {
+TEST(KernelClock, AddsThePendingSlewToTheBound) {
     KeptBound kept;
     KernelClock clock = kept_clock();
     clock.told.offset = -300'000;
@@ -52,8 +52,8 @@ TEST(KernelClock, WhatIsStillToBeSlewedBelongsToTheError) {
     EXPECT_EQ(kept.of(clock), 1234us + 300us + 400ms);
 }
 
-TEST(KernelClock, NothingAndWhatHasGrownFromItIsNoBound) {
-    // systemd-timesyncd, an update each 34 s; whatever estimate a former service has left.
+TEST(KernelClock, DistrustsAMaxerrorThatHasGrownFromZero) {
+    // systemd-timesyncd zeroes maxerror every 34 s. esterror may be left over from another service.
     for (const long estimate : {0, 56, 16'000'000}) {
         KeptBound kept;
         for (long second = 0; second < 100; ++second) {
@@ -64,7 +64,7 @@ TEST(KernelClock, NothingAndWhatHasGrownFromItIsNoBound) {
     }
 }
 
-TEST(KernelClock, WhereABoundIsAMultipleByChanceTheLastProofStands) {
+TEST(KernelClock, ExtrapolatesTheLastBoundIfMaxerrorMayHaveGrownFromZero) {
     // chrony on a quiet network, an update each 64 s.
     KeptBound kept;
     EXPECT_EQ(kept.of(reading(0, 812)), 812us);
@@ -74,11 +74,11 @@ TEST(KernelClock, WhereABoundIsAMultipleByChanceTheLastProofStands) {
         EXPECT_EQ(bound, 812us + second * 500us) << "at " << second;
     }
     EXPECT_EQ(kept.of(reading(128, 799)), 799us);
-    // A greater one can't have grown from 0 since.
+    // This value is too large to have grown from 0 since the last reading.
     EXPECT_EQ(kept.of(reading(192, 40'000)), 40ms);
 }
 
-TEST(KernelClock, AProofEndsWithTheServiceThatGaveIt) {
+TEST(KernelClock, DropsTheBoundWhenItsTimeServiceStops) {
     // phc2sys takes over from chrony, and sets the bound to 0 each second.
     KeptBound kept;
     EXPECT_EQ(kept.of(reading(0, 812)), 812us);
@@ -97,7 +97,7 @@ bool names(const Finding& finding, const char* what) {
     return finding.advice.find(what) != std::string::npos;
 }
 
-TEST(Doctor, NamesWhatMakesTimedActionsPossible) {
+TEST(Doctor, AdvisesHowToGetAClockForTimedActions) {
     KernelClock clock = kept_clock();
     EXPECT_EQ(examine_clock({}, clock).verdict, Verdict::ok);
     clock.told.status = STA_UNSYNC;  // chrony without rtcsync
@@ -114,7 +114,7 @@ TEST(Doctor, NamesWhatMakesTimedActionsPossible) {
     EXPECT_EQ(examine_clock({.clock_error = 1ms}, clock).verdict, Verdict::ok);
 }
 
-TEST(Doctor, WantsNoTimeServiceForClocksThatNeedNone) {
+TEST(Doctor, RequiresNoTimeServiceForTheMonotonicAndGroupClocks) {
     const KernelClock unsynchronised;
     for (const ActionClock clock : {ActionClock::monotonic, ActionClock::group}) {
         EXPECT_EQ(examine_clock({.clock = clock}, unsynchronised).verdict, Verdict::ok);

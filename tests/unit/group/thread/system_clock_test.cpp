@@ -1,4 +1,4 @@
-// The machine's clocks, beside what the kernel says of them.
+// Compares SystemClock with clock_gettime().
 #include "group/thread/system_clock.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ Nanos ask(clockid_t clock) {
     return std::chrono::seconds(time.tv_sec) + Nanos(time.tv_nsec);
 }
 
-TEST(SystemClock, ReadsTheClockThatNobodySlews) {
+TEST(SystemClock, RawTimeIsClockMonotonicRaw) {
     SystemClock clock;
     const Nanos before = ask(CLOCK_MONOTONIC_RAW);
     const Nanos raw = clock.now().raw;
@@ -33,11 +33,11 @@ TEST(SystemClock, ReadsTheClockThatNobodySlews) {
     EXPECT_GE(read_raw(), raw);
 }
 
-/// Readings of several clocks are not of one moment: between two of the one, so long may pass that
-/// a busy machine holds a thread up.
+/// The tolerance between readings of different clocks. A busy machine may preempt the thread
+/// between them.
 constexpr Nanos reading_delay = 5s;
 
-/// False where age is not the raw clock and what CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC.
+/// Returns true if `elapsed` equals the raw clock plus CLOCK_BOOTTIME minus CLOCK_MONOTONIC.
 bool counts_sleep() {
     SystemClock clock;
     const Nanos ahead = ask(CLOCK_BOOTTIME) - ask(CLOCK_MONOTONIC);
@@ -45,12 +45,12 @@ bool counts_sleep() {
     return std::chrono::abs(now.elapsed - now.raw - ahead) < reading_delay;
 }
 
-TEST(SystemClock, CountsWhatTheMachineHasSlept) {
+TEST(SystemClock, ElapsedTimeIncludesSuspension) {
     EXPECT_TRUE(counts_sleep());
 }
 
-/// What `story` returns in a process whose machine seems to have slept for an hour; `may_not` where
-/// no time namespace is permitted.
+/// Runs `story` in a time namespace that simulates an hour of suspension, and returns its result.
+/// Returns `may_not` if time namespaces are not permitted.
 int run_after_an_hour_of_sleep(const std::function<int()>& story, int may_not) {
     const auto await = [](pid_t child) {
         int status = 0;
@@ -63,18 +63,18 @@ int run_after_an_hour_of_sleep(const std::function<int()>& story, int may_not) {
     if (!(std::ofstream("/proc/self/timens_offsets") << "boottime 3600 0\n" << std::flush)) {
         _exit(may_not);
     }
-    const pid_t in_other_time = fork();  // only children are
+    const pid_t in_other_time = fork();  // only children enter the namespace
     _exit(in_other_time != 0 ? await(in_other_time) : story());
 }
 
-TEST(SystemClock, CountsAnHourOfSleep) {
+TEST(SystemClock, ElapsedTimeIncludesASimulatedHourOfSuspension) {
     constexpr int may_not = 77;
     const int outcome = run_after_an_hour_of_sleep([] { return counts_sleep() ? 0 : 1; }, may_not);
     if (outcome == may_not) GTEST_SKIP() << "no time namespace is permitted here";
     EXPECT_EQ(outcome, 0);
 }
 
-TEST(SystemClock, AgeNeverFallsWhicheverThreadReadsIt) {
+TEST(SystemClock, ElapsedTimeIsMonotonicAcrossThreads) {
     std::atomic<Nanos::rep> latest{0};
     const auto read_on = [&] {
         bool fell = false;

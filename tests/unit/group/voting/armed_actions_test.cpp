@@ -1,4 +1,4 @@
-// What a member does at an agreed moment, or why not.
+// A member runs each agreed action at its scheduled time, or reports why it did not.
 #include "group/voting/armed_actions.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ struct Acting : OneMember {
     ArmedActions armed{context, clocks, alarm, recorder};
 };
 
-TEST(ArmedActions, SetTheAlarmAndTellWhatItFound) {
+TEST(ArmedActions, SetTheAlarmAndReportTheLateness) {
     Acting here;
     here.armed.arm(here.action());
     ASSERT_TRUE(here.alarm.set_to.contains(poll(1)));
@@ -47,7 +47,7 @@ TEST(ArmedActions, SetTheAlarmAndTellWhatItFound) {
     EXPECT_EQ(here.recorder.records().at(0).lateness, 30us);
 }
 
-TEST(ArmedActions, AreMissedWhereTheMomentIsPastOrTheClockIsBad) {
+TEST(ArmedActions, AreMissedIfOverdueOrIfTheClockIsUnsynchronised) {
     Acting here;
     here.clock.error = std::nullopt;
     here.armed.arm(here.action());
@@ -60,7 +60,7 @@ TEST(ArmedActions, AreMissedWhereTheMomentIsPastOrTheClockIsBad) {
     EXPECT_EQ(here.recorder.records().at(0).fate, ActionFate::missed);
 }
 
-TEST(ArmedActions, AreMissedWhereNobodyHoldsTheirTimelineAnyMore) {
+TEST(ArmedActions, AreMissedIfTheGroupClockIsReset) {
     Acting here;
     here.context.options.member.clock = ActionClock::group;
     here.group_clock.lead(here.clock.time, 1);
@@ -72,7 +72,7 @@ TEST(ArmedActions, AreMissedWhereNobodyHoldsTheirTimelineAnyMore) {
     EXPECT_TRUE(here.mailbox.events.empty()) << "its leader holds it";
     EXPECT_TRUE(here.alarm.set_to.contains(poll(1)));
 
-    here.clock.time.elapsed += 1s;  // the machine has slept, and who leads begins anew
+    here.clock.time.elapsed += 1s;  // after a suspension, the leader starts a new timeline
     here.group_clock.lead(here.clock.time, 2);
     here.armed.follow(here.group_clock);
     const auto missed = here.told<ActionMissed>();
@@ -85,7 +85,7 @@ TEST(ArmedActions, AreMissedWhereNobodyHoldsTheirTimelineAnyMore) {
     EXPECT_TRUE(here.mailbox.events.empty()) << "it is told once";
 }
 
-TEST(ArmedActions, AreNoneOfThoseWhoHadNoVote) {
+TEST(ArmedActions, AreIgnoredByAMemberOutsideTheElectorate) {
     Acting here;
     consensus::Action action = here.action();
     action.electorate = {member(2)};
@@ -94,7 +94,7 @@ TEST(ArmedActions, AreNoneOfThoseWhoHadNoVote) {
     EXPECT_TRUE(here.mailbox.events.empty());
 }
 
-TEST(ArmedActions, AreCalledOffUnlessTheyHaveWokenUp) {
+TEST(ArmedActions, CanBeCancelledUntilTheAlarmFires) {
     Acting here;
     here.armed.arm(here.action());
     here.armed.cancel(poll(1));
@@ -102,7 +102,7 @@ TEST(ArmedActions, AreCalledOffUnlessTheyHaveWokenUp) {
     EXPECT_TRUE(here.alarm.set_to.empty());
 
     here.armed.arm(here.action());
-    here.alarm.set_to.clear();  // it has just woken up
+    here.alarm.set_to.clear();  // the alarm has just fired
     here.armed.cancel(poll(1));
     here.armed.disarm_all("the group is left");
     EXPECT_TRUE(here.mailbox.events.empty());
@@ -110,7 +110,7 @@ TEST(ArmedActions, AreCalledOffUnlessTheyHaveWokenUp) {
     EXPECT_EQ(here.told<ActionDue>().size(), 1u);
 }
 
-/// As heartbeats of a leader tell it, whose timeline had strayed by `strayed`.
+/// Delivers group time in a heartbeat from a leader whose accumulated clock error is `strayed`.
 void tell_time(Acting& here, Nanos strayed) {
     wire::Tick tick{.told = 5s, .strayed = strayed};
     tick.asked = here.context.time.raw;
@@ -119,7 +119,7 @@ void tell_time(Acting& here, Nanos strayed) {
     here.armed.follow(here.group_clock);
 }
 
-TEST(ArmedActions, ByTheGroupsClockWaitUntilAMemberThatHasStartedKnowsIt) {
+TEST(ArmedActions, WaitUntilANewlyStartedMemberKnowsGroupTime) {
     Acting here;
     here.pass(1h);
     here.group_clock.enter({}, here.context.time);
@@ -132,7 +132,7 @@ TEST(ArmedActions, ByTheGroupsClockWaitUntilAMemberThatHasStartedKnowsIt) {
     EXPECT_EQ(here.alarm.set_to[poll(1)], 10s);
 }
 
-TEST(ArmedActions, ByTheGroupsClockAreMissedWhenNobodyHoldsItsTimeline) {
+TEST(ArmedActions, AreMissedIfAHeartbeatShowsThatTheirTimelineWasLost) {
     Acting here;
     here.pass(1h);
     here.group_clock.enter({}, here.context.time);
@@ -142,7 +142,7 @@ TEST(ArmedActions, ByTheGroupsClockAreMissedWhenNobodyHoldsItsTimeline) {
     EXPECT_EQ(here.told<ActionMissed>().size(), 1u);
 }
 
-TEST(ArmedActions, ThatWaitForTheTimeCanBeCalledOff) {
+TEST(ArmedActions, CanBeCancelledWhileWaitingForGroupTime) {
     Acting here;
     here.armed.arm(here.by(ActionClock::group));
     here.armed.cancel(poll(1));
@@ -152,7 +152,7 @@ TEST(ArmedActions, ThatWaitForTheTimeCanBeCalledOff) {
     EXPECT_EQ(here.told<ActionMissed>().size(), 1u);
 }
 
-TEST(ArmedActions, ByAClockThatBeganAnewWithTheMachineAreMissed) {
+TEST(ArmedActions, OnTheMonotonicClockAreMissedAfterAReboot) {
     Acting here;
     const consensus::Action action = here.by(ActionClock::monotonic);
     here.armed.opened_before_start(poll(1));

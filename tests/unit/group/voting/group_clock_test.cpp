@@ -1,4 +1,4 @@
-// The group's own timeline: what a member holds of it, without sockets and without clocks.
+// A member's estimate of group time, tested without sockets or real clocks.
 #include "group/voting/group_clock.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 constexpr IncarnationId of_clock{9, 9};
 
-/// A member with a machine of its own: its raw clock began somewhere, and runs at its own rate.
+/// A member whose raw clock has its own origin and rate.
 struct Machine {
     explicit Machine(Nanos began, std::int64_t fast_ppm = 0)
         : id{1, static_cast<std::uint64_t>(began.count())}, start(began), ppm(fast_ppm) {
@@ -26,7 +26,7 @@ struct Machine {
         const Nanos raw = start + true_time + Nanos(true_time.count() / 1'000'000 * ppm);
         return {.monotonic = raw, .elapsed = raw + slept, .raw = raw};
     }
-    /// Group time as it reads it.
+    /// Returns this member's estimate of group time.
     Nanos reads(Nanos true_time) const { return clock.known().read(at(true_time).raw); }
     std::optional<Nanos> error(Nanos true_time) const {
         return clock.known().error_at(at(true_time));
@@ -39,7 +39,7 @@ struct Machine {
     GroupClock clock{base::raw_drift_ppm};
 };
 
-/// A heartbeat: an Append that takes `there`, and its answer, which takes `back`.
+/// Simulates a heartbeat whose Append has the delay `there`, and whose response has `back`.
 void beat(Machine& leader, Machine& follower, raft::Term term, Nanos when, Nanos there,
           Nanos back) {
     const wire::Tick tick = leader.clock.tick_for(follower.id, leader.at(when));
@@ -58,7 +58,7 @@ TEST(GroupClock, CountsFromTheFounding) {
     EXPECT_EQ(leader.error(3s), 0s);
 }
 
-TEST(GroupClock, AFollowerKnowsItToHalfARoundTripFromTheSecondAppendOn) {
+TEST(GroupClock, FollowerErrorIsHalfARoundTripAfterTheSecondAppend) {
     Machine leader(5000s);
     Machine follower(80'000s);  // hours apart
     leader.clock.lead(leader.at(0s), 1);
@@ -68,11 +68,11 @@ TEST(GroupClock, AFollowerKnowsItToHalfARoundTripFromTheSecondAppendOn) {
     const Nanos now = 1s + 51ms;
     ASSERT_TRUE(follower.error(now));
     EXPECT_GE(*follower.error(now), 100us);
-    EXPECT_LE(*follower.error(now), 155us);  // and 50 ms of drift
+    EXPECT_LE(*follower.error(now), 155us);  // includes the drift over 50 ms
     EXPECT_LE(std::chrono::abs(follower.reads(now) - leader.reads(now)), 30us);
 }
 
-TEST(GroupClock, TheTruthLiesWithinTheIntervalHoweverTheWaysDifferAndTheClocksRun) {
+TEST(GroupClock, ErrorBoundHoldsUnderAsymmetricDelaysAndDrift) {
     base::Random random(7);
     for (int run = 0; run < 200; ++run) {
         const auto rate = [&] { return static_cast<std::int64_t>(random.below(240)) - 120; };
@@ -94,7 +94,7 @@ TEST(GroupClock, TheTruthLiesWithinTheIntervalHoweverTheWaysDifferAndTheClocksRu
     }
 }
 
-TEST(GroupClock, TheTruthLiesWithinItWhereOneClockIsFastAndTheOtherSlow) {
+TEST(GroupClock, ErrorBoundHoldsUnderMaximalOppositeDrift) {
     for (const std::int64_t fast : {base::own_drift_ppm, -base::own_drift_ppm}) {
         Machine leader(5000s, fast);
         Machine follower(80'000s, -fast);
@@ -108,7 +108,7 @@ TEST(GroupClock, TheTruthLiesWithinItWhereOneClockIsFastAndTheOtherSlow) {
     }
 }
 
-TEST(GroupClock, TheBestOfTheLastRoundsCounts) {
+TEST(GroupClock, UsesTheMostPreciseRecentRoundTrip) {
     Machine leader(5000s);
     Machine follower(80'000s);
     leader.clock.lead(leader.at(0s), 1);
@@ -118,7 +118,7 @@ TEST(GroupClock, TheBestOfTheLastRoundsCounts) {
     EXPECT_LE(*follower.error(1s + 30ms), 80us);
 }
 
-TEST(GroupClock, WithoutNewsTheIntervalGrowsWithTheDrift) {
+TEST(GroupClock, ErrorGrowsWithDriftWithoutHeartbeats) {
     Machine leader(5000s);
     Machine follower(80'000s);
     leader.clock.lead(leader.at(0s), 1);
@@ -128,7 +128,7 @@ TEST(GroupClock, WithoutNewsTheIntervalGrowsWithTheDrift) {
     EXPECT_LE(*follower.error(12s) - then, 10ms + 11us);
 }
 
-TEST(GroupClock, ANewLeaderGoesOnFromItsOwnIntervalAndTellsItsError) {
+TEST(GroupClock, NewLeaderContinuesFromItsEstimateAndReportsItsError) {
     Machine former(5000s);
     Machine next(80'000s);
     Machine third(300s);
@@ -146,7 +146,7 @@ TEST(GroupClock, ANewLeaderGoesOnFromItsOwnIntervalAndTellsItsError) {
     EXPECT_GE(next.clock.known().error_accumulated_since(agreed), error);
     EXPECT_LE(next.clock.known().error_accumulated_since(agreed), error + 1us);
 
-    // Who follows goes by the former time until the new leader's is measured.
+    // A follower uses the old timeline until it has measured the new leader's clock.
     beat(next, third, 2, took_over + 1ms, 50us, 50us);
     EXPECT_EQ(third.clock.known().strayed, agreed);
     EXPECT_TRUE(third.error(took_over + 2ms));
@@ -156,7 +156,7 @@ TEST(GroupClock, ANewLeaderGoesOnFromItsOwnIntervalAndTellsItsError) {
     EXPECT_LE(std::chrono::abs(third.reads(now) - next.reads(now)), *third.error(now));
 }
 
-TEST(GroupClock, WhatALeaderThatWasNotMeasuredStrayedCountsThereAndBack) {
+TEST(GroupClock, AccumulatedErrorCoversAPreviousLeaderThatWasNeverMeasured) {
     Machine first(5000s);
     Machine second(80'000s);
     Machine third(300s);
@@ -166,7 +166,7 @@ TEST(GroupClock, WhatALeaderThatWasNotMeasuredStrayedCountsThereAndBack) {
         beat(first, third, 1, 1s + i * 10ms, 10us, 10us);
     }
     second.clock.lead(second.at(2s), 2);
-    beat(second, third, 2, 2s + 1ms, 10us, 10us);  // once: its clock is not measured yet
+    beat(second, third, 2, 2s + 1ms, 10us, 10us);  // one heartbeat is not yet a measurement
     third.clock.lead(third.at(3s), 3);
     const Nanos off = third.reads(3s) - second.reads(3s);
     EXPECT_GE(third.clock.known().error_accumulated_since(second.clock.known().strayed),
@@ -182,7 +182,7 @@ TEST(GroupClock, ASuspensionVoidsTheIntervalUntilTheNextExchange) {
     follower.slept = 10s;
     follower.start -= 10s;  // its raw clock stood still
     EXPECT_EQ(follower.error(12s), std::nullopt);
-    // The answer that the leader has is from before.
+    // The leader's latest response from this follower predates the suspension.
     beat(leader, follower, 1, 12s, 50us, 50us);
     EXPECT_EQ(follower.error(12s + 1ms), std::nullopt);
     beat(leader, follower, 1, 12s + 10ms, 50us, 50us);
@@ -190,7 +190,7 @@ TEST(GroupClock, ASuspensionVoidsTheIntervalUntilTheNextExchange) {
     EXPECT_LE(std::chrono::abs(follower.reads(12s + 11ms) - leader.reads(12s + 11ms)), 60us);
 }
 
-TEST(GroupClock, WhatAFormerRunHadAskedBeforeASuspensionSaysNothing) {
+TEST(GroupClock, IgnoresARoundTripThatBeganBeforeASuspensionAndRestart) {
     Machine leader(5000s);
     Machine follower(80'000s);
     leader.clock.lead(leader.at(0s), 1);
@@ -207,7 +207,7 @@ TEST(GroupClock, WhatAFormerRunHadAskedBeforeASuspensionSaysNothing) {
     EXPECT_LE(std::chrono::abs(again.reads(12s + 11ms) - leader.reads(12s + 11ms)), 60us);
 }
 
-TEST(GroupClock, WhereNobodyHoldsTheTimelineItIsLost) {
+TEST(GroupClock, TimelineIsLostIfTheNewLeaderHasNoValidEstimate) {
     Machine leader(5000s);
     Machine follower(80'000s);
     leader.clock.lead(leader.at(0s), 1);
@@ -217,10 +217,10 @@ TEST(GroupClock, WhereNobodyHoldsTheTimelineItIsLost) {
     follower.start -= 10s;
     follower.clock.lead(follower.at(12s), 2);
     EXPECT_GE(follower.clock.known().error_accumulated_since(agreed), GroupClock::lost);
-    EXPECT_EQ(follower.error(12s), 0s);  // for what is agreed on from now on
+    EXPECT_EQ(follower.error(12s), 0s);  // applies to actions that are agreed from now on
 }
 
-TEST(GroupClock, NonsenseChangesNothing) {
+TEST(GroupClock, IgnoresATickWithAnInvalidAccumulatedError) {
     Machine follower(80'000s);
     follower.clock.learn(1, {.told = 5s, .strayed = -1s}, follower.at(1s));
     follower.clock.learn(1, {.told = 5s, .strayed = base::never / 4}, follower.at(1s));
@@ -238,7 +238,7 @@ TEST(SharedGroupTime, NeverGoesBackWithinAnIncarnation) {
     EXPECT_EQ(shared.read(5s), 5s + 100us);
     shared.set(time_of(of_clock, 40us));
     EXPECT_EQ(shared.read(5s + 1us), 5s + 100us);
-    // What it stands still for is part of the error.
+    // While the clock is held to keep it monotonic, its lead over the estimate adds to the error.
     const Moment now{.monotonic = 5s, .elapsed = 5s + 1us, .raw = 5s + 1us};
     EXPECT_EQ(shared.error(now), 10us + 59us);
     EXPECT_EQ(shared.read(5s + 70us), 5s + 110us);
@@ -247,7 +247,7 @@ TEST(SharedGroupTime, NeverGoesBackWithinAnIncarnation) {
     EXPECT_EQ(shared.read(5s + 70us), 1s + 70us);
 }
 
-TEST(SharedGroupTime, DoesNotStandStillForHoursWhereALeaderDidNotKnowIt) {
+TEST(SharedGroupTime, JumpsBackInsteadOfStallingForHours) {
     SharedGroupTime shared;
     shared.set(time_of(of_clock, 0s));
     EXPECT_EQ(shared.read(100'000s), 100'000s);
@@ -258,7 +258,7 @@ TEST(SharedGroupTime, DoesNotStandStillForHoursWhereALeaderDidNotKnowIt) {
     EXPECT_EQ(shared.read(100'001s), 2s);
 }
 
-TEST(SharedGroupTime, IsReadWholeWhileItIsWritten) {
+TEST(SharedGroupTime, ReadsAreConsistentDuringConcurrentWrites) {
     SharedGroupTime shared;
     shared.set(time_of(of_clock, 0s));
     std::atomic<bool> over{false};

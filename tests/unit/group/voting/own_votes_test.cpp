@@ -1,4 +1,4 @@
-// A member's votes, from the question to the result.
+// A member's own votes, from the vote request to the result.
 #include "group/voting/own_votes.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ ErrorCode code_of(const std::vector<RequestDone>& answers) {
     return answers.size() == 1 && answers[0].error ? answers[0].error->code : ErrorCode::left;
 }
 
-TEST(OwnVotes, SendsAVoteUntilItIsCountedAndTellsTheResult) {
+TEST(OwnVotes, ResendsAVoteUntilItIsCountedAndReportsTheResult) {
     Elector here;
     here.group.ask(Voting::majority);
     here.own_votes.ask(here.open_poll());
@@ -61,7 +61,7 @@ TEST(OwnVotes, SendsAVoteUntilItIsCountedAndTellsTheResult) {
     EXPECT_TRUE(results[0].yes());
 }
 
-TEST(OwnVotes, HoldsAVoteWhileNobodyLeads) {
+TEST(OwnVotes, BuffersAVoteWhileThereIsNoLeader) {
     Elector here;
     here.group.ask(Voting::majority);
     here.somebody_leads = false;
@@ -73,7 +73,7 @@ TEST(OwnVotes, HoldsAVoteWhileNobodyLeads) {
     EXPECT_FALSE(here.sent[0].yes);
 }
 
-TEST(OwnVotes, KeepsAVoteThatComesBeforeItsPollForAMoment) {
+TEST(OwnVotes, BrieflyBuffersAVoteThatPrecedesItsPoll) {
     Elector here;
     here.own_votes.cast({5, poll(1), true});
     EXPECT_TRUE(here.told<RequestDone>().empty());
@@ -88,7 +88,7 @@ TEST(OwnVotes, KeepsAVoteThatComesBeforeItsPollForAMoment) {
     EXPECT_EQ(code_of(here.told<RequestDone>()), ErrorCode::unknown_poll);
 }
 
-TEST(OwnVotes, TakesNoVoteBack) {
+TEST(OwnVotes, RejectsASecondVoteInTheSamePoll) {
     Elector here;
     here.group.ask(Voting::majority);
     here.own_votes.cast({5, poll(1), true});
@@ -97,7 +97,7 @@ TEST(OwnVotes, TakesNoVoteBack) {
     EXPECT_EQ(code_of(here.told<RequestDone>()), ErrorCode::already_voted);
 }
 
-TEST(OwnVotes, SaysNoItselfWhereItsClockIsNotGoodEnough) {
+TEST(OwnVotes, VotesNoAutomaticallyIfTheClockErrorExceedsTheTolerance) {
     Elector here;
     here.clock.error = 2ms;
     here.ask_for_action(10s, 1ms);
@@ -113,11 +113,11 @@ TEST(OwnVotes, SaysNoItselfWhereItsClockIsNotGoodEnough) {
     EXPECT_NE(why.find("MemberOptions::clock_error"), std::string::npos) << why;
 }
 
-TEST(OwnVotes, LearnsFromAStateWhatBecameOfItsVotes) {
+TEST(OwnVotes, StopsResendingAVoteThatASnapshotContains) {
     Elector here;
     here.group.ask(Voting::majority);
     here.own_votes.cast({5, poll(1), true});
-    here.group.vote(1, true);  // in the state that it is given
+    here.group.vote(1, true);  // the snapshot contains this vote
     here.own_votes.restored();
     here.pass(1s);
     here.own_votes.on_heartbeat();

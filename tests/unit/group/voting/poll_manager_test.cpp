@@ -1,4 +1,4 @@
-// What a leader does for polls and actions, and when.
+// The entries that a leader appends for polls and actions, and their timing.
 #include "group/voting/poll_manager.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ using consensus::poll;
 struct Keeping : OneMember {
     explicit Keeping(std::uint32_t members) : OneMember(members) {}
 
-    /// Those of that kind that were put into the log since the last call.
+    /// Returns the commands of type C that were appended since the last call.
     template <class C>
     std::vector<C> appended() {
         std::vector<C> found;
@@ -29,19 +29,19 @@ struct Keeping : OneMember {
                        [this](const consensus::Command& command) { log.push_back(command); }};
 };
 
-TEST(PollManager, LetsVotesWaitForTheOneThatDecides) {
+TEST(PollManager, BatchesVotesUntilTheDecidingOneArrives) {
     Keeping leader(5);
     leader.group.ask(Voting::majority);
     leader.keeper.opened(leader.open_poll());
     leader.keeper.collect({poll(1), member(2), true});
-    leader.keeper.collect({poll(1), member(2), true});  // again: it may have been lost
+    leader.keeper.collect({poll(1), member(2), true});  // a retransmission
     leader.keeper.collect({poll(1), member(3), true});
     EXPECT_TRUE(leader.log.empty());
     leader.keeper.collect({poll(1), member(4), true});
     EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 3u);
 }
 
-TEST(PollManager, LetsNoVoteWaitForLong) {
+TEST(PollManager, AppendsABatchedVoteWithinAHeartbeatInterval) {
     Keeping leader(5);
     leader.group.ask(Voting::majority);
     leader.keeper.opened(leader.open_poll());
@@ -53,9 +53,9 @@ TEST(PollManager, LetsNoVoteWaitForLong) {
     EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 1u);
 }
 
-TEST(PollManager, EndsAPollThatRunsOutOfTimeAndTriesAgainInCaseItGetsLost) {
+TEST(PollManager, ExpiresAPollAtItsTimeoutAndRetriesUntilItCloses) {
     Keeping leader(3);
-    leader.group.ask(Voting::majority);  // for a second
+    leader.group.ask(Voting::majority);  // with a timeout of 1 s
     leader.keeper.opened(leader.open_poll());
     leader.pass(999ms);
     leader.keeper.on_turn();
@@ -72,7 +72,7 @@ TEST(PollManager, EndsAPollThatRunsOutOfTimeAndTriesAgainInCaseItGetsLost) {
     EXPECT_EQ(leader.keeper.next_deadline(true), base::never);
 }
 
-TEST(PollManager, SaysWhenAnActionWasAgreedOn) {
+TEST(PollManager, TimestampsTheAgreementOnAnAction) {
     Keeping leader(1);
     leader.pass(5s);
     leader.ask_for_action(60s);
@@ -85,7 +85,7 @@ TEST(PollManager, SaysWhenAnActionWasAgreedOn) {
     EXPECT_EQ(closings[0].stamp.latest, 5s + 10us);
 }
 
-TEST(PollManager, GoesOnWithWhatAFormerLeaderLeft) {
+TEST(PollManager, TakesOverTheOpenPollsOfThePreviousLeader) {
     OneMember member_1(3);
     member_1.group.ask(Voting::majority);
     const PollManager later(member_1.context, member_1.clocks, member_1.group.machine,
@@ -93,14 +93,14 @@ TEST(PollManager, GoesOnWithWhatAFormerLeaderLeft) {
     EXPECT_EQ(later.next_deadline(true), member_1.context.now() + 1s);
 }
 
-TEST(PollManager, CountsWhatIsOnItsWayIntoTheLog) {
+TEST(PollManager, CountsUnappliedPollsAgainstTheLimit) {
     Keeping leader(3);
     leader.context.options.member.open_polls = 2;
     leader.keeper.begin_to_lead(1);
     EXPECT_FALSE(leader.keeper.is_full());
     leader.keeper.will_open();
     EXPECT_TRUE(leader.keeper.is_full());
-    leader.keeper.applied_open_poll();  // and refused
+    leader.keeper.applied_open_poll();  // the state machine has rejected the poll
     EXPECT_FALSE(leader.keeper.is_full());
 }
 

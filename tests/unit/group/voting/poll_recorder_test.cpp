@@ -1,4 +1,4 @@
-// What a member remembers of votes, for whoever asks.
+// The records of recent polls that a member keeps for inspection.
 #include "group/voting/poll_recorder.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 struct Recording : OneMember {
     explicit Recording(std::uint32_t members = 3) : OneMember(members) { take({}); }
 
-    /// As the loop does.
+    /// Passes `effects` to the recorder, as the member's loop does.
     void take(const consensus::Effects& effects) {
         known.machine = std::make_unique<consensus::StateMachine>(group.machine);
         for (const consensus::Effect& effect : effects) {
@@ -28,7 +28,7 @@ struct Recording : OneMember {
             }
         }
     }
-    /// "open: relay-1 yes, relay-2 none".
+    /// Returns a record as text, for example "open: relay-1 yes, relay-2 none".
     std::string told(std::size_t which = 0) const {
         const PollRecord record = recorder.records().at(which);
         std::string text(record.outcome ? to_string(*record.outcome) : "open");
@@ -44,7 +44,7 @@ struct Recording : OneMember {
     PollRecorder recorder{context, known};
 };
 
-TEST(PollRecorder, TellsWhoAskedAndWhoSaidWhat) {
+TEST(PollRecorder, RecordsTheRequesterAndEachBallot) {
     Recording here;
     here.take(here.group.ask(Voting::majority, 1, 2));
     here.take(here.group.vote(1, true));
@@ -63,7 +63,7 @@ TEST(PollRecorder, TellsWhoAskedAndWhoSaidWhat) {
     EXPECT_EQ(record.yes_votes, 2u);
 }
 
-TEST(PollRecorder, TellsHowEachKindOfEndCame) {
+TEST(PollRecorder, RecordsPollsEndedByANoVoteATimeoutOrADeparture) {
     Recording here;
     for (std::uint64_t id = 1; id <= 3; ++id) here.take(here.group.ask(Voting::consensus, id, 3));
     here.take(here.group.vote(2, false, 1));
@@ -75,7 +75,7 @@ TEST(PollRecorder, TellsHowEachKindOfEndCame) {
     EXPECT_EQ(here.recorder.records()[0].requester_name, "relay-3");
 }
 
-TEST(PollRecorder, KeepsTheLatestAndWhatIsStillOpen) {
+TEST(PollRecorder, KeepsTheLatestPollsAndOlderOpenOnes) {
     Recording here;
     here.take(here.group.ask(Voting::majority, 1));
     for (std::uint64_t id = 2; id <= 100; ++id) {
@@ -90,7 +90,7 @@ TEST(PollRecorder, KeepsTheLatestAndWhatIsStillOpen) {
     EXPECT_EQ(here.told(kept_polls - 1), "open: relay-1 none, relay-2 none, relay-3 none");
 }
 
-TEST(PollRecorder, CutsLongTopicsAndLargeElectorates) {
+TEST(PollRecorder, TruncatesLongTopicsAndLargeElectorates) {
     Recording here(kept_ballots + 6);
     here.take(here.group.apply(consensus::OpenPoll{consensus::poll(1), consensus::member(1), 1,
                                                    std::string(1000, 'x'), Voting::majority, 1s}));
@@ -103,7 +103,7 @@ TEST(PollRecorder, CutsLongTopicsAndLargeElectorates) {
     EXPECT_EQ(record.yes_votes, 1u);
 }
 
-TEST(PollRecorder, FollowsAStateThatIsGivenInPlaceOfTheLog) {
+TEST(PollRecorder, UpdatesItsRecordsFromASnapshot) {
     Recording here;
     here.take(here.group.ask(Voting::consensus, 1));
     here.take(here.group.ask(Voting::consensus, 2));
@@ -127,7 +127,7 @@ TEST(PollRecorder, OutlivesTheIncarnation) {
     EXPECT_EQ(here.told(), "lost: relay-1 yes, relay-2 none, relay-3 none");
 }
 
-TEST(PollRecorder, LeavesOutThePastThatANewcomerIsGiven) {
+TEST(PollRecorder, OmitsPollsReplayedBeforeTheMemberJoined) {
     Recording here;
     here.context.joined = false;
     here.take(here.group.ask(Voting::consensus));

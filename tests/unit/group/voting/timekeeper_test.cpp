@@ -1,4 +1,4 @@
-// The group's own clock goes with Raft's frames, where actions are timed by it.
+// Raft frames carry group time if actions use the group clock.
 #include "group/voting/group_clock.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ struct Timed : AmongOthers {
     Timekeeper timekeeper{context, known, group_clock, shown, [this] { ++strayed; }};
 };
 
-TEST(Timekeeper, ALeaderIsTheClockAndTellsItsFollowers) {
+TEST(Timekeeper, LeaderDefinesGroupTimeAndSendsItToFollowers) {
     Timed here(ActionClock::group);
     here.timekeeper.on_raft_step();
     ASSERT_TRUE(here.shown.time.has_begun());
@@ -46,7 +46,7 @@ TEST(Timekeeper, ALeaderIsTheClockAndTellsItsFollowers) {
     EXPECT_EQ(here.strayed, 1) << "it goes on as it was";
 }
 
-TEST(Timekeeper, DoesNothingWhereActionsHaveAnotherClock) {
+TEST(Timekeeper, IsInactiveIfActionsUseAnotherClock) {
     Timed here(ActionClock::realtime);
     here.timekeeper.on_raft_step();
     EXPECT_FALSE(here.shown.time.has_begun());
