@@ -1,4 +1,4 @@
-"""What the cross-built packages say of themselves, and that programs in C++ and Python run with them."""
+"""Checks the metadata of the cross-built packages, and runs C++ and Python programs against them."""
 
 import re
 from pathlib import Path
@@ -22,21 +22,21 @@ def field(package: Path, name: str) -> str:
     return output_of("dpkg-deb", "--field", package, name).strip()
 
 
-def test_they_are_for_the_target_and_name_what_they_need(target: Machine) -> None:
+def test_packages_declare_the_target_architecture_and_their_dependencies(target: Machine) -> None:
     assert target.packages.keys() == NEEDS.keys()
     for name, package in target.packages.items():
         assert field(package, "Architecture") == ("all" if name == "quorate-doc" else target.architecture)
         assert NEEDS[name] <= set(re.findall(r"(?:^|, )([^ ,]+)", field(package, "Depends"))), name
 
 
-def test_nothing_in_them_points_into_the_sysroot(target: Machine) -> None:
+def test_no_packaged_file_refers_to_the_sysroot(target: Machine) -> None:
     files = [file for file in target.root.rglob("*") if file.is_file()]
     assert [file for file in files if f"{target.sysroot}/usr/lib".encode() in file.read_bytes()] == []
     assert target.root / "usr/share/man/man1/quorate-member.1.gz" in files
 
 
-def test_a_program_is_built_with_them_and_runs(target: Machine, tmp_path: Path) -> None:
-    """It has the system's own time_t and off_t, not the library's."""
+def test_a_program_builds_against_the_packages_and_runs(target: Machine, tmp_path: Path) -> None:
+    """The program uses the system's default sizes of time_t and off_t, not the library's."""
     output_of("cmake", "-S", SOURCES / "tests/install/component", "-B", tmp_path, "-G", "Ninja",
               "--toolchain", SOURCES / "cmake/cross.cmake", f"-DQUORATE_ARCHITECTURE={target.architecture}",
               f"-DCMAKE_FIND_ROOT_PATH={target.root}", "-DCMAKE_CXX_FLAGS=-Wno-psabi")

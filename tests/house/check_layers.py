@@ -7,7 +7,7 @@ import pathlib
 import re
 import sys
 
-# module: the project's own modules that it may include (itself and include/quorate always).
+# Maps each module to the modules that it may include, apart from itself and include/quorate.
 ALLOWED = {
     # Header-only utilities without global state. Every module and the executable may include them.
     "support": set(),
@@ -16,7 +16,7 @@ ALLOWED = {
     "registry": {"base"},
     "consensus": {"base", "registry"},
     "io": {"base", "raft", "registry", "consensus"},
-    # The log to bytes: whoever sends it, and whoever keeps it.
+    # Serializes log entries for both the network and the disk.
     "codec": {"base", "raft", "registry", "consensus"},
     "wire": {"base", "raft", "registry", "consensus", "codec"},
     # The web server of the metrics and the live page. The executable links it too.
@@ -24,38 +24,38 @@ ALLOWED = {
     "net": {"base", "io", "wire"},
     "storage": {"base", "io", "raft", "consensus", "codec"},
     "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage"},
-    # ZooKeeper's protocol, on a seam of its own; and its clients, served by a member.
+    # The ZooKeeper protocol on an abstract store, and that store's implementation on a member.
     "zookeeper/server": {"base", "registry", "io"},
     "zookeeper/serving": {"base", "registry", "consensus", "io", "zookeeper/server", "group"},
-    # The registry's API on a client of ZooKeeper's servers, in place of a group's worker.
+    # The registry API, backed by a ZooKeeper client instead of a group's worker.
     "zookeeper/ensemble": {"base", "registry", "io", "zookeeper/server", "group"},
     # The test kit, and the simulated network, clocks and disks. No other module may include it.
     "testing": {"base", "raft", "registry", "consensus", "codec", "io", "storage", "group"},
-    # Stand on the public headers alone, as what users write does.
+    # Recipes use only the public headers, as user code does.
     "recipes": set(),
-    # Stands beside a group: asks members over the network, and shows what Group's own queries tell.
+    # Queries members over the network, and presents the results of Group's queries.
     "observe": {"base", "registry", "io", "wire", "net", "http"},
     # A client of two ensembles, which copies a tree from one to the other.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
-# The rooms of src/group: each may include those that stand before it, but not its neighbours.
+# The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
 ROOMS = [{"core"}, {"membership", "voting", "messages", "sessions"}, {"log"}, {"status"}, {"loop"}, {"thread"},
          {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}
 PURE = {"base", "raft", "registry", "consensus", "zookeeper/server"}
-# Threads, clocks, sockets, files, logs and ambient randomness: handed in, or not there.
+# Pure modules may use threads, clocks, sockets, files, logging and randomness only through injected interfaces.
 IMPURE = re.compile(
     r"#include\s*<(thread|mutex|atomic|condition_variable|future|fstream|iostream|filesystem|"
     r"sys/.*|unistd\.h|pthread\.h|zmq.*|spdlog/.*|ctime)>|std::random_device|system_clock::now|"
     r"steady_clock::now|\bgetenv\(")
-# What a pure module needs all the same, and why.
+# The exceptions for pure modules, each with its reason.
 EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any thread",
            ("base/block_owner.cpp", "atomic"): "any thread returns a block to its owner",
            ("base/large_blocks.cpp", "atomic"): "all threads of the process share its blocks",
            ("base/large_blocks.cpp", "sys/mman.h"): "the longest ones are on large pages",
            **{("zookeeper/server/sockets.cpp", header): "where its clients connect"
               for header in ("sys/epoll.h", "sys/socket.h", "sys/timerfd.h", "unistd.h")}}
-# In group, only what runs on threads names ZeroMQ, or the transport on it.
+# In src/group, only the threaded code may refer to ZeroMQ or to the transport.
 SOCKETS = re.compile(r"zmq|\"net/")
 MAY_NAME_SOCKETS = {"thread", "component"}
 INCLUDE = re.compile(r'^\s*#include\s*"([^"]+)"')

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Whether every link between the pages of this tree leads to a file, and to a heading where it names one.
+"""Checks that each relative link in the Markdown pages points to an existing file and heading.
 
-Usage: check_links.py REPOSITORY; prints each link that leads nowhere and exits 1 if there is one."""
+Usage: check_links.py REPOSITORY; prints each broken link and exits 1 if there is one."""
 
 import pathlib
 import re
@@ -18,7 +18,7 @@ def pages(root: pathlib.Path) -> list[pathlib.Path]:
 
 
 def anchors(page: pathlib.Path) -> set[str]:
-    """Those of its headings, as GitHub makes them."""
+    """Returns the anchors that GitHub generates for the page's headings."""
     text = CODE.sub("", page.read_text())
     return {re.sub(r"[^\w\- ]", "", heading.strip().lower()).replace(" ", "-") for heading in HEADING.findall(text)}
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Whether the library's sentences name options as its users know them, and the executable knows all of these names.
+"""Checks that the library's messages use the C++ names of options, and that the executable can translate each name.
 
 Usage: check_words.py REPOSITORY; prints each name that is wrong or unknown and exits 1 if there is one."""
 

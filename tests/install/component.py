@@ -1,4 +1,4 @@
-"""component.py FOLDER: uses the Python package, which has to be the one that is installed below FOLDER."""
+"""component.py FOLDER: uses the Python package, and checks that it is the one installed below FOLDER."""
 
 import sys
 from importlib import metadata, resources

@@ -1,4 +1,4 @@
-"""Members of one group as processes on the loopback, and pages of them."""
+"""Runs the members of one group, and `quorate page`, as processes on the loopback."""
 
 import http.client
 import json
@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 QUORATE = os.environ["QUORATE"]
 PATIENCE = 20
-# A busy machine isn't taken for a fault.
+# Long timeouts, so that a busy machine does not look like a failed member.
 CALM = ("--election-min-ms", "500", "--election-max-ms", "1000", "--peer-timeout-ms", "3000")
 
 Json = Any
@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 def until(look: Callable[[], T], holds: Callable[[T], object] = bool) -> T:
-    """Looks again and again; returns what it has seen when that holds."""
+    """Polls `look` until its result satisfies `holds`, and returns that result."""
     deadline = time.monotonic() + PATIENCE
     while not holds(seen := look()):
         assert time.monotonic() < deadline, f"seen last: {str(seen)[:4000]}"
@@ -44,7 +44,7 @@ class Member:
         return until(lambda: [event for event in self.events if fields.items() <= event.items()])[-1]
 
     def ask(self, command: str) -> Json:
-        """Repeats what has done nothing, because there was no leader at that moment."""
+        """Sends a command and returns its reply. Retries while the group has no leader or no quorum."""
         def once() -> Json:
             assert self.process.stdin
             self.process.stdin.write(command.encode() + b"\n")
@@ -111,7 +111,7 @@ class Plant:
         self.members.pop(name).process.kill()
 
     def page(self, *options: str) -> Page:
-        """Without options: of the first member."""
+        """Starts `quorate page`. Without options, it connects to the first member."""
         options = options or ("--connect", next(iter(self.members.values())).endpoint)
         return Page(self.run("page", "--listen", "127.0.0.1:0", *options))
 

@@ -1,4 +1,4 @@
-"""The page in Chromium. QUORATE_PICTURES=FOLDER keeps pictures of it."""
+"""Tests the page in Chromium. Set QUORATE_PICTURES=FOLDER to save screenshots."""
 
 import os
 import shutil
@@ -62,7 +62,7 @@ def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
 
 @pytest.fixture
 def browser(chromium: Browser, plant: Plant) -> Iterator[Browser]:
-    """No script fails, and nothing goes against the page's policy."""
+    """There must be no script error and no violation of the page's Content Security Policy."""
     chromium.resize(*SCREENS["desk"])
     yield chromium
     chromium.driver.get("about:blank")
@@ -101,7 +101,7 @@ def test_shows_the_successor_of_a_killed_leader_within_half_a_second(browser: Br
     assert max(took[-4:]) < 0.5
 
 
-def test_markup_stays_text(browser: Browser, plant: Plant) -> None:
+def test_markup_in_data_is_shown_as_text(browser: Browser, plant: Plant) -> None:
     markup = "<b id=x>&amp;\"'<img src=x>"
     [member] = plant.start([markup], "--size", "1", "--vote", "yes")
     browser.driver.get(plant.page().url)
@@ -112,7 +112,7 @@ def test_markup_stays_text(browser: Browser, plant: Plant) -> None:
     assert browser.run("return document.querySelectorAll('#x, b, img').length") == 0
 
 
-def test_the_keyboard_folds_the_tree_and_an_update_leaves_it_so(browser: Browser, plant: Plant) -> None:
+def test_a_tree_collapsed_by_keyboard_stays_collapsed_after_an_update(browser: Browser, plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     ada.ask("create --parents /feeder/setpoint 0.97")
     browser.driver.get(plant.page().url)
@@ -167,7 +167,7 @@ FAINT_TEXTS = """
         .map((at) => at.outerHTML);"""
 
 
-def test_fits_a_phone_and_a_wall_and_can_be_read_in_dark_and_light(browser: Browser, plant: Plant) -> None:
+def test_fits_small_and_large_screens_and_has_enough_contrast_in_both_themes(browser: Browser, plant: Plant) -> None:
     ada, bob, cleo = plant.start(["ada", "bob", "relay-at-the-far-end-of-the-feeder-" + "7" * 29], "--vote", "yes")
     page = plant.page()
     page.is_well(3)
@@ -213,7 +213,7 @@ def check_layout(browser: Browser, picture: str) -> None:
             browser.driver.save_screenshot(f"{folder}/{picture}-{screen}.png")
 
 
-def test_a_pair_leads_with_its_programs(browser: Browser, pair: Pair) -> None:
+def test_a_standby_group_shows_its_programs_first(browser: Browser, pair: Pair) -> None:
     anna, bert = "pump-controller-01", "pump-controller-in-the-north-hall-02"
     page = pair.start(anna, bert)
     browser.driver.get(page.url)

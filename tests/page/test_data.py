@@ -25,7 +25,7 @@ def nodes(data: Json) -> dict[str, Json]:
     return {node["path"]: node for node in data["registry"]["nodes"]}
 
 
-def test_tells_who_leads_and_why_another_does_after_a_kill(plant: Plant) -> None:
+def test_reports_the_leader_and_the_cause_of_the_election_after_a_kill(plant: Plant) -> None:
     plant.start(THREE)
     page = plant.page()
     page.is_well(3)
@@ -47,7 +47,7 @@ def test_tells_who_leads_and_why_another_does_after_a_kill(plant: Plant) -> None
     assert page.shows(lambda data: data["headline"] == "No quorum")["health"] == "critical"
 
 
-def test_goes_on_when_all_members_were_replaced_and_says_when_none_is_left(plant: Plant) -> None:
+def test_follows_the_replacement_of_all_members_and_reports_when_none_responds(plant: Plant) -> None:
     plant.start(THREE)
     page = plant.page()
     for old, new in zip(THREE, ["dan", "eve", "fay"]):
@@ -68,9 +68,9 @@ def test_goes_on_when_all_members_were_replaced_and_says_when_none_is_left(plant
     assert page.is_well(1)["leader"]["name"] == "gus"
 
 
-def test_a_stopped_member_holds_up_nothing(plant: Plant) -> None:
+def test_a_stopped_member_does_not_block_updates(plant: Plant) -> None:
     ada, bob, _ = plant.start(THREE)
-    # If the page waited for her, it would wait longer than this test does.
+    # This timeout exceeds the test's deadline, so the test fails if the page waits for ada.
     page = plant.page("--connect", ada.endpoint, "--timeout-ms", "600000")
     if page.is_well(3)["leader"]["name"] != "ada":
         plant.members[page.is_well(3)["leader"]["name"]].ask("transfer ada")
@@ -83,7 +83,7 @@ def test_a_stopped_member_holds_up_nothing(plant: Plant) -> None:
     assert page.process.wait(PATIENCE) == 0
 
 
-def test_has_each_answer_of_a_vote_and_each_lateness_of_an_action(plant: Plant) -> None:
+def test_shows_each_ballot_of_a_vote_and_each_members_lateness_for_an_action(plant: Plant) -> None:
     ada, bob, cleo = plant.start(THREE)
     page = plant.page()
     page.is_well(3)
@@ -107,7 +107,7 @@ def test_has_each_answer_of_a_vote_and_each_lateness_of_an_action(plant: Plant) 
             assert each["lateness_us"] == (told["actual_ns"] - told["scheduled_ns"]) // 1000
 
 
-def test_shows_any_bytes_as_text_and_a_large_registry_from_the_top(plant: Plant) -> None:
+def test_escapes_binary_data_and_truncates_a_large_registry(plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     page = plant.page()
     page.is_well(1)
@@ -126,7 +126,7 @@ def test_shows_any_bytes_as_text_and_a_large_registry_from_the_top(plant: Plant)
     assert shown["/crowd"]["children"] == 1500 and len(shown) < 100
 
 
-def test_a_group_without_a_leader_is_well_and_so_are_witnesses_and_observers(plant: Plant) -> None:
+def test_leaderless_groups_witnesses_and_observers_count_as_healthy(plant: Plant) -> None:
     plant.start(["ada", "bob"], "--kind", "membership")
     data = plant.page().is_well(2)
     assert (data["coordinated"], data["leader"]) == (False, None)
@@ -166,7 +166,7 @@ def test_finds_a_group_by_its_name_and_shows_no_other(plant: Plant) -> None:
     assert other.shows(lambda data: data["headline"] == "No member responds")["members"] == []
 
 
-def test_shows_a_group_with_keys_only_if_it_has_one(plant: Plant, tmp_path: Path) -> None:
+def test_needs_a_key_to_show_an_encrypted_group(plant: Plant, tmp_path: Path) -> None:
     def keys_of(name: str) -> tuple[str, ...]:
         return ("--key", str(tmp_path / name), "--authorized-keys", str(tmp_path))
     for name in (*THREE, "page"):
@@ -180,7 +180,7 @@ def test_shows_a_group_with_keys_only_if_it_has_one(plant: Plant, tmp_path: Path
     page.shows(lambda data: conditions(data) == {"ada": "gone", "bob": "well", "cleo": "well"})
 
 
-def test_only_reads_and_only_for_its_own_name(plant: Plant) -> None:
+def test_rejects_write_methods_unknown_paths_and_foreign_hosts(plant: Plant) -> None:
     plant.start(["ada"], "--size", "1")
     page = plant.page()
     assert re.fullmatch(r"http://127\.0\.0\.1:\d+/", page.url)
@@ -198,7 +198,7 @@ def test_only_reads_and_only_for_its_own_name(plant: Plant) -> None:
 
 
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGTERM])
-def test_says_why_it_cannot_begin_and_a_signal_ends_it_well(plant: Plant, ending: signal.Signals) -> None:
+def test_reports_startup_errors_and_exits_cleanly_on_a_signal(plant: Plant, ending: signal.Signals) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     page = plant.page()
     for options, status, words in [(["--connect", ada.endpoint, "--listen", page.address], 69, "already in use"),
@@ -212,7 +212,7 @@ def test_says_why_it_cannot_begin_and_a_signal_ends_it_well(plant: Plant, ending
     assert page.process.wait(PATIENCE) == 0
 
 
-def test_the_demo_tells_its_story_there(plant: Plant) -> None:
+def test_shows_the_steps_of_the_demo(plant: Plant) -> None:
     page = Page(plant.run("demo", "--members", "3", "--page", "--listen", "127.0.0.1:0", "--pause-ms", "300"))
     data = page.shows(lambda data: "fail-over" in [each["step"] for each in data["story"]["sentences"]])
     assert data["votes"] and data["actions"] and nodes(data)["/feeder/setpoint"]["data"] == "0.97"

@@ -1,4 +1,4 @@
-"""What people see on a terminal: lines of its width, and colour unless they want none."""
+"""Output on a terminal is wrapped to its width, and coloured unless colour is disabled."""
 
 import contextlib
 import os
@@ -19,7 +19,7 @@ def on_terminal(columns: int, *arguments: str, **environment: str) -> str:
                                env={**os.environ, "TERM": "xterm", "NO_COLOR": "", **environment})
     os.close(terminal)
     shown = b""
-    with contextlib.suppress(OSError):  # the end of a terminal's output
+    with contextlib.suppress(OSError):  # a pseudo-terminal reports the end of output as an error
         while more := os.read(screen, 4096):
             shown += more
     os.close(screen)
@@ -38,7 +38,7 @@ def test_the_demo_fills_the_width_and_breaks_no_word(columns: int) -> None:
     assert not [line for line in lines if line.lstrip().startswith("ms")], "a number stays with its unit"
 
 
-def test_a_status_has_colour_unless_none_is_wanted(plant: Plant) -> None:
+def test_status_is_coloured_only_on_a_terminal_that_allows_it(plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     ada.told(event="lease")
     status = ("status", "--connect", ada.endpoint)

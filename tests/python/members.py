@@ -1,4 +1,4 @@
-"""What the tests of the Python package share. ctest sets PYTHONPATH, and QUORATE: the path of the executable."""
+"""Helpers for the tests of the Python package. ctest sets PYTHONPATH, and sets QUORATE to the executable's path."""
 
 import ctypes
 import json
@@ -19,7 +19,7 @@ import quorate
 T = TypeVar("T")
 
 PATIENCE = 20.0
-# The leader stays on a busy machine, too.
+# Long timeouts, so that a busy machine causes no election.
 CALM = quorate.Timing(heartbeat=0.05, election_min=0.5, election_max=1.0, peer_timeout=5.0)
 # Unlike glibc, the AddressSanitizer of g++ 12 does not lock its allocator across fork(). If a member's thread is
 # allocating at that moment, the child inherits a locked mutex and deadlocks in malloc().
@@ -27,14 +27,14 @@ MALLOC_IS_FORK_SAFE = not hasattr(ctypes.CDLL(None), "__asan_init")
 
 
 def free_beacon() -> str:
-    """A beacon that no other test hears. It doesn't leave this machine."""
+    """Returns a loopback beacon address that no other test uses."""
     with socket.socket(type=socket.SOCK_DGRAM) as probe:
         probe.bind(("127.0.0.1", 0))
         return f"127.255.255.255:{probe.getsockname()[1]}"
 
 
 def until(condition: Callable[[], T | None], *coordinators: quorate.Coordinator) -> T:
-    """Dispatches these, if any, until `condition` returns something true, and returns that."""
+    """Dispatches the given coordinators until `condition` returns a true value, and returns that value."""
     deadline = time.monotonic() + PATIENCE
     while not (found := condition()):
         assert time.monotonic() < deadline, "the condition never held"
@@ -67,7 +67,7 @@ class Program:
         return until(lambda: re.search(pattern, "".join(self.lines)))
 
     def all(self, pattern: str, since: int = 0) -> list[str]:
-        """The pattern's group, of each line that it matches."""
+        """Returns the pattern's capture group for each matching line."""
         return [match[1] for line in self.lines[since:] if (match := re.fullmatch(pattern, line.rstrip("\n")))]
 
     def first(self, pattern: str, since: int = 0) -> str:
@@ -106,7 +106,7 @@ class Plant:
         return self.coordinators[-1].join_group("feeder", "A", size=size, timing=CALM, **fields)
 
     def found(self, size: int, **fields: Any) -> list[quorate.Group]:
-        """All of them are in, and one has the lease."""
+        """Starts the members, and waits until all have joined and one holds the lease."""
         groups = [self.join(name, size, **fields) for name in ("anna", "bert", "carl")[:size]]
         self.until(lambda: all(each.size() == size and each.registry().session() == "connected" for each in groups))
         self.until(lambda: any(each.am_leader() for each in groups))

@@ -1,4 +1,4 @@
-"""quorate bench python: it finds its component, and says so where it can't. The figures' values aren't judged."""
+"""`quorate bench python` runs its Python component, or reports what is missing. No speed is required."""
 
 import json
 import os
@@ -12,7 +12,7 @@ def bench(path: Path) -> "subprocess.CompletedProcess[str]":
     return subprocess.run(command, env=os.environ | {"PATH": str(path)}, capture_output=True, text=True)
 
 
-def test_measures_each_beside_cpp() -> None:
+def test_reports_each_measurement_with_a_cpp_baseline() -> None:
     done = bench(Path(sys.executable).parent)
     assert done.returncode == 0, done.stderr
     figures = [json.loads(line) for line in done.stdout.splitlines()]
@@ -22,7 +22,7 @@ def test_measures_each_beside_cpp() -> None:
     assert figures[4]["p50_us"] < figures[3]["p50_us"], "a thread is a part of its process"
 
 
-def test_says_what_to_install_without_python(tmp_path: Path) -> None:
+def test_names_the_package_to_install_if_python_is_missing(tmp_path: Path) -> None:
     done = bench(tmp_path)
     assert (done.returncode, done.stdout) == (70, "")
     (sentence,) = done.stderr.splitlines()

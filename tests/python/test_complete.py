@@ -1,4 +1,4 @@
-"""Python has all that C++ has, or python/generate/table.py says why not. And it tells of it: docstrings and types."""
+"""The Python API covers the C++ API, with docstrings and types. python/generate/table.py explains each omission."""
 
 import dataclasses
 import inspect
@@ -18,13 +18,13 @@ TABLE = runpy.run_path(str(ROOT / "python/generate/table.py"))
 
 
 def public_functions() -> set[str]:
-    """As the compiler has seen them, so that this doesn't rest on the generator's reading: what the libraries show."""
+    """Returns the functions that the libraries export, so that the test does not depend on the generator's parser."""
     listed = subprocess.check_output(["readelf", "-sWC", *os.environ["QUORATE_LIBRARIES"].split(":")], text=True)
     shown = re.findall(r"FUNC +GLOBAL +DEFAULT +\d+ quorate::([\w:]+)(?:\[abi:\w+\])?\(", listed)
     return {name for name in shown if not name.startswith("detail::")}
 
 
-def test_each_public_function_has_a_counterpart_or_a_reason() -> None:
+def test_each_public_cpp_function_is_bound_or_listed_as_omitted() -> None:
     headers = "".join((ROOT / "include/quorate" / each).read_text() for each in TABLE["LEFT_OUT"] if "." in each)
     left_out = {*TABLE["LEFT_OUT"], *re.findall(r"(?m)^(?:struct |class |[^ /].* (?=\w+\())(\w+)", headers)}
     functions = public_functions() - {"Group::impl", "Group::publish_view", "Replicated::submit_view"}  # private
@@ -44,7 +44,7 @@ def test_each_public_function_has_a_counterpart_or_a_reason() -> None:
     "declaration, complaint",
     [("Request hum(std::uint32_t times, Completion done = {});", ""), ("void hum(std::thread by);", "std::thread")],
 )
-def test_a_new_function_comes_by_itself_or_stops_the_build(tmp_path: Path, declaration: str, complaint: str) -> None:
+def test_a_new_cpp_function_is_bound_or_fails_the_build(tmp_path: Path, declaration: str, complaint: str) -> None:
     headers = tmp_path / "quorate"
     subprocess.run(["cp", "-r", ROOT / "include/quorate", headers], check=True)
     group = (headers / "group.h").read_text()

@@ -1,4 +1,4 @@
-"""The programs of examples/python as their users run them: as processes."""
+"""Runs the programs of examples/python as processes."""
 
 import os
 import signal
@@ -15,7 +15,7 @@ EXAMPLES = Path(__file__).parents[2] / "examples" / "python"
 
 
 class Members:
-    """Each has those before it as seeds. The first has one where nobody listens, which turns its beacon off."""
+    """Starts members, each with the earlier ones as seeds. The first gets a dead seed, which disables its beacon."""
 
     def __init__(self, nobody: str) -> None:
         self.seeds = [nobody]
@@ -72,7 +72,7 @@ def test_vote_follows_the_files_and_outlives_its_leader(members: Members, tmp_pa
 
 def test_vote_decides_together_with_a_member_in_cpp(members: Members, tmp_path: Path) -> None:
     anna, _ = voter(members, tmp_path / "anna"), voter(members, tmp_path / "bert")
-    # Only a leader in Python asks by itself. This one hands leadership on while nothing is typed.
+    # Only a Python leader requests votes on its own. The C++ member transfers leadership while it gets no input.
     carl = members.in_cpp("--group=consensus.A", "--size=3", "--vote=yes", "--component-timeout=100")
     anna.first(r"decision (\d+): yes, 3 yes and 0 no of 3")
 
@@ -82,7 +82,7 @@ def test_vote_decides_together_with_a_member_in_cpp(members: Members, tmp_path: 
 
 
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGUSR1], ids=["dies", "hangs"])
-def test_standby_goes_on_at_the_set_point(members: Members, fault: signal.Signals) -> None:
+def test_standby_takes_over_at_the_stored_set_point(members: Members, fault: signal.Signals) -> None:
     members.example("standby.py", "third")
     anna = members.example("standby.py", "anna")
     anna.first(r"driving at ([1-9]), .*")
@@ -97,7 +97,7 @@ def test_standby_goes_on_at_the_set_point(members: Members, fault: signal.Signal
     assert bert.end(signal.SIGTERM) == 0
 
 
-def test_configuration_loses_no_setting_of_two_that_write_at_once(members: Members) -> None:
+def test_configuration_keeps_the_settings_of_concurrent_writers(members: Members) -> None:
     anna, bert = members.example("configuration.py", "anna"), members.example("configuration.py", "bert")
     for member in anna, bert:
         member.first("(connected)")
@@ -107,7 +107,7 @@ def test_configuration_loses_no_setting_of_two_that_write_at_once(members: Membe
         member.first(r"version (\d+): \{'colour': 'red', 'limit': 'a=b', 'threads': '4'\}")
 
     assert anna.process.stdin
-    anna.process.stdin.close()  # it goes on showing what others set
+    anna.process.stdin.close()  # it keeps printing the other members' changes
     bert.type("threads=8")
     anna.first(r"version (\d+): \{'colour': 'red', 'limit': 'a=b', 'threads': '8'\}")
     assert anna.end(signal.SIGTERM) == 0

@@ -1,4 +1,4 @@
-"""Coordinator and Group: what a component does with them, and what it is told when it does something wrong."""
+"""Coordinator and Group: normal use, and the errors that misuse raises."""
 
 import asyncio
 import dataclasses
@@ -53,10 +53,10 @@ def test_a_question_is_answered(plant: Plant) -> None:
     request = anna.ask(bert.id(), "volts?", PATIENCE, outcomes.append)
     (done,) = plant.until(lambda: outcomes)
     assert (done.request, done.ok(), done.data) == (request, True, b"VOLTS?")
-    assert anna.wait(request) == done  # though it was dispatched
+    assert anna.wait(request) == done  # even though the outcome was already dispatched
 
 
-def test_each_group_is_made_once() -> None:
+def test_joining_twice_returns_the_same_group() -> None:
     with quorate.Coordinator(beacon=free_beacon()) as me:
         assert me.get_group("feeder", "A") is None
         feeder = me.join_group("feeder", "A", size=3)
@@ -66,7 +66,7 @@ def test_each_group_is_made_once() -> None:
             me.join_group("feeder", "A", size=5)
 
 
-def test_errors_at_once_are_raised_and_later_ones_are_told(plant: Plant) -> None:
+def test_immediate_errors_are_raised_and_later_ones_reach_the_callback(plant: Plant) -> None:
     alone = plant.join("anna", 3, message_bytes=100)
     with pytest.raises(quorate.Error) as raised:
         alone.send(bytes(101))
@@ -81,7 +81,7 @@ def test_errors_at_once_are_raised_and_later_ones_are_told(plant: Plant) -> None
         alone.wait(alone.send_to_leader("anybody?"))
 
 
-def test_a_wait_that_is_over_leaves_the_outcome_for_later(plant: Plant) -> None:
+def test_a_request_can_be_waited_for_again_after_a_timeout(plant: Plant) -> None:
     anna, bert = plant.found(2)
     request = anna.ask(bert.id(), "volts?", PATIENCE)
     with pytest.raises(quorate.Error, match="unknown_outcome"):
@@ -117,7 +117,7 @@ def test_a_wait_that_is_over_leaves_the_outcome_for_later(plant: Plant) -> None:
         ("group.metrics().loop_lateness.in_range(20)", IndexError, "out of range"),
     ],
 )
-def test_a_mistake_is_named(plant: Plant, call: str, error: type[Exception], sentence: str) -> None:
+def test_errors_name_the_misuse(plant: Plant, call: str, error: type[Exception], sentence: str) -> None:
     group, other = plant.join("anna", 3), plant.join("bert", 3)
     names = {"group": group, "other": other, "me": plant.coordinators[0], "math": math, "pickle": pickle}
     with pytest.raises(error, match=sentence):
@@ -142,7 +142,7 @@ def test_a_handlers_exception_reaches_dispatch_and_the_other_events_wait(plant: 
     plant.until(lambda: heard == [b"1", b"2"])
 
 
-def test_a_coroutine_as_a_handler_is_refused_aloud(plant: Plant) -> None:
+def test_a_coroutine_as_a_handler_raises_type_error(plant: Plant) -> None:
     (anna,) = plant.found(1)
 
     async def hear(told: object) -> None:
@@ -180,11 +180,11 @@ def test_a_handler_may_close_its_coordinator(plant: Plant) -> None:
     until(lambda: left or not bert.has_quorum(), plant.coordinators[1])
 
 
-def test_waiting_in_dispatch_is_a_sign_of_life(plant: Plant) -> None:
+def test_component_timeout_does_not_expire_while_dispatch_waits(plant: Plant) -> None:
     (anna,) = plant.found(1, component_timeout=1.0)
     lost: list[bool] = []
     anna.on_lease(lambda lease: lost.append(not lease.held))
-    until(lambda: not anna.am_leader())  # nobody dispatches
+    until(lambda: not anna.am_leader())  # without dispatching
     plant.until(lambda: any(lost) and not lost[-1])
     while plant.coordinators[0].dispatch(2.0):
         pass
@@ -213,14 +213,14 @@ def test_status_and_metrics_are_plain_values(plant: Plant) -> None:
         assert inspector.status().status.id == anna.id()
 
 
-def test_log_lines_come_in_dispatch(plant: Plant) -> None:
+def test_dispatch_delivers_log_lines(plant: Plant) -> None:
     lines: list[quorate.LogLine] = []
     plant.join("anna", 1, log=quorate.LogOptions(quorate.parse_log_levels("info"), lines.append))
     plant.until(lambda: [each for each in lines if each.module == "raft"])
     assert {(each.group, each.name) for each in lines} == {("feeder.A", "anna")}
 
 
-def test_a_durable_member_with_keys_remembers(plant: Plant, tmp_path: Path) -> None:
+def test_a_durable_member_with_keys_keeps_its_registry_across_a_restart(plant: Plant, tmp_path: Path) -> None:
     keys = quorate.generate_keys()
     quorate.save_keys(keys, str(tmp_path / "anna.key"))
     security = quorate.Security(quorate.load_secret_key(str(tmp_path / "anna.key")), str(tmp_path))
@@ -234,7 +234,7 @@ def test_a_durable_member_with_keys_remembers(plant: Plant, tmp_path: Path) -> N
     plant.until(lambda: again.registry().find("/kept").data() == b"7")
 
 
-def test_events_come_by_async_for_beside_other_tasks(plant: Plant) -> None:
+def test_async_for_yields_events_while_other_tasks_run(plant: Plant) -> None:
     anna, bert = plant.join("anna", 2), plant.join("bert", 2)
     bert.on_vote_request(lambda asked: bert.send_vote(asked.poll, True))
 

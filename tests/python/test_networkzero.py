@@ -1,4 +1,4 @@
-"""quorate.networkzero, by small programs. Each is a process, as the module has one member for a whole process."""
+"""Tests quorate.networkzero with small programs. Each is a process, because the module has one member per process."""
 
 import os
 import select
@@ -51,7 +51,7 @@ class Program:
         return self.process.stdout.readline().decode().strip()
 
     def go_on(self) -> None:
-        """Ends its input()."""
+        """Sends a newline, so that the program's input() returns."""
         assert self.process.stdin
         self.process.stdin.write(b"\n")
 
@@ -60,7 +60,7 @@ class Program:
 
 
 class Room:
-    """Programs that share a beacon on the loopback. On a host of their own they have the default."""
+    """Starts programs that share a loopback beacon. A program in a network namespace uses the default beacon."""
 
     def __init__(self) -> None:
         self.beacon = free_beacon()
@@ -87,7 +87,7 @@ def room() -> Iterator[Room]:
 
 @pytest.fixture
 def hosts() -> Iterator[list[str]]:
-    """Two machines on a cable, without a default route; and one that has only its loopback."""
+    """Yields three network namespaces: two that are linked but have no default route, and one with only a loopback."""
     left, right, _ = names = [f"nw0-{os.getpid()}-{number}" for number in range(3)]
     if not shutil.which("ip") or subprocess.run(["ip", "netns", "add", left], capture_output=True).returncode:
         pytest.skip("network namespaces take root")
@@ -116,12 +116,12 @@ def test_addresses_are_completed() -> None:
             nw0.address(unusable)
 
 
-def test_conversions() -> None:
+def test_splits_commands_and_converts_bytes_to_text() -> None:
     assert nw0.action_and_params("say 'good day' twice") == ("say", ["good day", "twice"])
     assert nw0.bytes_to_string(b"\xff\x00a") == "/wBh" and nw0.string_to_bytes("/wBh") == b"\xff\x00a"
 
 
-def test_adverts_know_none_of_the_bounds_of_properties(room: Room) -> None:
+def test_adverts_may_exceed_the_limits_of_member_properties(room: Room) -> None:
     names = "[f'{number:03}/' + 'ü\\n' * 1000 for number in range(200)]"
     early = room.start("print(nw0.advertise('early')); until(lambda: len(nw0.discover_all()) == 201); print('all')")
     early.line()
@@ -131,7 +131,7 @@ def test_adverts_know_none_of_the_bounds_of_properties(room: Room) -> None:
     assert late.line() == "True"
 
 
-def test_adverts_are_listed_replaced_and_go_with_a_killed_program(room: Room) -> None:
+def test_adverts_are_listed_replaced_and_removed_when_their_program_is_killed(room: Room) -> None:
     other = room.start("nw0.advertise('pen/red', '127.0.0.1:1'); nw0.advertise('pen:blue', '127.0.0.1:2'); input()")
     looks = room.start("""
         assert nw0.discover("pen:blue") == "127.0.0.1:2" and nw0.discover("ink", 0) is None
@@ -178,19 +178,19 @@ def test_a_sender_waits_for_its_receiver_at_an_address_that_nobody_advertises(ro
             assert nw0.send_message_to("localhost:7", turn) == turn * 500_000
     """)
     assert sender.line() == "waits"
-    # The first one ends with a long reply on its way, and never takes the message that follows.
+    # The first receiver exits while its long reply is in flight, and never reads the next message.
     for here in ("127.0.0.1:7", "0.0.0.0:7"):
         room.run(f"nw0.send_reply_to({here!r}, nw0.wait_for_message_from({here!r}) * 500_000)")
     sender.ends_well()
 
 
-def test_a_sender_learns_that_its_receiver_is_lost_with_the_message(room: Room) -> None:
+def test_a_sender_gets_an_error_if_its_receiver_exits_without_replying(room: Room) -> None:
     room.start("nw0.wait_for_message_from('127.0.0.1:7'); os.kill(os.getpid(), signal.SIGKILL)")
     room.start("nw0.wait_for_message_from('127.0.0.1:8')")
     room.run("for port in (7, 8): raises(nw0.SocketTimedOutError, nw0.send_message_to, f'127.0.0.1:{port}', 'once')")
 
 
-def test_a_receiver_keeps_nothing_of_senders_that_have_ended(room: Room) -> None:
+def test_a_receiver_keeps_no_state_for_senders_that_have_exited(room: Room) -> None:
     receiver = room.start("""
         here = nw0.advertise("once")
         nw0.wait_for_message_from(here, autoreply=True)
@@ -201,7 +201,7 @@ def test_a_receiver_keeps_nothing_of_senders_that_have_ended(room: Room) -> None
     receiver.ends_well()
 
 
-def test_mistakes_are_errors(room: Room) -> None:
+def test_misuse_raises_the_matching_exception(room: Room) -> None:
     first = room.start("nw0.wait_for_message_from('127.0.0.1:7', 0); print('serves'); input()")
     assert first.line() == "serves"
     room.run("""
@@ -223,7 +223,7 @@ def test_mistakes_are_errors(room: Room) -> None:
     room.run("assert '/no/key' in str(raises(nw0.NetworkZeroError, nw0.discover, 'a'))", QUORATE_KEY="/no/key")
 
 
-def test_news_comes_by_source_and_topic_also_from_a_publisher_that_ends_at_once(room: Room) -> None:
+def test_news_is_filtered_by_source_and_topic_and_survives_the_publishers_exit(room: Room) -> None:
     reader = room.start("""
         east, west = sources = ["127.0.0.1:1", "127.0.0.1:2"]
         assert nw0.wait_for_news_from(sources, ["wind", "rain"], 0) == (None, None)
@@ -259,7 +259,7 @@ def test_nodes_may_wait_at_the_address_of_their_master(room: Room) -> None:
 
 
 @pytest.mark.forks
-def test_a_forked_child_is_a_program_of_its_own(room: Room) -> None:
+def test_a_forked_child_acts_as_an_independent_program(room: Room) -> None:
     room.run("""
         import multiprocessing
         here = nw0.advertise("child")
@@ -277,7 +277,7 @@ def test_a_forked_child_is_a_program_of_its_own(room: Room) -> None:
     """)
 
 
-def test_daemon_threads_end_without_a_word(room: Room) -> None:
+def test_daemon_threads_raise_no_error_at_exit(room: Room) -> None:
     room.run("""
         threading.excepthook = lambda raised: raised.exc_type is SystemExit or os._exit(1)
         here, replies = nw0.address(), []
@@ -314,7 +314,7 @@ def test_ctrl_c_ends_each_wait(room: Room) -> None:
     """)
 
 
-def test_a_member_that_sends_no_letters_does_no_harm(room: Room) -> None:
+def test_malformed_messages_from_another_member_are_ignored(room: Room) -> None:
     room.start(ECHO)
     client = room.start("""
         print(nw0.send_message_to(nw0.discover("echo"), "before"))
@@ -333,7 +333,7 @@ def test_a_member_that_sends_no_letters_does_no_harm(room: Room) -> None:
     assert client.line() == "after"
 
 
-def test_keys_keep_others_out(room: Room, tmp_path: Path) -> None:
+def test_a_program_without_a_key_discovers_no_program_that_uses_keys(room: Room, tmp_path: Path) -> None:
     quorate.save_keys(quorate.generate_keys(), str(tmp_path / "class.key"))
     keys = {"QUORATE_KEY": str(tmp_path / "class.key"), "QUORATE_AUTHORIZED_KEYS": str(tmp_path)}
     room.start(ECHO, "", **keys)
@@ -341,7 +341,7 @@ def test_keys_keep_others_out(room: Room, tmp_path: Path) -> None:
     room.run("assert nw0.discover_all(0) == []")
 
 
-def test_by_default_programs_meet_across_their_network_or_without_one(room: Room, hosts: list[str]) -> None:
+def test_default_discovery_works_across_a_network_and_on_an_isolated_host(room: Room, hosts: list[str]) -> None:
     left, right, alone = hosts
     private = "nw0.wait_for_message_from('127.0.0.1:7', 0)"
     for host in (left, alone):
@@ -359,7 +359,7 @@ def test_by_default_programs_meet_across_their_network_or_without_one(room: Room
     assert own.line() == "None"
 
 
-def test_a_message_and_a_reply_come_once_over_a_network_that_dropped_out(room: Room, hosts: list[str]) -> None:
+def test_a_message_and_a_reply_arrive_once_after_a_network_outage(room: Room, hosts: list[str]) -> None:
     left, right, _ = hosts
     counts = """
         here = nw0.advertise("counter")
@@ -389,10 +389,10 @@ def test_a_message_and_a_reply_come_once_over_a_network_that_dropped_out(room: R
             subprocess.run(["ip", "-n", host, "neighbour", *change.split(), "dev", "cable", other], check=True)
 
     before = {host: connections(host) for host in (left, right)}
-    neighbours("replace lladdr 02:00:00:00:00:00")  # nobody's: packets vanish
+    neighbours("replace lladdr 02:00:00:00:00:00")  # an unused MAC address, so packets are dropped
     counter.go_on()
     asker.go_on()
-    # What waited in a connection is lost with it.
+    # Wait until a connection of each host has closed, which discards its buffered data.
     until(lambda: all(had - connections(host) for host, had in before.items()))
     neighbours("delete")
     assert asker.line() == "1 2 3"

@@ -41,7 +41,7 @@ class Child:
             return stat.read().rpartition(") ")[2].startswith("S")
 
     def end(self) -> tuple[int, str, str]:
-        """Its status, what it has complained of, and how the others saw it go."""
+        """Waits for the exit. Returns the exit status, the standard error output and the MemberLeft reason."""
         try:
             self.plant.until(lambda: self.process.poll() is not None)
         finally:
@@ -79,7 +79,7 @@ def test_ctrl_c_is_not_swallowed_while_a_value_is_converted() -> None:
     assert subprocess.run([sys.executable, "-c", textwrap.dedent(program)]).returncode == -signal.SIGINT
 
 
-def test_a_signals_handler_may_close_it(plant: Plant) -> None:
+def test_a_signal_handler_may_close_the_coordinator(plant: Plant) -> None:
     child = Child(
         plant,
         """
@@ -134,7 +134,7 @@ def test_a_forked_child_leaves_its_parents_member_alone(plant: Plant) -> None:
     assert b"still in" in child.heard
 
 
-def test_exit_leaves_the_group_under_daemon_threads(plant: Plant) -> None:
+def test_exit_leaves_the_group_while_daemon_threads_use_it(plant: Plant) -> None:
     child = Child(
         plant,
         """
@@ -175,7 +175,7 @@ def test_exit_doesnt_wait_for_a_handler_that_hangs(plant: Plant) -> None:
     assert child.end() == (0, "", "lost")
 
 
-def test_the_readmes_program_decides(plant: Plant) -> None:
+def test_the_readmes_program_completes_a_vote(plant: Plant) -> None:
     program = (Path(__file__).parents[2] / "README.md").read_text().partition("```python")[2].partition("```")[0]
     command = [sys.executable, "-u", "-c", program.replace("Coordinator()", f"Coordinator(beacon={plant.beacon!r})")]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as anna, subprocess.Popen(command) as bert:

@@ -1,4 +1,4 @@
-"""The registry with its views, presences, locks and recipes; and that these may end in any order."""
+"""The registry and its views, presences, locks and recipes, which may be closed in any order."""
 
 import gc
 import os
@@ -25,7 +25,7 @@ def test_a_change_is_seen_by_another_members_view(plant: Plant) -> None:
     assert len(seen) == told
 
 
-def test_a_node_stays_what_it_was(plant: Plant) -> None:
+def test_a_node_is_an_immutable_snapshot(plant: Plant) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     anna.wait(registry.create("/a", "first", access=[quorate.Access.all("world:anyone")]))
@@ -53,7 +53,7 @@ def test_a_presence_ends_with_its_last_reference(plant: Plant) -> None:
     plant.until(lambda: not bert.registry().find("/web").children())
 
 
-def test_a_view_that_nobody_keeps_is_warned_of(plant: Plant) -> None:
+def test_discarding_a_view_gives_a_warning(plant: Plant) -> None:
     (anna,) = plant.found(1)
     with pytest.warns(RuntimeWarning, match="keep it in a variable"):
         anna.registry().watch("/config", print)
@@ -76,7 +76,7 @@ def test_a_lock_is_held_by_one_at_a_time(plant: Plant) -> None:
     assert plant.until(lambda: tokens)[0] > token and not first.held()
 
 
-def test_a_lock_that_cant_be_had_raises(plant: Plant) -> None:
+def test_a_with_block_raises_if_its_lock_cannot_be_acquired(plant: Plant) -> None:
     (anna,) = plant.found(1)
     with pytest.raises(quorate.Error, match="bad_argument"), quorate.Lock(anna.registry(), "no path"):
         pass
@@ -94,7 +94,7 @@ def test_a_lock_that_cant_be_had_raises(plant: Plant) -> None:
         pass
 
 
-def test_work_that_is_dropped_goes_to_another(plant: Plant) -> None:
+def test_a_dropped_queue_item_goes_to_another_consumer(plant: Plant) -> None:
     anna, bert = plant.found(2)
     first, second = quorate.Queue(anna.registry(), "/jobs"), quorate.Queue(bert.registry(), "/jobs")
     anna.wait(first.put("later"))
@@ -109,7 +109,7 @@ def test_work_that_is_dropped_goes_to_another(plant: Plant) -> None:
     assert seen[0] == b"sooner" and sorted(seen[1:]) == [b"later", b"sooner"]
 
 
-def test_recipes_of_two_members(plant: Plant) -> None:
+def test_recipes_coordinate_two_members(plant: Plant) -> None:
     registries = [each.registry() for each in plant.found(2)]
     told: list[object] = []
 
@@ -135,7 +135,7 @@ def test_recipes_of_two_members(plant: Plant) -> None:
     plant.until(lambda: sorted(each.is_mine("key") for each in rings) == [False, True])
 
 
-def test_an_edit_that_waits_is_tried_again_on_what_came_meanwhile(plant: Plant) -> None:
+def test_update_retries_its_edit_after_a_concurrent_write(plant: Plant) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     anna.wait(registry.create("/text", "old"))
@@ -161,7 +161,7 @@ def test_an_advert_is_discovered(plant: Plant) -> None:
         quorate.advertise(bert, "kitchen/light", "127.0.0.1:80", fail_if_exists=True)
 
 
-def test_each_may_end_in_its_own_handler(plant: Plant) -> None:
+def test_views_and_recipes_may_be_closed_in_their_own_handlers(plant: Plant) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     told: list[str] = []
@@ -190,7 +190,7 @@ def test_each_may_end_in_its_own_handler(plant: Plant) -> None:
         lock.acquire()
 
 
-def test_all_may_outlive_their_coordinator(plant: Plant) -> None:
+def test_registry_objects_may_outlive_their_coordinator(plant: Plant) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     lock = quorate.lock_within(plant.coordinators[0], registry, "/disk", PATIENCE)

@@ -1,4 +1,4 @@
-"""quorate.riaps: components in this process, as programs, and beside a member of another kind."""
+"""quorate.riaps: components in this process, in separate processes, and in a group with a C++ member."""
 
 import os
 import signal
@@ -22,7 +22,7 @@ C = TypeVar("C", bound=Component)
 
 
 class Recorder(Component):
-    """Notes each handler's call. It votes as `opinion` says; None: not at all."""
+    """Records each handler call. Votes according to `opinion`; None abstains from votes on values."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -73,7 +73,7 @@ class Recorder(Component):
 
 
 class Plant:
-    """A beacon for one test, and all that it has started."""
+    """Holds one test's beacon address, and the components and programs that the test has started."""
 
     def __init__(self) -> None:
         self.beacon = free_beacon()
@@ -89,7 +89,7 @@ class Plant:
         return made
 
     def led(self, count: int = 3) -> list[Recorder]:
-        """So many members, the leader first."""
+        """Starts `count` members, waits for an election, and returns them with the leader first."""
         all_ = [self.make(Recorder) for _ in range(count)]
         until(lambda: all(one.seen("elected") and len(one.seen("joined")) == count for one in all_))
         until(lambda: all_[0].group.core.status().may_fail == (count - 1) // 2)
@@ -114,7 +114,7 @@ def plant() -> Iterator[Plant]:
         program.status()
 
 
-def test_without_a_leader_requests_say_so(plant: Plant) -> None:
+def test_requests_that_need_a_leader_fail_without_one(plant: Plant) -> None:
     alone = plant.make(Recorder)
     group = alone.group
     assert until(lambda: alone.seen("joined")) == [group.getGroupId()]
@@ -155,7 +155,7 @@ def test_messages_reach_the_group_the_leader_and_the_sender(plant: Plant, caplog
     assert until(lambda: anna.seen("from leader")) == ["yours"]
 
 
-def test_a_value_needs_a_majority_and_an_action_all(plant: Plant) -> None:
+def test_by_default_a_value_needs_a_majority_and_an_action_needs_consensus(plant: Plant) -> None:
     leader, anna, bert = all_ = plant.led()
     bert.opinion = False
     long = PATIENCE * 1000
@@ -186,7 +186,7 @@ def test_the_leader_leaves_and_comes_back(plant: Plant) -> None:
     assert raised.value.errno == PortError.ETERM
 
 
-def test_a_member_too_many_is_refused(plant: Plant) -> None:
+def test_a_full_group_refuses_another_member(plant: Plant) -> None:
     plant.configure(size=5, groups={"Feeder": GroupType(size=2)})
     pair = plant.led(2)
     assert pair[0].joinGroup("Other", "A").core.spec().size == 5
@@ -204,8 +204,8 @@ def test_a_group_without_a_leader_has_messages_only(plant: Plant) -> None:
         anna.group.requestVote(b"x")
 
 
-def test_a_plain_member_shares_bytes_and_votes(plant: Plant) -> None:
-    riaps.configure(beacon=plant.beacon)  # both have their defaults
+def test_exchanges_messages_and_votes_with_a_cpp_member(plant: Plant) -> None:
+    riaps.configure(beacon=plant.beacon)  # both members use the default settings
     relay = plant.make(Recorder)
     relay.read = Group.recv
     plain = plant.start(os.environ["QUORATE"], "member", "--group", "Feeder.A", "--beacon", plant.beacon, "--json",
@@ -226,7 +226,7 @@ def test_a_plain_member_shares_bytes_and_votes(plant: Plant) -> None:
     assert relay.result(poll) == "yes"
 
 
-def test_timers_and_the_order_of_a_life(plant: Plant) -> None:
+def test_timer_and_lifecycle_handlers_run_in_order_on_one_thread(plant: Plant) -> None:
     story: list[str] = []
     threads = set()
 
@@ -306,7 +306,7 @@ def test_in_a_forked_child_the_components_of_its_parent_have_stopped(plant: Plan
     riaps.start(component)
 
 
-def test_a_state_machine_follows_its_ports(plant: Plant) -> None:
+def test_port_messages_drive_a_state_machine(plant: Plant) -> None:
     story: list[str] = []
 
     class Breaker(FSM):
@@ -369,7 +369,7 @@ app Plant {  // actor Commented { }
 """
 
 
-def test_a_model_tells_groups_ports_and_parameters() -> None:
+def test_parses_groups_ports_and_parameters_from_a_model() -> None:
     model = Model(MODEL)
     timing = quorate.Timing(heartbeat=0.1, election_min=1.5, election_max=2.0, peer_timeout=3.0)
     assert model.groups == {"Feeder": GroupType(None, True, timing, 0.7), "Crowd": GroupType(coordinated=False)}
@@ -429,7 +429,7 @@ def test_a_mistyped_name_is_refused(plant: Plant, tmp_path: Path, words: str, pr
     assert program.status() == 64 and program.says(problem)
 
 
-def test_the_program_of_the_manual_runs_both_ways(plant: Plant, tmp_path: Path) -> None:
+def test_the_manuals_program_runs_as_a_script_and_as_an_actor(plant: Plant, tmp_path: Path) -> None:
     page = (Path(__file__).parents[2] / "docs/how-to/riaps.md").read_text()
     file = tmp_path / "Relay.py"
     file.write_text(page.split("```python\n")[1].split("```")[0])

@@ -1,4 +1,4 @@
-"""Threads beside the one that dispatches, and the thread of timed actions."""
+"""Calls from threads other than the dispatching one, including the action thread."""
 
 import gc
 import sys
@@ -26,7 +26,7 @@ def dispatch_until_closed(me: quorate.Coordinator) -> None:
             me.dispatch(1000)
 
 
-def test_others_run_and_read_while_one_waits(plant: Plant) -> None:
+def test_a_waiting_thread_does_not_block_other_threads(plant: Plant) -> None:
     anna, bert = plant.found(2)
     questions: list[quorate.Question] = []
     bert.on_question(questions.append)
@@ -42,7 +42,7 @@ def test_others_run_and_read_while_one_waits(plant: Plant) -> None:
 
 
 @pytest.mark.parametrize("share_a_lock", [False, True])
-def test_many_threads_take_turns(plant: Plant, share_a_lock: bool) -> None:
+def test_locks_and_handlers_stay_exclusive_among_many_threads(plant: Plant, share_a_lock: bool) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     anna.wait(registry.create("/count", "0"))
@@ -74,7 +74,7 @@ def test_many_threads_take_turns(plant: Plant, share_a_lock: bool) -> None:
             each.result()
 
 
-def test_it_may_be_closed_under_threads_that_use_it(plant: Plant) -> None:
+def test_a_coordinator_may_be_closed_while_threads_use_it(plant: Plant) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     rounds = threading.Semaphore(0)
@@ -98,7 +98,7 @@ def test_it_may_be_closed_under_threads_that_use_it(plant: Plant) -> None:
     assert done
 
 
-def test_handlers_that_would_wait_for_each_other_are_told(plant: Plant) -> None:
+def test_handlers_get_would_block_instead_of_a_deadlock(plant: Plant) -> None:
     anna, bert = plant.found(2)
     both_inside = threading.Barrier(2, timeout=PATIENCE)
     found: list[object] = []
@@ -122,7 +122,7 @@ def test_handlers_that_would_wait_for_each_other_are_told(plant: Plant) -> None:
     assert found == ["would_block", True]
 
 
-def test_a_group_with_a_log_is_joined_again_while_another_thread_asks(plant: Plant) -> None:
+def test_a_group_with_a_log_sink_is_rejoined_while_another_thread_reads_its_spec(plant: Plant) -> None:
     def join() -> quorate.Group:
         return me.join_group("feeder", "A", size=1, log=quorate.LogOptions(sink=lambda line: None))
 
@@ -143,7 +143,7 @@ def test_a_group_with_a_log_is_joined_again_while_another_thread_asks(plant: Pla
     asking.result()
 
 
-def test_a_coordinator_that_nobody_refers_to_leaves(plant: Plant) -> None:
+def test_a_garbage_collected_coordinator_leaves_its_group(plant: Plant) -> None:
     groups = [plant.join(name, 3) for name in ("anna", "bert")]
     groups.append(quorate.Coordinator(beacon=plant.beacon).join_group("feeder", "A", size=3, timing=CALM))
     gc.collect()

@@ -1,4 +1,4 @@
-"""The driver for tooz, where tooz's own tests (tooz_suite.py) don't look: processes, deaths, the quorum, the URL."""
+"""Tests of the tooz driver that tooz's own suite (tooz_suite.py) lacks: processes, crashes, quorum and URLs."""
 
 import ast
 import contextlib
@@ -19,11 +19,12 @@ from members import PATIENCE, free_beacon, until
 
 coordination = pytest.importorskip("tooz.coordination")
 
-# No test needs its leader to stay, and each founding takes an election's time. Nobody is evicted on a busy machine.
+# Short elections speed up founding, and no test needs a stable leader. The long peer timeout prevents evictions on a
+# busy machine.
 TIMING = quorate.Timing(peer_timeout=5.0)
 TIMING_IN_URL = "peer_timeout_ms=5000"
 
-# It answers each expression on its input with the value.
+# Evaluates each line of standard input and prints the value.
 PROGRAM = """
 import sys
 from tooz import coordination
@@ -85,7 +86,7 @@ def site() -> Iterator[Site]:
         yield Site(endings)
 
 
-def test_a_killed_process_gives_up_its_lock_its_lead_and_its_membership(site: Site) -> None:
+def test_a_killed_process_loses_its_lock_leadership_and_membership(site: Site) -> None:
     site.url += "&size=3"
     anna, bert, carl = site.elsewhere("anna"), site.elsewhere("bert"), site.here("carl")
     anna("me.join_group_create(b'shift', {'gpu': 2})")
@@ -161,7 +162,7 @@ def test_a_founding_gives_no_lock_back_that_another_has_had(site: Site) -> None:
     assert holder("lock.is_still_owner(), lock.release()") == (False, False)
 
 
-def test_a_thread_does_not_own_the_turn_of_another(site: Site) -> None:
+def test_a_thread_cannot_release_a_lock_that_another_thread_has_acquired(site: Site) -> None:
     lock = site.here("anna").get_lock(b"disk")
     assert lock.acquire() and lock.break_()
     with futures.ThreadPoolExecutor(1) as other:
@@ -171,7 +172,7 @@ def test_a_thread_does_not_own_the_turn_of_another(site: Site) -> None:
         assert other.submit(lock.release).result()
 
 
-def test_the_first_of_three_starts_alone_and_decides_nothing(site: Site) -> None:
+def test_starts_without_a_quorum_but_needs_one_for_groups_and_locks(site: Site) -> None:
     site.url += "&size=3"
     alone = site.here("anna", timeout=0.1)
     with pytest.raises(coordination.ToozConnectionError, match="2 of its 3 members"):
@@ -200,7 +201,7 @@ def test_the_first_of_three_starts_alone_and_decides_nothing(site: Site) -> None
     assert anna.get_groups().get() == [b"shift"]
 
 
-def test_coordinators_that_share_a_member_end_each_by_itself(site: Site) -> None:
+def test_coordinators_that_share_a_member_stop_independently(site: Site) -> None:
     anna, bert = site.here("anna"), site.here("bert")
     for each in anna, bert:
         each.join_group_create("../ü")
@@ -233,7 +234,7 @@ def test_coordinators_that_share_a_member_end_each_by_itself(site: Site) -> None
 
 
 @pytest.mark.forks
-def test_a_forked_child_holds_nothing_of_its_parent(site: Site) -> None:
+def test_a_forked_child_does_not_inherit_its_parents_lock(site: Site) -> None:
     parent = site.here("anna")
     lock = parent.get_lock(b"disk")
     assert lock.acquire()
@@ -252,7 +253,7 @@ def test_a_forked_child_holds_nothing_of_its_parent(site: Site) -> None:
     assert lock.release()
 
 
-def test_a_full_group_is_observed_and_another_size_is_refused(site: Site) -> None:
+def test_joins_a_full_group_as_an_observer_and_rejects_a_different_size(site: Site) -> None:
     members = [site.endings.enter_context(quorate.Coordinator(beacon=site.beacon)) for _ in range(2)]
     groups = [each.join_group("site", "A", size=2, timing=TIMING) for each in members]
     until(lambda: all(group.size() == 2 for group in groups), *members)
@@ -266,7 +267,7 @@ def test_a_full_group_is_observed_and_another_size_is_refused(site: Site) -> Non
         site.here("bert", size=3).get_lock(b"disk").acquire(blocking=PATIENCE)
 
 
-def test_a_data_directory_keeps_groups_and_nothing_else(site: Site, tmp_path: pathlib.Path) -> None:
+def test_a_data_directory_keeps_groups_but_no_locks_or_memberships(site: Site, tmp_path: pathlib.Path) -> None:
     site.url += f"&data_dir={tmp_path}"
     before = site.elsewhere("anna")
     assert before("me.join_group_create(b'shift') or lock.acquire()")
@@ -276,7 +277,7 @@ def test_a_data_directory_keeps_groups_and_nothing_else(site: Site, tmp_path: pa
     after.join_group(b"shift").get()
 
 
-def test_keys_seeds_and_a_port_that_two_coordinators_name(tmp_path: pathlib.Path, site: Site) -> None:
+def test_two_coordinators_share_a_url_with_keys_seeds_and_a_fixed_port(tmp_path: pathlib.Path, site: Site) -> None:
     quorate.save_keys(quorate.generate_keys(), str(tmp_path / "key"))
     quorate.save_token(str(tmp_path / "token"))
     with socket.socket() as probe:
@@ -301,7 +302,7 @@ def test_keys_seeds_and_a_port_that_two_coordinators_name(tmp_path: pathlib.Path
     ("127.0.0.1:1&size=3", "not a server"),
     ("a.b.c&size=3", "letters"),
 ])
-def test_start_says_what_is_wrong_with_the_url(rest: str, sentence: str) -> None:
+def test_start_names_the_error_in_an_invalid_url(rest: str, sentence: str) -> None:
     url = "quorate://" + rest.replace("&", "?beacon=off&", 1)
     with pytest.raises(coordination.ToozConnectionError, match=sentence):
         coordination.get_coordinator(url, b"anna").start()

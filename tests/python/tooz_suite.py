@@ -1,8 +1,7 @@
-"""Runs tooz's own tests of drivers, as its package has them, on quorate://.
+"""Runs the driver tests of the installed tooz package against quorate://.
 
 Usage: tooz_suite.py one|three [ARGUMENTS OF PYTEST]
-
-one: the URL has no size. three: two members are there, and the tests' coordinators compete for the third place."""
+one: the URL has no size. three: two members are running, and the tests' coordinators compete for the third seat."""
 
 import importlib.util
 import multiprocessing

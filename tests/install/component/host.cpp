@@ -1,4 +1,4 @@
-// Knows nothing of groups: loads the plugin that its argument names, and runs it.
+// A program that does not link Quorate. It loads and runs the plugin that its argument names.
 #include <dlfcn.h>
 
 #include <iostream>

@@ -1,5 +1,4 @@
-// A component that would have its registry on a ZooKeeper ensemble: the library of its own is found
-// and linked.
+// Checks that a component can find and link the separate library for ZooKeeper ensembles.
 #include <quorate/ensemble.h>
 
 int main() {
