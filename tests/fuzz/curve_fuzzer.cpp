@@ -1,5 +1,5 @@
-// A connection of a member that has keys, where the other side has keys too, and lies: with whoever
-// dials the member, and whom it has dialled.
+// Fuzzes a member's inbound and outbound CURVE connections. The peer (the "liar") has valid keys
+// but violates the protocol.
 #include <algorithm>
 #include <filesystem>
 #include <vector>
@@ -17,7 +17,7 @@ using Step = net::zmtp::Mechanism::Step;
 
 constexpr std::string_view cipher_property = "X-Frame-Cipher";
 
-/// Chance that repeats itself: the same input always takes the same way.
+/// A deterministic random generator, so that the same input always takes the same path.
 std::uint64_t drawn = 0;
 std::uint32_t draw() {
     drawn = drawn * 6364136223846793005u + 1442695040888963407u;
@@ -30,7 +30,7 @@ void draw_bytes(void* into, std::size_t size) {
 randombytes_implementation chance = {
     [] { return "repeated"; }, draw, nullptr, nullptr, draw_bytes, nullptr};
 
-/// The member that is lied to.
+/// Returns the CURVE context of the member under test.
 const net::Curve& member() {
     static const std::unique_ptr<net::Curve> opened = [] {
         require(randombytes_set_implementation(&chance) == 0 && sodium_init() >= 0,
@@ -50,7 +50,7 @@ const LongTermKeys& liars_keys() {
     return keys;
 }
 
-/// Some of the ciphers that there are, and anything beside them.
+/// Returns a subset of the supported cipher names, optionally followed by arbitrary bytes.
 std::string any_ciphers(Input& input) {
     const std::uint8_t which = input.byte();
     std::string names;
@@ -73,7 +73,7 @@ std::string_view cipher_in(std::string_view properties, net::FrameCipher::Names 
                                     ours);
 }
 
-// ---- the liar dials ----
+// ---- inbound connections ----
 
 class Listener : public HeardStream {
 public:
@@ -87,7 +87,7 @@ public:
         net::zmtp::put_command(bytes, command);
         hear(bytes);
     }
-    /// The command that it answers with; empty: none.
+    /// Returns the member's response command, or an empty string if there is none.
     std::string answer() {
         std::string bytes(4096, '\0');
         const ssize_t got = recv(stranger(), bytes.data(), bytes.size(), MSG_DONTWAIT);
@@ -97,7 +97,7 @@ public:
     }
 };
 
-/// Frames of one that was let in: sealed as agreed, or not.
+/// Sends valid and invalid frames after a successful handshake.
 void send_frames(Input& input, Listener& listener, CurveWords& liar, std::string_view cipher_name) {
     const auto cipher = net::FrameCipher::to_seal(cipher_name, liar.key().shared());
     require(cipher || cipher_name.empty(), "the member chooses what there is");
@@ -109,17 +109,17 @@ void send_frames(Input& input, Listener& listener, CurveWords& liar, std::string
         cipher ? cipher->seal_frame(text, "", bytes) : liar.key().seal_frame(text, "", bytes);
         const std::size_t header = net::zmtp::read_header(bytes)->length;
         switch (how % 8) {
-            case 1:  // Twice.
+            case 1:  // a replayed frame
                 said.push_back(text);
                 bytes += bytes;
                 break;
-            case 2:  // One bit is other.
+            case 2:  // a flipped bit
                 bytes[header + how % (bytes.size() - header)] ^= 1;
                 break;
-            case 3:  // As a command, or as one of several parts.
+            case 3:  // flagged as a command or as part of a multipart message
                 bytes[0] |= how >= 128 ? 1 : 4;
                 break;
-            case 4:  // In clear.
+            case 4:  // plaintext
                 bytes.resize(net::zmtp::write_header(bytes.data(), text.size()));
                 bytes += text;
                 break;
@@ -141,7 +141,7 @@ Listener dial(Input input, std::size_t piece, std::size_t at_once) {
     std::string greeting = "\xff\0\0\0\0\0\0\0\1\x7f\3\0CURVE"s;
     greeting.resize(64, '\0');
     listener.hear(greeting);
-    listener.answer();  // its own greeting
+    listener.answer();  // discards the member's greeting
     listener.hear_command(input.byte() % 8 == 1 ? std::string(input.bytes()) : liar.hello());
     if (!liar.take_welcome(listener.answer())) return listener;
     const std::uint8_t how = input.byte();
@@ -158,7 +158,7 @@ Listener dial(Input input, std::size_t piece, std::size_t at_once) {
     return listener;
 }
 
-// ---- the liar was dialled ----
+// ---- outbound connections ----
 
 void answer_dialler(Input& input) {
     drawn = 1;
@@ -180,7 +180,7 @@ void answer_dialler(Input& input) {
     const Step welcomed = dialler.take(liar.welcome(half, input.bytes()), answer);
     require(welcomed == Step::incomplete, "a welcome is answered");
     const auto told = liar.take_initiate(answer);
-    if (how % 8 == 2) return;  // they have agreed on nothing
+    if (how % 8 == 2) return;  // the two sides have no shared key
     require(told.has_value(), "it says who it is");
 
     const std::string properties = any_properties(input, false);
@@ -206,7 +206,7 @@ void answer_dialler(Input& input) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace quorate::fuzz;
-    // Drawn once, and not anew for each connection.
+    // Generate the long-term keys once, before any connection uses the random generator.
     member();
     liars_keys();
     Input input(data, std::min<std::size_t>(size, 4096));

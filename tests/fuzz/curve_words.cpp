@@ -55,7 +55,7 @@ net::PublicKey key_at(std::string_view text, std::size_t at) {
 }
 
 constexpr std::string_view first_number = "\0\0\0\0\0\0\0\1"sv;
-constexpr std::string_view undrawn = "not drawn at all";  // sixteen bytes: a liar needs no chance
+constexpr std::string_view undrawn = "not drawn at all";  // a fixed 16-byte nonce
 
 }  // namespace
 

@@ -1,7 +1,7 @@
-// What somebody says by CURVE (https://rfc.zeromq.org/spec/26/) who holds keys and lies: commands
-// that are sealed as they should be, around any text. They are put together apart from
-// src/net/security/curve_mechanism.cpp, so that each shows what the other has misread; sealing is
-// the same. One side of one connection.
+// One side of a CURVE handshake (https://rfc.zeromq.org/spec/26/) that builds correctly encrypted
+// commands with arbitrary contents. The command layout is implemented independently of
+// src/net/security/curve_mechanism.cpp, so that a misreading of the specification in either shows
+// up. The encryption code is shared.
 #pragma once
 
 #include <optional>
@@ -26,22 +26,22 @@ class CurveWords {
 public:
     CurveWords(const LongTermKeys& own, const net::PublicKey& other) : own_(own), other_(other) {}
 
-    // ---- of the side that dials ----
+    // ---- client side ----
     std::string hello();
-    /// Nothing: it is not for this side.
+    /// Returns false if the command is malformed or cannot be decrypted.
     bool take_welcome(std::string_view command);
-    /// What the other side is told of this one: its key, a proof of that, and properties.
+    /// Returns the plaintext of INITIATE: the long-term key, the vouch and the properties.
     std::string identity(std::string_view properties) const;
-    static constexpr std::size_t proof_at = 48;  ///< in there; 80 bytes
+    static constexpr std::size_t proof_at = 48;  ///< offset of the 80-byte vouch in identity()
     std::string initiate(std::string_view identity);
-    /// The other side's properties.
+    /// Returns the peer's properties, or nullopt if the command is invalid.
     std::optional<std::string> take_ready(std::string_view command);
 
-    // ---- of the side that listens ----
+    // ---- server side ----
     bool take_hello(std::string_view command);
-    /// `half`: of the connection's key.
+    /// `half` is the server's ephemeral public key.
     std::string welcome(std::string_view half, std::string_view cookie);
-    /// The other side's properties.
+    /// Returns the peer's properties, or nullopt if the command is invalid.
     std::optional<std::string> take_initiate(std::string_view command);
     std::string ready(std::string_view properties);
 

@@ -1,4 +1,4 @@
-// A member's end of a connection, and what it makes of the bytes that a stranger writes to it.
+// A member's end of a connection. It records the frames that it parses from a peer's bytes.
 #pragma once
 
 #include <poll.h>
@@ -17,7 +17,7 @@ namespace quorate::fuzz {
 
 class HeardStream {
 public:
-    /// Bytes come `piece` at a time; `at_once`: frames that are taken together.
+    /// The peer writes `piece` bytes at a time, and each read takes at most `at_once` frames.
     HeardStream(std::unique_ptr<net::zmtp::Mechanism> mechanism, std::size_t piece,
                 std::size_t at_once)
         : piece_(piece), at_once_(at_once) {
@@ -48,7 +48,7 @@ public:
         }
     }
     bool opened() const { return stream_->opened(); }
-    /// Where its answers can be read.
+    /// Returns the peer's socket, from which the member's responses can be read.
     int stranger() const { return stranger_.get(); }
 
     std::vector<std::string> frames;

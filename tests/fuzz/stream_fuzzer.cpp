@@ -1,4 +1,4 @@
-// What strangers write to a member's port in clear: ZeroMQ's protocol, or anything.
+// Fuzzes a member's unencrypted port with ZeroMQ's wire protocol and arbitrary bytes.
 #include <algorithm>
 
 #include "net/security/null_mechanism.h"

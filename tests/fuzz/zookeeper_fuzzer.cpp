@@ -1,5 +1,4 @@
-// What strangers write to the port for ZooKeeper's clients: its protocol, four-letter words, or
-// anything.
+// Fuzzes the ZooKeeper client port with requests, four-letter commands and arbitrary bytes.
 #include <algorithm>
 
 #include "tests/fuzz/fuzz.h"
@@ -22,7 +21,7 @@ struct Served {
         do server.turn({});
         while (store.has_work());
     }
-    /// All that it is sent now. True: its connection is to be closed.
+    /// Appends the client's pending output to `heard`. Returns true if the connection must close.
     bool read(ConnectionId client, std::string& heard) {
         turn();
         const Server::Output output = server.output(client, {});
@@ -35,7 +34,7 @@ struct Served {
     Server server;
 };
 
-/// Whether `bytes` are frames, one behind the other, each of `least` bytes or more.
+/// Returns true if `bytes` is a sequence of complete frames of at least `least` bytes each.
 bool are_frames(std::string_view bytes, std::int32_t least) {
     while (!bytes.empty()) {
         RecordReader reader(bytes);
@@ -60,7 +59,7 @@ void serve(std::string_view bytes, std::size_t piece) {
     }
     require(is_word || are_frames(heard, 16), "a client is sent whole answers");
     if (ended) served.server.disconnected(stranger);
-    // Whatever that one did, others are served.
+    // The server must still serve other clients.
     served.server.receive(other, "ruok", {});
     std::string answer;
     require(served.read(other, answer) && answer == "imok", "others are answered");

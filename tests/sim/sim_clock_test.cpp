@@ -1,4 +1,4 @@
-// The checkers judge leases by when a machine's clock reaches a reading.
+// The lease checkers depend on the exact simulated time at which a clock reaches a given value.
 #include "testing/sim/sim_clock.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(SimClock, tells_to_the_nanosecond_when_it_reaches_a_reading) {
+TEST(SimClock, predicts_to_the_nanosecond_when_it_reaches_a_value) {
     for (const double rate_error : {-0.1, -0.001, 0.0, 0.001, 0.05, 0.1}) {
         SCOPED_TRACE(rate_error);
         Scheduler scheduler;

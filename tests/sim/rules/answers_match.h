@@ -1,5 +1,5 @@
-// Rule: an answer is to the question of the request that it comes with. Simulated components answer
-// with the question, behind an `a`.
+// Invariant: each ask() request receives the answer to its own question. A simulated component
+// answers with the question, prefixed by `a`.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@ public:
     void asked(Life life, const io::Ask& ask) {
         asked_[{life, ask.request}] = {ask.to, answer_to(ask.data)};
     }
-    /// Who has answered, if `done` brings an answer.
+    /// Checks the answer in `done` and returns its sender. Returns nullopt if there is no answer.
     std::optional<MemberId> answered(Life life, const RequestDone& done) {
         const auto asked = asked_.extract({life, done.request});
         if (asked.empty() || !done.ok()) return std::nullopt;

@@ -1,5 +1,5 @@
-// Rule: what goes with a member is in the registry no longer than the member is in the roster, and
-// what goes with a client no longer than its session.
+// Invariant: a member's ephemeral nodes exist only while the member is in the roster, and a
+// client's only while its session exists.
 #pragma once
 
 #include <algorithm>

@@ -1,10 +1,10 @@
-// Rules of the group's own clock: the true difference between group time and a member's raw clock
-// lies within the interval that the member holds; and a new leader goes on no further from the
-// former time than it tells. A running member's clock never jumps back behind a time that the
-// member knew to have passed, even in another incarnation.
+// Invariants of the group clock: the true offset between group time and a member's raw clock lies
+// within the member's estimated interval. A new leader deviates from the previous timeline by no
+// more than the error that it reports. A running member's clock never jumps back behind a time that
+// the member knew to have passed, even in another incarnation.
 //
-// Group time is what the leader's clock makes of it. Its machine's clocks go on when the leader is
-// gone, and so the truth does.
+// The leader's clock defines the true group time. It stays defined after the leader has died,
+// because the clocks of the leader's machine keep running.
 #pragma once
 
 #include <compare>
@@ -20,11 +20,12 @@ namespace quorate::sim {
 
 class GroupTimeHeld {
 public:
-    /// What `life` knows after a turn, by its machine's clock.
+    /// Checks the estimate that `life` has after a loop iteration. `clock` is its machine's clock.
     void knows(Life life, const base::GroupTime& known, bool leads, SimClock& clock);
-    /// True time on the timeline that it follows; nothing where no leader was seen to begin it.
+    /// Returns the true time on the timeline of `known`, or nullopt if no leader was seen to start
+    /// that timeline.
     std::optional<Nanos> truth(const base::GroupTime& known) const;
-    /// The latest on any timeline of that incarnation.
+    /// Returns the latest time on any timeline of `incarnation`.
     Nanos latest(IncarnationId incarnation) const;
 
 private:
@@ -36,7 +37,7 @@ private:
     };
     struct Timeline {
         SimClock* clock;
-        Nanos offset;  ///< group time less Moment::elapsed
+        Nanos offset;  ///< group time minus Moment::elapsed
         Nanos now() const { return clock->now().elapsed + offset; }
     };
     static Name name_of(const base::GroupTime& time) {

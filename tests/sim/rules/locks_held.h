@@ -1,8 +1,8 @@
-// Rule: a lock is never held by two, and the token that goes with it only grows.
+// Invariant: a lock has at most one holder, and its fencing token never decreases.
 //
-// A component holds a lock as quorate::Lock::held() has it: among the nodes of the queue that its
-// member has shown it, its own comes first, and its session is confirmed, by its own clock, whether
-// it is running, stopped or suspended.
+// As in quorate::Lock::held(), a component holds the lock if its node is first in the queue that
+// its member has published, and its session lease is valid by its own clock. This applies whether
+// the process is running, stopped or suspended.
 #pragma once
 
 #include <map>
@@ -16,22 +16,22 @@ namespace quorate::sim {
 
 class LocksHeld {
 public:
-    /// The queue in which all contend.
+    /// The path of the lock for which all components contend.
     static constexpr const char* queue = "/lock";
 
     explicit LocksHeld(bool across_incarnations) : across_(across_incarnations) {}
 
-    /// Its node among those that `life` was shown; null: none.
+    /// Returns the contender node of `session`, or null if it has none.
     static const registry::Node* find_own(const registry::Tree& shown, std::uint64_t session);
 
-    /// The one whose turn it is; null: nobody queues.
+    /// Returns the first contender node, or null if the queue is empty.
     static const registry::Node* find_first(const registry::Tree& shown);
 
-    /// The component gives it up, before its node is removed.
+    /// Records that the component has released the lock. Its node may still exist.
     void released(Life life) { released_.insert(life); }
     bool holds(Life life) const { return held_.contains(life); }
     void died(Life life);
-    /// After a turn. `end`: when its session is confirmed no longer, in simulated time.
+    /// Checks `life` after a loop iteration. Its session lease expires at the simulated time `end`.
     void looked(Life life, IncarnationId incarnation, const registry::Tree& shown,
                 std::uint64_t session, Nanos end, Nanos now);
 
@@ -46,7 +46,7 @@ private:
     bool across_;
     std::map<Life, Held> held_;
     std::set<Life> released_;
-    std::map<IncarnationId, std::uint64_t> tokens_;  ///< the greatest of each incarnation
+    std::map<IncarnationId, std::uint64_t> tokens_;  ///< the highest token of each incarnation
 };
 
 }  // namespace quorate::sim

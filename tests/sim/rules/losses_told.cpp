@@ -8,7 +8,7 @@
 namespace quorate::sim {
 
 namespace {
-/// Enough to tell a message from all others.
+/// Returns a prefix that is long enough to identify the message.
 std::string name_of(std::string_view message) {
     return std::string(message.substr(0, 40));
 }

@@ -1,10 +1,10 @@
-// Rule: what a link took of one member's messages beside the log arrives at the other one, or it is
-// told how many did not, before any later one arrives.
+// Invariant: each unreplicated message that a link accepts is either delivered or reported as lost
+// before any later message of the same sender is delivered.
 //
-// What was taken is seen at the network, what arrived and what was told at the component. A message
-// to a leader that leads no more, and an answer that comes too late, are dropped by rule, and may
-// be missing untold. So may what was under way while one of the two was out of the roster. Who is
-// not told everything, because its component does not read, is not looked at.
+// Accepted messages are observed at the network, and deliveries and loss reports at the component.
+// No report is required for a message to a former leader, for a late answer, or for a message that
+// was in flight while its sender or receiver was out of the roster. A receiver whose component does
+// not read its events is not checked.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ namespace quorate::sim {
 
 class LossesTold {
 public:
-    /// Messages as compose_message() writes them.
+    /// `message` has the format of compose_message().
     void taken(MemberId sender, MemberId receiver, std::string_view message);
     void received(MemberId receiver, MemberId sender, std::string_view message);
     void told(MemberId receiver, MemberId sender, std::uint64_t count);
@@ -31,11 +31,11 @@ public:
     /// reported lost.
     void left(MemberId receiver, MemberId sender);
     void excuse(MemberId receiver) { excused_.insert(receiver); }
-    /// `receiver` has learned that it, or that `sender` (none: everybody), was not in the roster.
+    /// Records that `receiver` has learned that it or `sender` was out of the roster. An empty
+    /// `sender` means all senders.
     void parted(MemberId receiver, MemberId sender = {});
 
-    /// Another component goes by that id: what the former one sent and was sent may be lost with
-    /// it.
+    /// Records a restart under the same id. Messages to and from the previous process may be lost.
     void starts_again(MemberId member);
 
 private:
@@ -43,10 +43,10 @@ private:
 
     struct Flow {
         std::deque<std::string> under_way;
-        std::uint64_t told = 0;    ///< since the last that arrived
-        bool parted = false;       ///< likewise
-        std::uint64_t untold = 0;  ///< missing since they parted; may still be told
-        std::uint64_t former = 0;  ///< of those under way: sent by or to what was there before
+        std::uint64_t told = 0;    ///< losses reported since the last delivery
+        bool parted = false;       ///< parted() was called since the last delivery
+        std::uint64_t untold = 0;  ///< lost around parted(); may still be reported
+        std::uint64_t former = 0;  ///< messages in flight from before a restart
     };
     std::map<std::pair<MemberId, MemberId>, Flow> flows_;  ///< by receiver and sender
     std::set<MemberId> excused_;

@@ -1,5 +1,5 @@
-// Rule: what is written under a lock is written by its holder. Components that hold the lock write
-// the token of their turn into one node, on condition that they still queue (keeper.h).
+// Invariant: only the holder of a lock writes the node that the lock guards. Each holder writes its
+// fencing token there, in a transaction that requires its contender node to exist (keeper.h).
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace quorate::sim {
 /// The node that the lock guards.
 inline constexpr const char* guarded = "/guarded";
 
-/// `tree`: as a member has it after the change `number`, and nothing since.
+/// `tree` must be a member's registry immediately after the change `number`.
 inline void expect_written_by_holder(const std::string& label, const registry::Tree& tree,
                                      std::uint64_t number) {
     const registry::Node* written = tree.find(guarded);

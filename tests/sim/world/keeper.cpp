@@ -11,7 +11,7 @@ namespace quorate::sim {
 using namespace std::chrono_literals;
 
 namespace {
-/// Components differ in what they look at.
+/// Returns the path that `life` watches, which varies between components.
 std::string watched_by(Life life) {
     static constexpr std::array paths = {"/a", "/b", LocksHeld::queue};
     return paths[life % paths.size()];
@@ -65,7 +65,7 @@ bool Keeper::answered(const RequestDone& done) {
     const auto open = open_.extract(done.request);
     if (open.empty()) return false;
     look();
-    registry_.follow();  // what a component is told of is there to be read
+    registry_.follow();  // a completion must be able to read its own write
     open.mapped()(done);
     return true;
 }
@@ -74,7 +74,8 @@ void Keeper::follow_later(Nanos pause) {
     world_.scheduler().after(pause, [this] { follow(); });
 }
 
-/// At what its member shows: what would wake a component is news (group/thread/inproc_mailbox.cpp).
+/// Copies the member's published state. Sets the news flag for each change that would wake a real
+/// component (group/thread/inproc_mailbox.cpp).
 void Keeper::look() {
     const Process* process = world_.find(life_);
     const registry::Tree& tree = process->mailbox.registry();
@@ -105,7 +106,7 @@ void Keeper::turned() {
 }
 
 void Keeper::follow() {
-    // It would have looked by itself: it does so once its machine goes on.
+    // If the component cannot run now, turned() repeats this call once it can.
     is_late_ = !is_reading();
     if (is_late_) return;
     const Process* process = world_.find(life_);
@@ -121,7 +122,7 @@ void Keeper::expect_all_was_told() {
     if (watches_all_) all_.expect(told_);
 }
 
-/// They are told in the next follow(), which comes when the member has turned.
+/// Starts the watches. They first fire in follow(), after the member's next loop iteration.
 void Keeper::begin_views() {
     begins_views_ = true;
     children_.begin(registry_.handle());
@@ -136,7 +137,7 @@ void Keeper::contend() {
     contends_ ? lock_.acquire() : lock_.release();
 }
 
-/// By what its member shows: its own node is the first, and its session is confirmed.
+/// Returns true if this component's node is first in the queue and its session lease is valid.
 bool Keeper::comes_first() const {
     const registry::Node* first = LocksHeld::find_first(backend_->tree());
     return first != nullptr && first->created_at > backend_->session().revoked() &&
@@ -160,7 +161,7 @@ void Keeper::write() {
                     [this](const RequestDone& done) { written(done.request, done); });
 }
 
-/// Where nobody knows what became of it, it is asked for again, whoever holds the lock by then.
+/// Retries a write whose outcome is unknown, even if the lock has another holder by then.
 void Keeper::written(RequestId request, const RequestDone& done) {
     if (!done.error || done.error->code != ErrorCode::unknown_outcome) return;
     world_.scheduler().after(100ms, [this, request] {

@@ -1,11 +1,10 @@
-// A simulated component that has its group's registry by the library's own hand, as a Group has it
-// (group/component/registry_impl.h). It says that it is there, and now and then it queues for the
-// lock. What the lock guards it writes on condition that it holds it. And it has views
-// (told_view.h).
+// A simulated component that uses the registry through the same code as a Group
+// (group/component/registry_impl.h). It keeps a presence node, contends for the lock from time to
+// time, writes the guarded node while it holds the lock, and has watches (told_view.h).
 //
-// Rules: it never has two nodes in the queue; it is told that it holds the lock only while it does,
-// and twice in the same turn only if it was told in between that the lock is lost; and once faults
-// end, what it wants is there, what it doesn't want is not, and whoever comes first was told so.
+// Invariants: it never has two nodes in the lock's queue. on_granted() runs only while it holds the
+// lock, and runs again for the same acquisition only after on_lost(). Once faults end, exactly the
+// nodes that it wants exist, and the first contender has been granted the lock.
 #pragma once
 
 #include <map>
@@ -23,22 +22,23 @@ namespace quorate::sim {
 class Keeper {
 public:
     Keeper(World& world, Process& process);
-    /// The lock is released here, of which its member hears no more.
+    /// Destroying `lock_` releases it. `ended_` keeps that request from reaching the member.
     ~Keeper() { ended_ = true; }
     Keeper(const Keeper&) = delete;
     Keeper& operator=(const Keeper&) = delete;
 
-    /// Its member has: it follows if that would have woken it. Else it has missed nothing.
+    /// Call it after each iteration of the member's loop. Calls follow() if a real component would
+    /// have been woken, and otherwise checks that the watch has missed no change.
     void turned();
-    /// As in dispatch(): looks at what its member shows.
+    /// Reads the member's published state and runs the callbacks, as dispatch() does.
     void follow();
-    /// False: it was none of its own requests.
+    /// Handles the outcome of one of its own requests. Returns false for any other outcome.
     bool answered(const RequestDone& done);
-    /// Queues for the lock, or gives it up, held or not.
+    /// Alternates between acquire() and release(), whether or not the lock was granted.
     void contend();
-    /// Into the node that the lock guards, if it holds that (written_by_holder.h).
+    /// Writes the guarded node if this component holds the lock (written_by_holder.h).
     void write();
-    /// Nothing: all is as it wants it.
+    /// Describes how its nodes or its lock differ from the wanted state, or returns nullopt.
     std::optional<std::string> what_is_missing() const;
 
 private:
@@ -65,11 +65,11 @@ private:
     const std::shared_ptr<group::PersistentNode> presence_;
     Lock lock_;
     bool contends_ = false;
-    bool holds_ = false;  ///< the lock, as it was told
+    bool holds_ = false;  ///< according to the lock's callbacks
     ToldView children_;
-    const bool watches_all_ = life_ % 2 == 0;  ///< that one is woken for each change
+    const bool watches_all_ = life_ % 2 == 0;  ///< if true, every change wakes the component
     ToldView all_{"/", ToldView::Of::whole_tree};
-    registry::Tree told_;  ///< as the views were last compared with it
+    registry::Tree told_;  ///< the tree against which the watches were last checked
 };
 
 }  // namespace quorate::sim

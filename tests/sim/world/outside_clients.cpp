@@ -98,7 +98,7 @@ void OutsideClients::let_in(Client& client, const serving::ClientStore& store,
                             const zookeeper::Session& session) {
     const zookeeper::Session before = std::exchange(client.session, session);
     if (session.id == 0 || !is_confirmed(client, store)) {
-        // Either it is over, or the answer comes too late to be sent.
+        // Either the session has expired, or the response is too late to be sent.
         if (session.id != 0) client.session = before;
         client.server = 0;
         return;
@@ -111,7 +111,7 @@ void OutsideClients::let_in(Client& client, const serving::ClientStore& store,
             broken("what went with a client is gone when its session is over",
                    client.path + " is that of a former one");
         }
-        // It was at another incarnation meanwhile, and its session here goes on without it.
+        // The client has used another incarnation meanwhile. Its old session here is still open.
         client.server = 0;
         return;
     }
@@ -119,7 +119,7 @@ void OutsideClients::let_in(Client& client, const serving::ClientStore& store,
     client.since = machine.applied();
     client.is_served = true;
     client.heard_at = world_.scheduler().now();
-    // What it asked for before is done by now, or never will be.
+    // The client's earlier requests have been applied by now, or never will be.
     client.has_node = node != nullptr;
     client.version = node != nullptr ? node->version : 0;
     ++world_.counters().clients_served;
@@ -133,7 +133,7 @@ void OutsideClients::write(Client& client, serving::ClientStore& store) {
         parts.emplace_back(
             registry::Create{.path = client.path, .lifetime = registry::Lifetime::ephemeral});
     }
-    // Now and then a part that no log takes, or none of level 1.
+    // Some transactions include an operation that is invalid, or that level 1 does not support.
     std::optional<ErrorCode> refusal;
     if (++client.writes % 7 == 0) {
         parts.emplace_back(registry::Check{std::string(registry::max_path_bytes + 1, '/')});

@@ -1,8 +1,8 @@
-// Clients from outside of the group, and the members that serve them: each keeps a node, by changes
-// of which one builds on the other, and goes on at another member when its own says nothing.
+// Simulates external clients and the members that serve them. Each client updates one node with
+// versioned writes, and moves to another member when its server stops responding.
 //
-// Rules: what a client asks for is done once and in its order; no session ends while its client may
-// believe that it goes on; what the log can't take is refused in its turn.
+// Invariants: a client's requests are applied once and in order. No session ends while its client
+// may still consider it valid. A request that the log cannot accept is rejected in request order.
 #pragma once
 
 #include <cstdint>
@@ -21,24 +21,24 @@ public:
     OutsideClients(World& world, std::uint64_t seed) : world_(world), random_(seed) {}
 
     void begin();
-    /// A process has had a turn: who is served there is told its news.
+    /// Delivers pending responses to the clients of `process`. Call it after each loop iteration.
     void turned(Process& process);
 
 private:
     struct Client {
         std::string path;
-        zookeeper::Session session;  ///< id 0: it needs a new one
-        IncarnationId incarnation;   ///< that has given it the session
-        std::uint64_t since = 0;     ///< index: who has applied that knows the session
-        Life server = 0;             ///< 0: it looks for one
-        bool is_served = false;      ///< the server has let it in
-        bool waits = false;          ///< for what it has asked for
+        zookeeper::Session session;  ///< id 0 if the client needs a new session
+        IncarnationId incarnation;   ///< the incarnation that granted the session
+        std::uint64_t since = 0;     ///< a log index at which the session exists
+        Life server = 0;             ///< 0 while the client has no server
+        bool is_served = false;      ///< the server has accepted the session
+        bool waits = false;          ///< a request is outstanding
         bool has_node = false;
-        std::int64_t version = 0;  ///< of that
-        Nanos heard_at{};          ///< simulated time: it was told something
-        std::uint64_t visit = 0;   ///< counts its servers: late answers are those of a former one
+        std::int64_t version = 0;  ///< of the client's node
+        Nanos heard_at{};          ///< simulated time of the last response
+        std::uint64_t visit = 0;   ///< counts connections, to detect a former server's responses
         std::uint64_t writes = 0;
-        /// From then on it knows that the session may be over.
+        /// Returns the time from which the client knows that its session may have expired.
         Nanos believes_until() const { return heard_at + 2 * timeout / 3; }
     };
     static constexpr Nanos timeout = std::chrono::seconds(2);
@@ -48,11 +48,11 @@ private:
     void look_for_server(Client& client);
     void let_in(Client& client, const serving::ClientStore& store,
                 const zookeeper::Session& session);
-    /// Whether a server may tell it something now.
+    /// Returns true if the session was confirmed recently enough for the server to respond.
     bool is_confirmed(const Client& client, const serving::ClientStore& store);
     void write(Client& client, serving::ClientStore& store);
     void look_at_sessions(const Process& process) const;
-    /// Null: no component runs there.
+    /// Returns the store of `life`, or null if that process has ended or is leaving.
     serving::ClientStore* store_of(Life life);
 
     World& world_;

@@ -37,7 +37,7 @@ bool has_children(const Nodes& nodes, const std::string& path) {
     return next != nodes.end() && next->first.starts_with(path + "/");
 }
 
-/// Does a part, and says whether it can be done.
+/// Applies one operation of a transaction. Returns false if the operation fails.
 struct OnList {
     bool operator()(const registry::Check& part) {
         const PlainNode* node = find(part.path, registry::may_read);
@@ -100,7 +100,7 @@ struct OnList {
     static bool is_other(std::int64_t wanted, std::uint32_t version) {
         return wanted != any_version && wanted != version;
     }
-    /// Null: there is none, or the asker may not do that with it.
+    /// Returns null if the node is missing, or if the client lacks `right` on it.
     PlainNode* find(const std::string& path, registry::Right right) {
         const auto found = nodes.find(path);
         if (found == nodes.end()) return nullptr;

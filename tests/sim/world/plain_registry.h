@@ -1,5 +1,5 @@
-// A registry as a plain list of nodes, which does what the tree does (registry/registry.h), the
-// slow way: what both come to by the same changes must agree.
+// A slow reference model of the registry (registry/registry.h), as a flat map of nodes. After the
+// same changes, the model and the real tree must be equal.
 #pragma once
 
 #include <cstdint>
@@ -24,39 +24,39 @@ struct PlainNode {
     std::uint32_t version = 0;
     registry::Lifetime lifetime = registry::Lifetime::persistent;
     std::uint64_t expires_after_ms = 0;
-    std::vector<registry::Access> access = {};  ///< none: anyone may do anything
+    std::vector<registry::Access> access = {};  ///< empty means unrestricted
     std::uint32_t access_version = 0;
     bool operator==(const PlainNode&) const = default;
 };
 
 class PlainRegistry {
 public:
-    /// By path; that of the root is empty.
+    /// Keyed by path. The root's path is the empty string.
     using Nodes = std::map<std::string, PlainNode>;
     static Nodes written_down(const registry::Tree& tree);
 
     explicit PlainRegistry(const registry::Tree& tree = {}) : nodes_(written_down(tree)) {}
 
     struct Part {
-        std::string path;  ///< of a node that was made
+        std::string path;  ///< of a created node
         std::uint32_t version = 0;
     };
     struct Outcome {
-        std::optional<std::size_t> failed;  ///< the part for which nothing was done
+        std::optional<std::size_t> failed;  ///< the index of the operation that failed
         std::vector<Part> parts;
     };
-    /// Who asks, and the number of the change.
+    /// The number of a change, and the client that requests it.
     struct Asker {
         std::uint64_t at = 0;
         std::uint64_t session = 0;
         std::span<const std::string> identities = {};
     };
-    /// Does all parts, or none.
+    /// Applies all operations atomically.
     Outcome apply(std::span<const registry::Part> parts, const Asker& asker);
-    /// What goes with that session, of that kind.
+    /// Removes the nodes of `session` that have the given lifetime.
     void end(std::uint64_t session, registry::Lifetime lifetime, std::uint64_t at);
 
-    /// The time of a node is over, unless it has changed since, or has children.
+    /// Removes an expired node, unless it has changed meanwhile or has children.
     void expire(const std::string& path, std::uint64_t changed_at, std::uint64_t children_at,
                 std::uint64_t at);
 

@@ -19,8 +19,8 @@ bool is_in_the_same(const Process& one, const Process& other) {
            its->founding().incarnation == of_other->founding().incarnation;
 }
 
-/// As far as terms tell: two histories that had as many elections can't be told apart. Who lacks
-/// entries may be about to get others.
+/// Compares the logs by term only, so it misses a divergence between histories with equal terms.
+/// Returns false while `other` lags, because it may still receive different entries.
 bool have_one_history(const raft::Raft& leader, const raft::Raft& other) {
     const raft::Index last = leader.commit_index();
     if (other.commit_index() < last) return false;
@@ -55,7 +55,7 @@ void PutBack::run() {
         if (!world_.profile().is_durable(node)) continue;
         const bool back = !random_.one_in(3);
         if (back) world_.folder(node).put_back(copies_[node]);
-        // Mostly those that know more come late.
+        // Usually the members with the newer data start late.
         const Nanos delay = back == random_.one_in(6) ? 5s : 0s;
         if (world_.story().on()) {
             world_.story().tell(scheduler.now(), "n" + std::to_string(node),
@@ -74,7 +74,7 @@ void PutBack::run() {
     }
 }
 
-/// Those that keep nothing go on meanwhile.
+/// Members without a data directory keep running.
 void PutBack::end_durable_members() {
     const bool cleanly = random_.one_in(2);
     for (Process* process : world_.processes()) {
@@ -91,7 +91,7 @@ std::optional<std::string> PutBack::find_other_history() const {
         if (!leads_with_a_quorum(*leader)) continue;
         for (const Process* other : world_.processes()) {
             if (!is_in_the_same(*leader, *other)) {
-                // It has nothing to lose.
+                // A member without a data directory has no history to protect, so it must join.
                 if (!other->disk) return other->label() + " is not in the group";
                 continue;
             }

@@ -1,12 +1,13 @@
-// An operator puts data directories back from copies that were taken while members ran, and starts
-// everybody: some go on from an earlier day, others know what was decided since.
+// Simulates an operator who restores some data directories from backups of running members, and
+// then starts all members. Some resume from old data, while others have later committed entries.
 //
 //   PutBack put_back(world, seed);
-//   put_back.begin();                          // copies them at some moment
-//   put_back.run();                            // once faults have ended: the last that happens
+//   put_back.begin();   // schedules the backups at a random time
+//   put_back.run();     // the last step of a run, after the faults have ended
 //
-// No disk was to be trusted then, so no other rule holds any more. This one does: who takes part in
-// a group that decides holds what it has decided. Whoever holds another history ends, and says so.
+// A restore violates durability, so only one invariant is still checked: every member of a group
+// with a quorum has that group's committed entries. A member with another history exits with an
+// error.
 #pragma once
 
 #include <optional>
@@ -26,7 +27,7 @@ public:
 
 private:
     void end_durable_members();
-    /// Nothing: all who run agree.
+    /// Describes a running member that disagrees with a leader, or returns nullopt if all agree.
     std::optional<std::string> find_other_history() const;
 
     World& world_;

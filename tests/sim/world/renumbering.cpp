@@ -19,14 +19,14 @@ void Renumbering::begin() {
 
 void Renumbering::strike() {
     const Node machines = world_.machines();
-    // Without a beacon, the seeds have to stay where they are.
+    // Without a beacon, the seed members must keep their addresses.
     const Node first = world_.profile().beacon ? 0 : world_.profile().anchors;
     if (first >= machines) return;
     const bool all = random_.one_in(4);
     const Node one = random_.one_in(2) ? world_.leader().value_or(first)
                                        : first + static_cast<Node>(random_.below(machines - first));
     const auto moves = [&](Node node) { return node >= first && (all || node == one); };
-    // Few are free, so that they are used again.
+    // The pool is small, so that addresses are reused.
     std::vector<std::uint32_t> free(machines + 2);
     std::iota(free.begin(), free.end(), 1);
     for (Node node = 0; node < machines; ++node) {

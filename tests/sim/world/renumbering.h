@@ -1,5 +1,5 @@
-// Who gives machines other addresses in some seeds, as a DHCP server does: to one or to all at
-// once, fresh ones or those that others had. It has dice of its own, beside the other faults.
+// In some seeds, changes the address of one machine or of all at once, as a DHCP server might. A
+// new address may have belonged to another machine. Uses its own random stream.
 #pragma once
 
 #include "tests/sim/world/world.h"
@@ -10,7 +10,7 @@ class Renumbering {
 public:
     Renumbering(World& world, std::uint64_t seed) : world_(world), random_(seed) {}
 
-    /// It ends with the profile's chaos.
+    /// Schedules address changes until the profile's fault phase ends.
     void begin();
 
 private:
