@@ -1,4 +1,4 @@
-// How many runs a test makes of the same thing with other seeds.
+// The number of seeds that a randomized test runs.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,8 @@
 
 namespace quorate::tests {
 
-/// An eighth where QUORATE_FEWER_RUNS is set, for a quick look, and under the address sanitizer,
-/// which makes each run ten times as long. Continuous integration judges outcomes by all of them,
-/// in a release build.
+/// Reduces the number of runs to an eighth if QUORATE_FEWER_RUNS is set, or under AddressSanitizer,
+/// where each run takes ten times as long. CI runs all of them in a release build.
 inline std::uint64_t runs(std::uint64_t in_release) {
 #ifdef __SANITIZE_ADDRESS__
     constexpr bool fewer = true;

@@ -1,4 +1,4 @@
-// A port for whoever a test starts next.
+// Finds a free port for a process that a test is about to start.
 #pragma once
 
 #include <netinet/in.h>
@@ -10,8 +10,8 @@
 
 namespace quorate {
 
-/// Nobody has it, and nobody who asks the system for any port is given it meanwhile: those are from
-/// 32768 on (ip_local_port_range).
+/// Returns an unbound port below the ephemeral range (ip_local_port_range starts at 32768), so that
+/// the kernel does not assign it to another socket meanwhile.
 inline std::uint16_t unused_port(int type) {
     constexpr unsigned lowest = 10000;
     constexpr unsigned highest = 32767;

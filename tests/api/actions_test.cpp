@@ -6,7 +6,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Actions, that_make_no_sense_are_refused_at_once) {
+TEST(Actions, with_invalid_arguments_are_rejected_immediately) {
     Room room(3, [](CoordinatorOptions& options) { options.clock = ActionClock::monotonic; });
     Group& group = room[0].group;
     const Duration now = group.action_time();
@@ -21,7 +21,7 @@ TEST(Actions, that_make_no_sense_are_refused_at_once) {
     EXPECT_FALSE(group.cancel_action(PollId{}));
 }
 
-TEST(GroupTime, goes_on_when_its_leader_has_left) {
+TEST(GroupTime, continues_after_the_leader_leaves) {
     Room room(3, [](CoordinatorOptions& options) { options.clock = ActionClock::group; });
     std::map<Member*, std::vector<Duration>> due;
     for (Member* member : room.pointers()) {

@@ -6,7 +6,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Adverts, are_found_without_a_quorum_and_go_with_their_member) {
+TEST(Adverts, are_discovered_without_a_quorum_and_removed_when_their_member_leaves) {
     const GroupSpec spec{.size = 1, .kind = Kind::default_kind};
     Room room;
     Member& light = room.add(spec);
@@ -28,7 +28,7 @@ TEST(Adverts, are_found_without_a_quorum_and_go_with_their_member) {
     EXPECT_TRUE(room.await([&] { return discover_all(lamp.group).empty(); }));
 }
 
-TEST(Properties, have_bounds) {
+TEST(Properties, are_limited_in_size_and_number) {
     Room room(1);
     Group& group = room[0].group;
     const std::string longest(64, 'n');

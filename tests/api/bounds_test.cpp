@@ -6,7 +6,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Bounds, a_message_that_is_too_large_is_refused_whole) {
+TEST(Bounds, every_send_function_rejects_an_oversized_message) {
     Room room(1, [](CoordinatorOptions& options) { options.message_bytes = 1000; });
     Group& group = room[0].group;
     EXPECT_TRUE(group.await(group.send_ordered(std::string(1000, 'x'))));
@@ -21,7 +21,7 @@ TEST(Bounds, a_message_that_is_too_large_is_refused_whole) {
 }
 
 /// Covers requests from the leader and from a follower.
-TEST(Bounds, votes_beyond_those_that_may_be_open_would_block) {
+TEST(Bounds, votes_beyond_open_polls_fail_with_would_block) {
     Room room(3, [](CoordinatorOptions& options) { options.open_polls = 4; });
     std::size_t ended = 0;
     const auto all_are_told = [&] {
@@ -48,7 +48,7 @@ TEST(Bounds, votes_beyond_those_that_may_be_open_would_block) {
     }
 }
 
-TEST(Bounds, the_log_in_memory_is_cut) {
+TEST(Bounds, the_log_in_memory_is_compacted_to_kept_entries) {
     Room room(2, [](CoordinatorOptions& options) { options.kept_entries = 100; });
     for (int i = 0; i < 300; ++i) {
         ASSERT_TRUE(room.leader().group.await(room.leader().group.send_ordered("x")));
@@ -67,7 +67,7 @@ TEST(Bounds, the_bytes_of_the_log_in_memory_are_bounded) {
     for (int i = 0; i < 100; ++i) {
         ASSERT_TRUE(group.await(group.send_ordered(std::string(4 << 10, 'x'))));
     }
-    // A quarter of the bound between two cuts, and a sixteenth kept over a cut.
+    // The log grows by a quarter of the limit between compactions, and each retains a sixteenth.
     EXPECT_TRUE(room.await([&] {
         const GroupMetrics metrics = group.metrics();
         return metrics.commit_index >= 100 && metrics.log_entries <= 16;

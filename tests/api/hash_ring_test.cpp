@@ -1,4 +1,4 @@
-// Keys spread over components: all find the same owner, and few keys move.
+// HashRing: all members compute the same owner for a key, and a membership change moves few keys.
 #include "quorate/recipes/hash_ring.h"
 
 #include <map>
@@ -20,12 +20,12 @@ std::map<std::string, std::string> owners_in(const HashRing& ring) {
     return owners;
 }
 
-/// Waits until that many are there, for this one.
+/// Waits until `ring` sees `count` participants.
 bool await_members(Room& room, const HashRing& ring, std::size_t count) {
     return room.await([&] { return ring.owners_of("", 100).size() == count; });
 }
 
-TEST(HashRing, has_one_owner_for_each_key_whoever_asks) {
+TEST(HashRing, all_members_compute_the_same_owner_for_a_key) {
     Room room(3);
     const HashRing a(room[0].group.registry(), "/cache", "a");
     const HashRing b(room[1].group.registry(), "/cache", "b");
@@ -45,7 +45,7 @@ TEST(HashRing, has_one_owner_for_each_key_whoever_asks) {
     EXPECT_EQ(owners, "bbaaccacbcaccbababab") << "members of other versions find others";
 }
 
-TEST(HashRing, moves_only_the_keys_of_who_comes_or_goes) {
+TEST(HashRing, moves_only_the_keys_of_a_participant_that_joins_or_leaves) {
     Room room(2);
     Registry& registry = room[0].group.registry();
     const HashRing looks(room[1].group.registry(), "/cache");
@@ -71,11 +71,11 @@ TEST(HashRing, moves_only_the_keys_of_who_comes_or_goes) {
     EXPECT_EQ(owners_in(looks), three);
 }
 
-TEST(HashRing, gives_more_keys_to_those_of_more_weight) {
+TEST(HashRing, assigns_keys_in_proportion_to_weight) {
     Room room(1);
     Registry& registry = room[0].group.registry();
     const HashRing big(registry, "/cache", "big", 3);
-    // Who serves there has its part, whatever its node says.
+    // A server that is registered at the same path also gets keys, whatever its node's data.
     const Presence server = register_server(registry, "/cache", "10.0.0.7:80");
     ASSERT_TRUE(await_members(room, big, 2));
     int its = 0;
@@ -84,7 +84,7 @@ TEST(HashRing, gives_more_keys_to_those_of_more_weight) {
     EXPECT_LT(its, many_keys * 8 / 10);
 }
 
-TEST(HashRing, tells_when_somebody_comes_or_goes_and_who_can_not_be_there) {
+TEST(HashRing, reports_membership_changes_and_rejects_a_duplicate_name) {
     Room room(2);
     HashRing first(room[0].group.registry(), "/cache", "a");
     ASSERT_TRUE(room.await([&] { return first.is_mine("x"); }));

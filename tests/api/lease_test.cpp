@@ -20,7 +20,7 @@ Result<Lease> take_lease(Room& room, Member& member, const LeaseOptions& options
     return *outcome;
 }
 
-TEST(Lease, goes_to_another_only_when_it_is_over_though_leaders_change) {
+TEST(Lease, passes_to_another_holder_only_after_expiry_despite_leader_changes) {
     Room room(3);
     Lease last;
     for (int turn = 0; turn < 6; ++turn) {
@@ -52,7 +52,7 @@ TEST(Lease, may_have_several_holders) {
     EXPECT_TRUE(take("two")) << "it renews its own";
 }
 
-TEST(Lease, is_granted_to_one_of_those_who_ask_at_the_same_time) {
+TEST(Lease, is_granted_to_exactly_one_of_several_concurrent_requests) {
     Room room(3);
     int granted = 0;
     int refused = 0;
@@ -65,7 +65,7 @@ TEST(Lease, is_granted_to_one_of_those_who_ask_at_the_same_time) {
     EXPECT_EQ(granted, 1);
 }
 
-TEST(Lease, says_what_can_never_be_one) {
+TEST(Lease, rejects_an_invalid_holder_length_or_path) {
     Room room(1);
     const auto refusal = [&](const LeaseOptions& options, const std::string& path) {
         const auto lease = take_lease(room, room[0], options, path);

@@ -6,7 +6,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Group, messages_say_when_unless_that_is_off) {
+TEST(Group, messages_carry_timestamps_unless_disabled) {
     Room room(3, [](CoordinatorOptions& options) {
         options.timed_messages = options.component != "member-0";
     });
@@ -16,14 +16,14 @@ TEST(Group, messages_say_when_unless_that_is_off) {
     ASSERT_TRUE(room.await([&] { return timed.messages.size() == 1; }));
     EXPECT_EQ(timed.messages[0].sent_ns, 0);
     EXPECT_GT(timed.messages[0].received_ns, 0);
-    ASSERT_TRUE(room.await([&] { return untimed.messages.size() == 1; }));  // its own
+    ASSERT_TRUE(room.await([&] { return untimed.messages.size() == 1; }));  // its own message
     ASSERT_TRUE(timed.group.send_ordered("now"));
     ASSERT_TRUE(room.await([&] { return untimed.messages.size() == 2; }));
     EXPECT_GT(untimed.messages[1].sent_ns, 0);
     EXPECT_EQ(untimed.messages[1].received_ns, 0);
 }
 
-TEST(Group, what_a_leader_says_comes_with_its_fencing_token) {
+TEST(Group, messages_sent_as_leader_carry_the_fencing_token) {
     Room room(3);
     Member& leader = room.leader();
     Member& follower = room.follower();
@@ -47,7 +47,7 @@ TEST(Group, what_a_leader_says_comes_with_its_fencing_token) {
     EXPECT_EQ(last(4), "d 0,0");
 }
 
-TEST(Group, what_only_the_leader_may_say_is_not_handed_on) {
+TEST(Group, send_ordered_as_leader_fails_at_a_follower) {
     Room room(3);
     Member& leader = room.leader();
     Member& follower = room.follower();
@@ -77,7 +77,7 @@ TEST(Group, a_handler_may_replace_itself) {
     EXPECT_EQ(heard, (std::vector<std::string>{"a:1", "b:2"}));
 }
 
-TEST(Group, an_exception_from_a_handler_costs_its_own_event_alone) {
+TEST(Group, an_exception_from_a_handler_does_not_lose_later_events) {
     Room room(3);
     Member& member = room.follower();
     int handled = 0;

@@ -4,7 +4,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Ask, says_that_nobody_answered_in_time) {
+TEST(Ask, times_out_without_an_answer) {
     Room room(3);
     Group& client = room.leader().group;
     const MemberId silent = room.follower().group.id();
@@ -16,7 +16,7 @@ TEST(Ask, says_that_nobody_answered_in_time) {
     EXPECT_EQ(answer.error().code, ErrorCode::timeout);
 }
 
-TEST(Ask, is_answered_by_itself_where_the_option_says_so) {
+TEST(Ask, gets_an_empty_answer_with_autoreply) {
     Room room(2, [](CoordinatorOptions& options) { options.autoreply = true; });
     const auto answer =
         room.leader().group.await(room.leader().group.ask(room.follower().group.id(), "?", 5s));

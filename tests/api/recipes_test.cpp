@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Update, loses_nothing_where_several_change_the_same) {
+TEST(Update, loses_no_concurrent_change_to_the_same_node) {
     Room room(3);
     int done = 0;
     for (int round = 0; round < 10; ++round) {
@@ -32,7 +32,7 @@ TEST(Update, loses_nothing_where_several_change_the_same) {
         [&] { return room[0].group.registry().find("/config").data() == std::string(30, 'x'); }));
 }
 
-TEST(Update, counts) {
+TEST(Update, add_increments_a_counter_and_rejects_text_and_overflow) {
     Room room(2);
     std::vector<std::int64_t> sums;
     for (Member* member : room.pointers()) {
@@ -56,7 +56,7 @@ TEST(Update, counts) {
     EXPECT_TRUE(room.await([&] { return refused == ErrorCode::bad_argument; }));
 }
 
-TEST(Update, counts_each_time_once_while_leaders_change) {
+TEST(Update, applies_each_increment_once_while_leaders_change) {
     Room room(3);
     Unrest unrest(room);
     constexpr int times = by_engine(50, 10);
@@ -101,7 +101,7 @@ TEST(Servers, are_found_with_their_properties) {
     EXPECT_EQ(found["pid"], std::to_string(room[0].group.registry().process_id()));
 }
 
-TEST(Servers, are_for_others_to_read) {
+TEST(Servers, are_read_only_for_other_members) {
     Room room(2);
     Group& other = room[1].group;
     Presence me = register_server(room[0].group.registry(), "/web/providers", "10.0.0.7:8080");
@@ -120,7 +120,7 @@ TEST(Servers, are_for_others_to_read) {
     EXPECT_TRUE(other.await(other.registry().set("/web/providers", "shared settings")));
 }
 
-TEST(Barrier, opens_when_all_are_there_and_closes_when_all_are_gone) {
+TEST(Barrier, reports_when_all_have_entered_and_when_all_have_left) {
     Room room(3);
     std::vector<Barrier> barriers;
     int there = 0;
@@ -133,7 +133,7 @@ TEST(Barrier, opens_when_all_are_there_and_closes_when_all_are_gone) {
     for (int round = 1; round <= 3; ++round) {
         barriers[0].enter();
         barriers[1].enter();
-        // Those of the last round may be seen there still.
+        // The nodes of the previous round may still be visible.
         const auto entered = [&] {
             std::size_t count = 0;
             for (const Node& each : room[2].group.registry().find("/shift").children()) {
@@ -150,7 +150,7 @@ TEST(Barrier, opens_when_all_are_there_and_closes_when_all_are_gone) {
     }
 }
 
-TEST(Barrier, goes_on_with_the_next_round_at_once) {
+TEST(Barrier, can_be_entered_again_from_on_all_gone) {
     Room room(2);
     std::vector<Barrier> barriers;
     std::vector<int> rounds(2);
@@ -165,7 +165,7 @@ TEST(Barrier, goes_on_with_the_next_round_at_once) {
     EXPECT_TRUE(room.await([&] { return rounds[0] == 10 && rounds[1] == 10; }));
 }
 
-TEST(Barrier, opens_for_all_though_leaders_change) {
+TEST(Barrier, opens_for_all_participants_despite_leader_changes) {
     Room room(3);
     Unrest unrest(room);
     std::vector<Barrier> barriers;
@@ -181,7 +181,7 @@ TEST(Barrier, opens_for_all_though_leaders_change) {
     EXPECT_TRUE(room.await([&] { return unrest.stir() && rounds == std::vector<int>(3, 20); }));
 }
 
-TEST(Barrier, opens_only_where_it_is_written_down_who_was_there) {
+TEST(Barrier, does_not_open_if_it_cannot_record_its_participants) {
     Room room(1);
     Group& group = room[0].group;
     const Access readers{.who = "world:anyone", .read = true};
@@ -195,7 +195,7 @@ TEST(Barrier, opens_only_where_it_is_written_down_who_was_there) {
     EXPECT_TRUE(room.await([&] { return refused == ErrorCode::no_access; }));
 }
 
-TEST(Barrier, tells_in_dispatch_that_all_are_gone) {
+TEST(Barrier, calls_on_all_gone_only_from_dispatch) {
     Room room(1);
     Barrier barrier(room[0].group.registry(), "/shift", 1);
     int gone = 0;
@@ -205,7 +205,7 @@ TEST(Barrier, tells_in_dispatch_that_all_are_gone) {
     EXPECT_TRUE(room.await([&] { return gone == 1; }));
 }
 
-TEST(Queue, gives_back_what_its_taker_did_not_wait_for) {
+TEST(Queue, restores_an_item_if_its_consumer_is_destroyed_during_take) {
     Room room(2);
     Registry& registry = room[0].group.registry();
     Queue in(registry, "/jobs");
@@ -223,7 +223,7 @@ TEST(Queue, gives_back_what_its_taker_did_not_wait_for) {
     EXPECT_EQ(taken.front(), "first") << "it has its place again";
 }
 
-TEST(Queue, gives_each_thing_to_one_in_their_order) {
+TEST(Queue, delivers_each_item_to_one_consumer_in_order) {
     Room room(3);
     Queue in(room[0].group.registry(), "/jobs");
     Queue one(room[1].group.registry(), "/jobs"), other(room[2].group.registry(), "/jobs");
@@ -231,7 +231,7 @@ TEST(Queue, gives_each_thing_to_one_in_their_order) {
     const auto take_for = [](std::vector<int>& taken) {
         return [&taken](const std::string& job) { taken.push_back(std::stoi(job)); };
     };
-    one.take(take_for(by_one));  // before there is anything
+    one.take(take_for(by_one));  // while the queue is still empty
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(in.put(std::to_string(i)));
     for (int i = 0; i < 9; ++i) one.take(take_for(by_one));
     for (int i = 0; i < 10; ++i) other.take(take_for(by_other));
@@ -243,7 +243,7 @@ TEST(Queue, gives_each_thing_to_one_in_their_order) {
     EXPECT_EQ(all.size(), 20u);
 }
 
-TEST(Queue, gives_first_what_has_the_lowest_priority) {
+TEST(Queue, delivers_the_lowest_priority_number_first) {
     Room room(1);
     Group& group = room[0].group;
     Queue jobs(group.registry(), "/jobs");
@@ -262,7 +262,7 @@ TEST(Queue, gives_first_what_has_the_lowest_priority) {
               (std::vector<std::string>{"put out the fire", "run", "bake", "eat", "some day"}));
 }
 
-TEST(Queue, keeps_what_is_held_until_it_is_finished) {
+TEST(Queue, keeps_a_held_item_until_it_is_finished) {
     Room room(2);
     Member& baker = room.follower();
     Member& other = room.leader();
@@ -296,7 +296,7 @@ TEST(Queue, keeps_what_is_held_until_it_is_finished) {
     EXPECT_EQ(finished->error->code, ErrorCode::bad_argument);
 }
 
-TEST(Partition, shares_out_anew_when_members_come_and_go) {
+TEST(Partition, rebalances_when_members_join_and_leave) {
     Room room(2);
     const std::vector<std::string> shards{"a", "b", "c", "d"};
     auto one = std::make_optional<Partition>(room[0].group.registry(), "/shards", shards);
@@ -310,7 +310,7 @@ TEST(Partition, shares_out_anew_when_members_come_and_go) {
     EXPECT_TRUE(room.await([&] { return two.mine().size() == 4; }));
 }
 
-TEST(Partition, may_be_ended_by_its_own_handler) {
+TEST(Partition, may_be_destroyed_by_its_own_handler) {
     Room room(1);
     const Registry& registry = room[0].group.registry();
     std::optional<Partition> partition(std::in_place, room[0].group.registry(), "/shards",
@@ -336,7 +336,7 @@ std::optional<ErrorCode> refusal_of(Recipe& recipe, Room& room) {
     return refused;
 }
 
-TEST(Recipes, say_that_their_path_is_none) {
+TEST(Recipes, report_an_invalid_path) {
     Room room(1);
     Registry& registry = room[0].group.registry();
     Partition partition(registry, "shards", {"a"});
@@ -353,11 +353,11 @@ TEST(Recipes, say_that_their_path_is_none) {
     EXPECT_TRUE(room.await([&] { return refused == ErrorCode::bad_argument; }));
 }
 
-TEST(RemoveAll, takes_away_a_node_with_all_that_is_below_it) {
+TEST(RemoveAll, removes_a_node_and_all_its_descendants) {
     Room room(2);
     Group& group = room[0].group;
     Registry& registry = group.registry();
-    // All of them are too long for a transaction.
+    // Together, the paths exceed the size limit of one transaction.
     const std::string long_name(by_engine(1500, 3900), 'x');
     for (int i = 0; i < by_engine(30, 6); ++i) {
         Transaction parts;
@@ -388,7 +388,7 @@ TEST(RemoveAll, takes_away_a_node_with_all_that_is_below_it) {
 // These tests rejoin the group or need a leaderless one, which a ZooKeeper client cannot do.
 #ifndef QUORATE_TESTS_ON_AN_ENSEMBLE
 
-TEST(Barrier, counts_nobody_for_the_next_round_who_was_out_of_the_group) {
+TEST(Barrier, does_not_enter_again_when_its_member_rejoins_after_it_opened) {
     Room room(3);
     Barrier one(room[0].group.registry(), "/shift", 2), two(room[1].group.registry(), "/shift", 2);
     int there = 0;
@@ -401,7 +401,8 @@ TEST(Barrier, counts_nobody_for_the_next_round_who_was_out_of_the_group) {
     lost.coordinator.leave_group(lost.group);
     ASSERT_TRUE(room.await([&] { return lost.left; }));
     ASSERT_TRUE(lost.coordinator.join_group("room", "A", {.size = 3}).ok());
-    const Presence last = lost.group.registry().announce("/last");  // made after all before it
+    // Created after any earlier node.
+    const Presence last = lost.group.registry().announce("/last");
     ASSERT_TRUE(room.await([&] { return last.exists(); }));
     std::size_t present = 0;
     for (const Node& each : lost.group.registry().find("/shift").children()) {
@@ -410,7 +411,7 @@ TEST(Barrier, counts_nobody_for_the_next_round_who_was_out_of_the_group) {
     EXPECT_EQ(present, 1u);
 }
 
-TEST(Queue, gives_to_another_what_was_held_by_a_component_that_is_lost) {
+TEST(Queue, redelivers_a_held_item_after_its_holder_leaves) {
     Room room(3);
     Member& baker = room[1];
     Member& other = room[0];
@@ -435,7 +436,7 @@ TEST(Queue, gives_to_another_what_was_held_by_a_component_that_is_lost) {
     EXPECT_TRUE(room.await([&] { return done; }));
 }
 
-TEST(Recipes, say_that_a_group_of_kind_membership_has_no_registry) {
+TEST(Recipes, report_that_a_leaderless_group_has_no_registry) {
     Room room;
     Member& member = room.add({.size = 1, .kind = Kind::membership});
     ASSERT_TRUE(room.await([&] { return member.group.size() == 1; }));

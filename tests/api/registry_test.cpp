@@ -4,7 +4,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Registry, says_where_it_is_not_held) {
+TEST(Registry, reports_an_error_at_a_witness_and_in_a_leaderless_group) {
     const auto expect_told = [](Room& room, Member& member, ErrorCode why) {
         Registry& registry = member.group.registry();
         const std::optional<Error> problem = registry.problem();
@@ -56,7 +56,7 @@ TEST(Lock, IsBlockedOnlyBehindAnotherContender) {
     EXPECT_FALSE(second.is_blocked());
 }
 
-TEST(Registry, is_not_held_by_witnesses) {
+TEST(Registry, cannot_be_read_or_written_at_a_witness) {
     Room room(3, [](CoordinatorOptions& options) {
         if (options.component == "member-2") options.role = Role::witness;
     });
@@ -76,7 +76,7 @@ TEST(Registry, is_not_held_by_witnesses) {
     EXPECT_TRUE(room.await([&] { return refused == ErrorCode::bad_argument; }));
 }
 
-TEST(Registry, is_held_by_observers) {
+TEST(Registry, can_be_read_and_written_at_an_observer) {
     Room room(3, [](CoordinatorOptions& options) {
         if (options.component == "member-2") options.role = Role::observer;
     });

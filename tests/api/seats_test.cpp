@@ -15,7 +15,7 @@ bool all_say(Room& room, const std::vector<Member*>& members, std::uint32_t may_
     });
 }
 
-TEST(SeatsTold, a_newcomer_counts_once_it_has_its_seat) {
+TEST(SeatsTold, a_new_member_raises_may_fail_once_it_has_a_seat) {
     Room room(3);
     ASSERT_TRUE(all_say(room, room.pointers(), 1));
     std::vector<Member*> rest = room.pointers();

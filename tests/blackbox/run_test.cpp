@@ -1,5 +1,5 @@
-// quorate run: a program at one member at a time. The programs here are shell scripts; those that
-// must never run twice hold a file's lock, with all that they start.
+// `quorate run` runs a program at one member at a time. The programs here are shell scripts. To
+// detect an overlap, a script and all its descendants hold a file lock.
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <unistd.h>
@@ -12,16 +12,18 @@
 namespace quorate::blackbox {
 namespace {
 
-/// Says "alone" or "twice". It ignores SIGTERM, and so does a child in a session of its own.
+/// Prints "alone" if it gets the file lock, and "twice" otherwise. It ignores SIGTERM, as does its
+/// child, which runs in a separate session.
 const char* const stubborn =
     R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
                                 setsid sh -c 'echo alone; exec tail -f /dev/null' & wait)";
-/// The same, all in one process group: without member and guard the kernel kills that alone.
+/// Like `stubborn`, but in a single process group. If neither the member nor the guard can run, the
+/// kernel kills only that group.
 const char* const stubborn_group =
     R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
                                       tail -f /dev/null & echo alone; wait)";
 
-/// A script on a busy machine has half a second and more to stop in.
+/// Returns timing options that give a script at least half a second to stop on a busy machine.
 Arguments slow_timing(Arguments more = {}) {
     more.insert(more.begin(), {"--election-min-ms", "1500", "--election-max-ms", "1800",
                                "--peer-timeout-ms", "4000"});
@@ -46,14 +48,14 @@ protected:
         std::filesystem::remove_all(folder_, ignored);
     }
 
-    /// What the script prints comes on standard error; its $0 is a folder.
+    /// Starts `script` under `quorate run`, with a folder as $0. Its output goes to standard error.
     std::unique_ptr<Process> start(const std::string& script, Arguments more = {}) {
         more.insert(more.end(), {"--seed", third_.endpoint, "--", "sh", "-c", script, folder_});
         Arguments arguments = member_arguments("controller", slow_timing(more));
         arguments[0] = "run";
         return std::make_unique<Process>(arguments);
     }
-    /// The first one is active, and either may fail.
+    /// Starts both members, and waits until the first is active and the group tolerates a failure.
     void start_both(const std::string& script, const Arguments& more = {}) {
         first_ = start(script, more);
         active_ = await_program(*first_, "active");
@@ -67,7 +69,7 @@ protected:
         ASSERT_GT(guard, 0);
         kill(guard, number);
     }
-    /// The second one's first program finds nothing of the first one's.
+    /// Expects the second member's program to start only after all of the first's processes ended.
     void expect_taken_over() {
         EXPECT_GT(await_program(*second_, "active")["term"], active_["term"]);
         EXPECT_TRUE(second_->await_error("alone"));
@@ -87,7 +89,7 @@ protected:
     Json active_;
 };
 
-TEST_F(RunPair, a_program_that_dies_takes_along_all_that_it_started) {
+TEST_F(RunPair, descendants_are_killed_when_the_program_dies) {
     expect_taken_over_after(stubborn, [&] { kill(program(), SIGKILL); });
     EXPECT_EQ(await_program(*first_, "ended")["signal"], SIGKILL);
     second_->send_signal(SIGTERM);
@@ -95,12 +97,12 @@ TEST_F(RunPair, a_program_that_dies_takes_along_all_that_it_started) {
     EXPECT_EQ(second_->await_exit(), 0);
 }
 
-TEST_F(RunPair, a_program_goes_on_while_the_timing_changes) {
+TEST_F(RunPair, a_program_keeps_running_while_the_timing_changes) {
     start_both(stubborn);
     ASSERT_TRUE(first_->await_error("alone"));
-    // A lease of the second is shorter than the time that the first gives the program to stop in.
+    // The lease of the second timing is shorter than the program's stop time under the first.
     ASSERT_EQ(third_.ask("retime 100 4000 4500 9000")["ok"], true);
-    // The former lease takes four of the five seconds that a request has: it may need asking again.
+    // Waiting out the old lease takes 4 s of the request's 5 s timeout, so a retry may be needed.
     Json faster = third_.ask("retime 50 1000 1300 4000");
     if (faster.value("error", "") == "unknown_outcome")
         faster = third_.ask("retime 50 1000 1300 4000");
@@ -110,39 +112,39 @@ TEST_F(RunPair, a_program_goes_on_while_the_timing_changes) {
     expect_taken_over();
 }
 
-TEST_F(RunPair, a_program_goes_on_when_heartbeats_get_rarer_than_its_lease_lasts) {
+TEST_F(RunPair, a_program_keeps_running_when_the_new_heartbeat_interval_exceeds_the_old_lease) {
     start_both(stubborn, {"--stop-within", "850"});
     ASSERT_EQ(third_.ask("retime 5000 7000 8000 20000")["ok"], true);
     EXPECT_EQ(first_->await_event("program", Duration(2000)), nullptr);
 }
 
-TEST_F(RunPair, the_member_is_killed) {
+TEST_F(RunPair, fails_over_when_the_member_is_killed) {
     expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGKILL); });
 }
 
-TEST_F(RunPair, the_member_is_stopped) {
+TEST_F(RunPair, fails_over_when_the_member_gets_sigstop) {
     expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGSTOP); });
 }
 
-TEST_F(RunPair, the_member_is_told_to_end) {
+TEST_F(RunPair, hands_over_when_the_member_gets_sigterm) {
     expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGTERM); });
     EXPECT_EQ(first_->await_exit(), 0);
 }
 
-TEST_F(RunPair, the_guard_is_killed) {
+TEST_F(RunPair, fails_over_when_the_guard_is_killed) {
     expect_taken_over_after(stubborn, [&] { signal_guard(SIGKILL); });
     second_->send_signal(SIGTERM);
-    await_program(*first_, "active");  // by its next guard
+    await_program(*first_, "active");  // under a new guard
 }
 
-TEST_F(RunPair, member_and_guard_are_stopped) {
+TEST_F(RunPair, fails_over_when_member_and_guard_get_sigstop) {
     expect_taken_over_after(stubborn_group, [&] {
         first_->send_signal(SIGSTOP);
         signal_guard(SIGSTOP);
     });
 }
 
-TEST_F(RunPair, a_preferred_member_waits_until_the_program_is_gone) {
+TEST_F(RunPair, a_preferred_member_waits_until_the_active_program_has_exited) {
     first_ = start(stubborn);
     active_ = await_program(*first_, "active");
     ASSERT_TRUE(first_->await_error("alone"));
@@ -150,7 +152,7 @@ TEST_F(RunPair, a_preferred_member_waits_until_the_program_is_gone) {
     expect_taken_over();
 }
 
-TEST_F(RunPair, a_successor_finds_what_was_acknowledged) {
+TEST_F(RunPair, a_successor_reads_the_acknowledged_write_of_its_predecessor) {
     start_both("q='" QUORATE_EXECUTABLE R"('; at="--connect $QUORATE_ENDPOINT"
         echo "$QUORATE_GROUP $QUORATE_EPOCH $QUORATE_TERM found $("$q" registry get /setpoint $at)."
         trap '"$q" registry create /setpoint 0.8 $at; exit 3' USR1; echo ready; tail -f /dev/null & wait)");
@@ -175,7 +177,7 @@ TEST_F(RunPair, a_warm_program_stands_by_and_takes_over_without_starting) {
     EXPECT_EQ(await_program(*first_, "active")["pid"], program());
 }
 
-TEST_F(RunPair, a_warm_program_that_does_not_read_is_killed) {
+TEST_F(RunPair, a_warm_program_that_does_not_read_the_standby_line_is_killed) {
     start_both(
         std::string("until read -r word rest <&$QUORATE_FD; [ $word = active ]; do :; done; ") +
             stubborn,
@@ -185,7 +187,7 @@ TEST_F(RunPair, a_warm_program_that_does_not_read_is_killed) {
     expect_taken_over();
 }
 
-TEST_F(RunPair, a_program_without_signs_of_life_is_killed) {
+TEST_F(RunPair, a_program_that_stops_feeding_the_watchdog_is_killed) {
     std::ofstream(folder_ + "/acts").close();
     start_both("exec '" QUORATE_EXECUTABLE "' bench --worker controller $0/acts 0",
                {"--alive-within", "500", "--start-within", "10000"});
@@ -196,7 +198,7 @@ TEST_F(RunPair, a_program_without_signs_of_life_is_killed) {
     await_program(*second_, "active");
 }
 
-TEST_F(RunPair, commands_run_around_the_program_even_if_the_member_is_killed) {
+TEST_F(RunPair, hooks_run_before_and_after_the_program_even_if_the_member_is_killed) {
     first_ = start(
         "trap 'echo ends; exit' TERM; tail -f /dev/null & echo runs; wait",
         {"--on-active", "printf '%s%s\\n' u p", "--on-standby=echo down", "--stop-within", "850"});
@@ -205,7 +207,7 @@ TEST_F(RunPair, commands_run_around_the_program_even_if_the_member_is_killed) {
     EXPECT_EQ(first_->errors(), "down\nup\nruns\nends\ndown\n");
 }
 
-TEST_F(RunPair, what_a_command_has_left_running_ends_with_a_warm_turn) {
+TEST_F(RunPair, background_processes_of_a_hook_end_when_a_warm_program_stands_by) {
     const std::string reads = "cat <&$QUORATE_FD";
     const std::string command =
         "exec 9>" + folder_ + "/output; flock -w 10 9 && echo alone; tail -f /dev/null &";
@@ -215,20 +217,20 @@ TEST_F(RunPair, what_a_command_has_left_running_ends_with_a_warm_turn) {
     expect_taken_over();
 }
 
-TEST_F(RunPair, a_member_takes_no_lease_while_its_command_runs) {
-    // It returns at start, when the folder is still empty.
+TEST_F(RunPair, a_member_takes_no_lease_while_its_hook_runs) {
+    // The hook blocks, except at startup, when the folder is still empty.
     first_ =
         start(stubborn, {"--on-standby", "[ -e " + folder_ + "/output ] && tail -f /dev/null"});
     active_ = await_program(*first_, "active");
     ASSERT_TRUE(first_->await_error("alone"));
-    second_ = start("true");  // its turns are short, and it hands on after each
+    second_ = start("true");  // exits at once, so this member keeps giving up the lease
     kill(program(), SIGKILL);
     for (int turn = 0; turn < 4; ++turn) await_program(*second_, "ended");
     EXPECT_FALSE(first_->await_error("--on-standby command failed", Duration(1)))
         << "it was waited for";
 }
 
-TEST_F(RunPair, a_guard_that_is_stopped_between_turns_is_replaced) {
+TEST_F(RunPair, a_guard_that_gets_sigstop_during_standby_is_replaced) {
     first_ = start(stubborn);
     await_program(*first_, "active");
     const auto warm = start("cat <&$QUORATE_FD", {"--warm"});
@@ -237,7 +239,7 @@ TEST_F(RunPair, a_guard_that_is_stopped_between_turns_is_replaced) {
     EXPECT_NE(await_program(*warm, "started")["pid"], program());
 }
 
-TEST_F(RunPair, a_command_that_fails_hands_the_lease_on) {
+TEST_F(RunPair, a_failed_on_active_hook_transfers_the_lease) {
     first_ = start("echo started", {"--on-active", "false", "--priority", "9"});
     EXPECT_TRUE(first_->await_error("--on-active command failed"));
     second_ = start(stubborn);
@@ -245,7 +247,7 @@ TEST_F(RunPair, a_command_that_fails_hands_the_lease_on) {
     EXPECT_FALSE(first_->await_error("started", Duration(1)));
 }
 
-TEST(RunUsage, names_what_is_wrong) {
+TEST(RunUsage, errors_name_the_invalid_or_missing_argument) {
     const std::pair<Arguments, const char*> all[] = {
         {{"true"}, "PROGRAM is missing"},
         {{"--", "/no/such/program"}, "/no/such/program"},

@@ -1,4 +1,4 @@
-// The examples of named data, and of groups without a quorum.
+// Tests the examples that use the registry or a leaderless group.
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -6,7 +6,7 @@
 namespace quorate::blackbox {
 namespace {
 
-TEST(ServiceRegistry, tells_who_came_and_who_was_killed) {
+TEST(ServiceRegistry, lists_servers_and_reports_a_killed_one) {
     Members servers("service_registry");
     servers.start("anna", {"anna", "10.0.0.1:80"});
     servers.start("bert", {"bert", "10.0.0.2:80"});
@@ -18,12 +18,12 @@ TEST(ServiceRegistry, tells_who_came_and_who_was_killed) {
     servers.end_all();
 }
 
-TEST(Configuration, is_changed_by_one_and_seen_by_all) {
+TEST(Configuration, a_change_at_one_member_reaches_the_other) {
     Members members("configuration");
     members.start("anna", {"anna"});
     members.start("bert", {"bert"});
     for (auto& [name, member] : members.all()) {
-        // The registry is told of before the events of that time: it may have been said already.
+        // Registry callbacks run before other events, so the line may have been printed already.
         if (member->all("(connected)").empty()) member->await("connected");
     }
     members["anna"].process.write_line("threads=2");
@@ -33,7 +33,7 @@ TEST(Configuration, is_changed_by_one_and_seen_by_all) {
     members.end_all();
 }
 
-TEST(LockExample, passes_the_crane_on_also_when_its_holder_is_killed) {
+TEST(LockExample, grants_the_lock_to_each_member_even_after_a_holder_is_killed) {
     Members members("lock");
     for (const char* name : {"anna", "bert", "carl"}) members.start(name, {name});
     for (auto& [name, member] : members.all()) member->await(name + " has the crane, token .*");
@@ -44,7 +44,7 @@ TEST(LockExample, passes_the_crane_on_also_when_its_holder_is_killed) {
     members.end_all();
 }
 
-TEST(Chat, needs_no_server) {
+TEST(Chat, delivers_messages_questions_and_news) {
     Members people("chat");
     people.start("anna", {"anna"});
     people.start("bert", {"bert", "news"});
@@ -61,7 +61,7 @@ TEST(Chat, needs_no_server) {
     EXPECT_TRUE(people["anna"].all("news.*").empty());
 }
 
-TEST(Cluster, has_a_master_that_says_who_left_and_who_joined) {
+TEST(Cluster, master_reports_workers_that_join_and_leave) {
     Members cluster("cluster");
     cluster.start("master", {"master"});
     cluster.start("one", {"one"});

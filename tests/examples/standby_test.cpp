@@ -1,5 +1,4 @@
-// standby: the other controller goes on at the set point, when the first one hangs and when it
-// dies.
+// standby: when the active controller hangs or dies, the other one continues from its set point.
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -7,7 +6,7 @@
 namespace quorate::blackbox {
 namespace {
 
-TEST(StandbyExample, takes_over_from_a_loop_that_hangs_and_from_a_death) {
+TEST(StandbyExample, takes_over_from_a_hung_and_from_a_killed_controller) {
     const auto set_point_of = [](ExampleMember& member) {
         return std::stoi("0" + member.await("driving at ([0-9]+), .*"));
     };

@@ -1,4 +1,4 @@
-// Who has a lock and who waits for it, and waiting for a while.
+// contenders() lists a lock's holders and waiters, and lock_within() acquires with a timeout.
 #include "quorate/recipes/contenders.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// "anna*" has her turn, "bert" waits.
+/// Returns the contenders' names in queue order. A "*" marks each one that may hold the lock.
 std::vector<std::string> queue_of(Member& member, std::uint32_t holders = 1) {
     std::vector<std::string> names;
     for (const quorate::Contender& each : contenders(member.group.registry(), "/disk", holders)) {
@@ -26,7 +26,7 @@ std::vector<std::string> queue_of(Member& member, std::uint32_t holders = 1) {
 
 using Names = std::vector<std::string>;
 
-TEST(Contenders, are_those_who_have_a_lock_or_wait_for_it) {
+TEST(Contenders, lists_holders_and_waiters_in_queue_order) {
     Room room(2);
     std::vector<std::unique_ptr<Lock>> locks;
     const auto queue = [&](const std::string& name, bool shared = false) {
@@ -65,7 +65,7 @@ TEST(Contenders, may_come_from_other_libraries) {
     EXPECT_EQ(queue_of(room[0]), (Names{"_c_1-__READ__*", "_c_2-__READ__*", "_c_3-lock-"}));
 }
 
-TEST(LockWithin, waits_for_a_lock_and_no_longer_than_so) {
+TEST(LockWithin, acquires_the_lock_or_times_out_and_leaves_the_queue) {
     Room room(2);
     auto first = lock_within(room[0].coordinator, room[0].group.registry(), "/disk", 15s);
     ASSERT_TRUE(first) << first.error().message;
@@ -78,7 +78,7 @@ TEST(LockWithin, waits_for_a_lock_and_no_longer_than_so) {
     EXPECT_TRUE(lock_within(room[1].coordinator, room[1].group.registry(), "/disk", 15s));
 }
 
-TEST(LockWithin, says_at_once_why_there_is_no_such_lock) {
+TEST(LockWithin, rejects_an_invalid_path_without_waiting) {
     Room room(1);
     const auto none = lock_within(room[0].coordinator, room[0].group.registry(), "disk", 24h);
     ASSERT_FALSE(none);

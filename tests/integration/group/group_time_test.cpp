@@ -1,4 +1,4 @@
-// Actions by the group's own clock, as a component uses it.
+// Timed actions on the group clock, through the public API.
 #include <algorithm>
 
 #include "members.h"
@@ -27,7 +27,7 @@ bool knows_time(const Member& member) {
     return member.group.action_time_error().has_value();
 }
 
-TEST(GroupTime, is_told_alike_by_all_members_and_times_their_actions) {
+TEST(GroupTime, agrees_at_all_members_and_schedules_their_actions) {
     Room room(3, by_the_groups_clock);
     std::vector<std::unique_ptr<Timed>> acting;
     for (Member* member : room.pointers()) acting.push_back(std::make_unique<Timed>(*member));
@@ -35,7 +35,7 @@ TEST(GroupTime, is_told_alike_by_all_members_and_times_their_actions) {
         const auto all = room.pointers();
         return std::all_of(all.begin(), all.end(), [](Member* each) { return knows_time(*each); });
     }));
-    // It counts from the founding.
+    // Group time starts at zero when the group is founded.
     EXPECT_GT(room[0].group.action_time(), 0ns);
     EXPECT_LT(room[0].group.action_time(), 60s);
     EXPECT_EQ(room.leader().group.action_time_error(), 0ns);
@@ -63,7 +63,7 @@ TEST(GroupTime, is_told_alike_by_all_members_and_times_their_actions) {
     }
 }
 
-TEST(GroupTime, takes_no_stated_error) {
+TEST(GroupTime, rejects_the_clock_error_option) {
     const auto problem = find_problem(
         MemberOptions{.clock = ActionClock::group, .clock_error = std::chrono::milliseconds(1)});
     ASSERT_TRUE(problem);

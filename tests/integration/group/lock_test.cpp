@@ -1,4 +1,4 @@
-// Members that queue for a lock, and say that they are there.
+// Locks, presence nodes and session states.
 #include "quorate/lock.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A lock, and what its component was told.
+/// A lock that records the calls of its handlers.
 struct Contender {
     explicit Contender(Member& member, LockOptions options = {})
         : lock(member.group.registry(), "/disk", std::move(options)) {
@@ -25,7 +25,7 @@ struct Contender {
     Lock lock;
 };
 
-TEST(Lock, goes_from_one_to_the_next_with_a_growing_token) {
+TEST(Lock, passes_to_the_next_contender_with_a_higher_token) {
     Room room(3);
     Contender one(room[0]), two(room[1]), three(room[2]);
     one.lock.acquire();
@@ -49,7 +49,7 @@ TEST(Lock, goes_from_one_to_the_next_with_a_growing_token) {
     EXPECT_EQ(one.lost + two.lost + three.lost, 0) << "who releases a lock has not lost it";
 }
 
-TEST(Lock, of_a_member_that_leaves_is_free) {
+TEST(Lock, is_released_when_its_holder_leaves_the_group) {
     Room room(3);
     Member& holder = room.follower();
     Member& next = room.leader();
@@ -63,7 +63,7 @@ TEST(Lock, of_a_member_that_leaves_is_free) {
     EXPECT_TRUE(room.await([&] { return one.lost == 1; }));
 }
 
-TEST(Lock, that_is_wanted_no_more_leaves_no_place_in_the_queue) {
+TEST(Lock, leaves_no_node_in_the_queue_if_destroyed_while_acquiring) {
     Room room(2);
     Contender one(room[0]), three(room[0]);
     one.lock.acquire();
@@ -95,7 +95,7 @@ TEST(Lock, may_have_several_holders) {
     EXPECT_TRUE(room.await([&] { return three.lock.held(); }));
 }
 
-TEST(Lock, is_shared_by_readers_alone) {
+TEST(Lock, is_shared_by_readers_and_excludes_a_writer) {
     Room room(3);
     const LockOptions reader{.shared = true};
     Contender one(room[0], reader), two(room[1], reader), writer(room[2]);
@@ -113,7 +113,7 @@ TEST(Lock, is_shared_by_readers_alone) {
     EXPECT_TRUE(room.await([&] { return writer.lock.held(); }));
 }
 
-TEST(Lock, that_several_share_is_never_held_beside_an_exclusive_one) {
+TEST(Lock, excludes_a_reader_while_a_writer_holds_it_even_if_several_holders_are_allowed) {
     Room room(2);
     Contender writer(room[0]), reader(room[1], {.holders = 3, .shared = true});
     writer.lock.acquire();
@@ -122,7 +122,7 @@ TEST(Lock, that_several_share_is_never_held_beside_an_exclusive_one) {
     const auto queue = [&] { return room[1].group.registry().find("/disk").children().size(); };
     ASSERT_TRUE(room.await([&] { return queue() == 2; }));
     ASSERT_TRUE(room[1].group.await(room[1].group.sync()));
-    room[1].coordinator.dispatch();  // in which it would be granted
+    room[1].coordinator.dispatch();  // a wrong grant would happen here
     EXPECT_FALSE(reader.lock.held());
     writer.lock.release();
     EXPECT_TRUE(room.await([&] { return reader.lock.held(); }));
@@ -153,7 +153,7 @@ TEST(Lock, guards_a_transaction) {
     EXPECT_EQ(next.find("/a").data(), "mine");
 }
 
-TEST(Lock, is_an_election_that_says_who_was_elected) {
+TEST(Lock, serves_as_an_election_whose_winner_any_member_can_read) {
     Room room(3);
     std::vector<std::unique_ptr<Contender>> all;
     for (std::size_t i = 0; i < 3; ++i) {
@@ -167,7 +167,7 @@ TEST(Lock, is_an_election_that_says_who_was_elected) {
         }
         return nullptr;
     };
-    // As any member reads it.
+    // Returns the winner's name as `member` reads it.
     const auto chief = [&](Member& member) {
         Node first;
         for (const Node& each : member.group.registry().find("/disk").children()) {
@@ -186,21 +186,21 @@ TEST(Lock, is_an_election_that_says_who_was_elected) {
     }
 }
 
-// Each library gives names of its own to those who queue.
-TEST(Lock, waits_for_whoever_queues_by_a_numbered_node) {
+// Each ZooKeeper client library names its contender nodes differently.
+TEST(Lock, waits_behind_any_ephemeral_sequential_node) {
     Room room(2);
     Registry& theirs = room[1].group.registry();
     const auto count = [&] { return room[0].group.registry().find("/disk").children().size(); };
-    // These two don't queue.
+    // These two nodes are not contenders.
     theirs.create("/disk/job-", "", {.sequential = true, .make_parents = true});
     theirs.create("/disk/notes", "", {.ephemeral = true});
-    // As long as it holds one, its session is confirmed: the next one is granted at once.
+    // Holding another lock keeps the session confirmed, so that a grant would be immediate.
     Lock other(room[0].group.registry(), "/other");
     other.acquire();
     ASSERT_TRUE(room.await([&] { return other.held(); }));
     const std::vector<std::string> names = {
         "_c_c8c2a6de-3c1b-4a2f-9b6a-5d3a4a1f0e77-lock-",     // Curator
-        "_c_c8c2a6de-3c1b-4a2f-9b6a-5d3a4a1f0e77-__READ__",  // its read lock
+        "_c_c8c2a6de-3c1b-4a2f-9b6a-5d3a4a1f0e77-__READ__",  // Curator's read lock
         "x-72057594037927936-",                              // Apache's own recipe
         "c8c2a6de3c1b4a2f9b6a5d3a4a1f0e77__lock__",          // kazoo
         "",
@@ -215,7 +215,7 @@ TEST(Lock, waits_for_whoever_queues_by_a_numbered_node) {
         one.lock.acquire();
         ASSERT_TRUE(room.await([&] { return count() == 4; }));
         ASSERT_TRUE(room[0].group.await(room[0].group.sync()));
-        room[0].coordinator.dispatch();  // in which it would be granted
+        room[0].coordinator.dispatch();  // a wrong grant would happen here
         EXPECT_FALSE(one.lock.held());
         theirs.remove(made->parts.front().path);
         EXPECT_TRUE(room.await([&] { return one.lock.held(); }));
@@ -234,7 +234,7 @@ TEST(Lock, is_shared_with_readers_of_other_libraries) {
     EXPECT_TRUE(room.await([&] { return reader.lock.held(); }));
 }
 
-TEST(Lock, has_contenders_with_names_of_their_own) {
+TEST(Lock, gives_each_contender_node_a_unique_prefix) {
     Room room(2);
     Contender one(room[0]), two(room[0]), three(room[1]);
     for (Contender* each : {&one, &two, &three}) each->lock.acquire();
@@ -248,7 +248,7 @@ TEST(Lock, has_contenders_with_names_of_their_own) {
     EXPECT_EQ(names.size(), 3u);
 }
 
-TEST(Presence, is_there_as_long_as_it_lives) {
+TEST(Presence, keeps_its_node_until_it_is_destroyed) {
     Room room(2);
     Registry& registry = room[0].group.registry();
     PartDone told;
@@ -263,7 +263,7 @@ TEST(Presence, is_there_as_long_as_it_lives) {
     EXPECT_TRUE(room.await([&] { return !room[1].group.registry().find("/web/one").exists(); }));
 }
 
-TEST(Presence, takes_its_path_when_whoever_had_it_is_gone) {
+TEST(Presence, creates_its_node_once_the_previous_owner_has_left) {
     Room room(3);
     Member& former = room.follower();
     Member& next = room.leader();
@@ -280,7 +280,7 @@ TEST(Presence, takes_its_path_when_whoever_had_it_is_gone) {
     EXPECT_EQ(next.group.registry().find("/chief").data(), "new");
 }
 
-TEST(Presence, leaves_its_parents_to_everybody) {
+TEST(Presence, does_not_apply_its_acl_to_parent_nodes) {
     Room room(2);
     for (Member* member : room.pointers()) member->group.registry().identify({ann});
     const NodeOptions mine{.access = {Access::all(listed_ann)}};
@@ -293,7 +293,7 @@ TEST(Presence, leaves_its_parents_to_everybody) {
     EXPECT_EQ(registry.find("/web/two").access().size(), 1u);
 }
 
-TEST(Presence, says_why_it_cannot_be_there) {
+TEST(Presence, reports_why_its_node_cannot_be_created) {
     Room room(1);
     std::vector<ErrorCode> refused;
     const auto note = [&](const PartDone& done) {
@@ -310,7 +310,7 @@ TEST(Presence, says_why_it_cannot_be_there) {
     EXPECT_TRUE(room.await([&] { return long_one.exists(); }));
 }
 
-TEST(Presence, says_why_its_data_stays_as_it_is) {
+TEST(Presence, reports_why_its_data_cannot_be_set) {
     Room room(1);
     std::vector<ErrorCode> refused;
     const auto note = [&](const PartDone& done) {
@@ -329,7 +329,7 @@ TEST(Presence, says_why_its_data_stays_as_it_is) {
     EXPECT_EQ(registry.find("/here").data(), "7");
 }
 
-TEST(Session, is_told_to_each_who_watches_it) {
+TEST(Session, is_reported_to_every_watcher) {
     Room room(1);
     Registry& registry = room[0].group.registry();
     std::vector<Session> first, second;
@@ -341,7 +341,7 @@ TEST(Session, is_told_to_each_who_watches_it) {
     EXPECT_EQ(first, second);
 }
 
-TEST(Session, begins_connected_for_whoever_looks_all_the_time) {
+TEST(Session, goes_directly_from_lost_to_connected_at_startup) {
     for (int round = 0; round < 40; ++round) {
         const Member member("one", spec_of(1));
         const Registry& registry = member.group.registry();
@@ -354,7 +354,7 @@ TEST(Session, begins_connected_for_whoever_looks_all_the_time) {
     }
 }
 
-TEST(Session, is_told_when_it_changes) {
+TEST(Session, is_reported_when_it_changes) {
     Room room(3);
     Member& member = room.follower();
     std::vector<Session> told;

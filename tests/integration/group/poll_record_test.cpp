@@ -1,4 +1,4 @@
-// The votes and timed actions of a group, as an Inspector is told them.
+// The records of votes and timed actions that an Inspector receives.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -19,7 +19,7 @@ std::vector<PollRecord> polls_at(const Member& member) {
     return answer ? answer->polls : std::vector<PollRecord>();
 }
 
-TEST(PollRecords, tell_each_members_answer_at_every_member) {
+TEST(PollRecords, list_every_ballot_at_every_member) {
     Room room(3);
     Group& asking = room[1].group;
     const auto opened = asking.await(
@@ -46,7 +46,7 @@ TEST(PollRecords, tell_each_members_answer_at_every_member) {
     }
 }
 
-TEST(PollRecords, tell_how_late_each_member_was_and_what_was_called_off) {
+TEST(PollRecords, report_each_members_lateness_and_cancelled_actions) {
     Room room(3, [](CoordinatorOptions& options) { options.clock = ActionClock::monotonic; });
     std::map<Member*, ActionDue> due;
     for (Member* member : room.pointers()) {

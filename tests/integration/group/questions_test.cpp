@@ -1,4 +1,4 @@
-// Members that ask each other.
+// Group::ask() on real threads and sockets.
 #include <string>
 
 #include "members.h"
@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Ask, brings_back_the_answer_of_that_member) {
+TEST(Ask, returns_the_answer_of_the_addressed_member) {
     Room room(3);
     Member& meter = room.follower();
     meter.group.on_question([&](const Question& question) {

@@ -10,7 +10,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Queue, gives_each_thing_once_while_leaders_change) {
+TEST(Queue, delivers_each_item_once_while_leaders_change) {
     Room room(3);
     Unrest unrest(room);
     constexpr std::size_t jobs = by_engine(200, 40);
@@ -34,7 +34,7 @@ TEST(Queue, gives_each_thing_once_while_leaders_change) {
     EXPECT_TRUE(room.await([&] { return registry.find("/jobs").children().empty(); }));
 }
 
-TEST(Partition, owns_a_thing_no_longer_than_its_lock) {
+TEST(Partition, stops_owning_a_shard_as_soon_as_its_lock_is_lost) {
     Room room(3);
     const std::vector<std::string> shards{"a", "b"};
     const Partition one(room[0].group.registry(), "/shards", shards);
@@ -42,7 +42,7 @@ TEST(Partition, owns_a_thing_no_longer_than_its_lock) {
     EXPECT_FALSE(one.owns("c"));
     ASSERT_TRUE(room.await([&] { return one.mine().size() == 2; }));
     room[0].coordinator.leave_group(room[0].group);
-    // It isn't told: it dispatches nothing.
+    // Member 0 does not dispatch, so none of its handlers runs.
     ASSERT_TRUE(await({&room[1], &room[2]}, [&] { return !one.owns("a"); }));
     EXPECT_EQ(one.mine().size(), 2u);
 }

@@ -1,5 +1,5 @@
-// A host decides which of its threads take signals, and what becomes of them: nothing of the
-// library's takes one away, and nothing changes what the host has set.
+// The host program controls signal handling. The library's threads receive none of its signals, and
+// the library changes none of its signal handlers.
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <netdb.h>
@@ -21,7 +21,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The signals that the thread which last looked up `localhost` blocked. It is gone soon.
+/// The signal mask of the short-lived thread that last resolved `localhost`.
 std::atomic<std::uint64_t> blocked_at_look_up{0};
 
 void note_look_up() {
@@ -37,7 +37,7 @@ void note_look_up() {
 }  // namespace
 }  // namespace quorate::testing
 
-/// In place of the C library's, which it calls.
+/// Wraps the C library's getaddrinfo() to record the caller's signal mask.
 extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo* hints,
                            addrinfo** found) {
     const bool digits = hints != nullptr && (hints->ai_flags & AI_NUMERICHOST) != 0;
@@ -52,8 +52,8 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
 namespace quorate::testing {
 namespace {
 
-/// All that a host could wait for: not SIGKILL and SIGSTOP, nor the two that belong to the C
-/// library, nor a thread's own faults.
+/// Returns the mask of signals that a host program can wait for. It excludes SIGKILL, SIGSTOP, the
+/// C library's two internal signals, and synchronous faults.
 std::uint64_t all_signals() {
     std::uint64_t all = 0;
     for (int signal = 1; signal <= SIGRTMAX; ++signal) {
@@ -65,7 +65,7 @@ std::uint64_t all_signals() {
     return all;
 }
 
-/// The names of those threads that were not there before, and that take a signal.
+/// Returns the names of the threads outside `hosts_own` that leave a signal unblocked.
 std::string takers_of_signals(const std::set<int>& hosts_own) {
     std::string takers;
     for (const int thread : threads_of_this_process()) {
@@ -120,7 +120,7 @@ TEST(Signals, are_blocked_in_every_thread_that_the_library_starts) {
 
 void note_signal(int) {}
 
-TEST(Signals, what_the_host_does_with_a_broken_pipe_stays_as_it_is) {
+TEST(Signals, the_metrics_server_leaves_the_sigpipe_handler_unchanged) {
     struct sigaction before {};
     struct sigaction own {};
     own.sa_handler = note_signal;
