@@ -19,7 +19,7 @@ void expect_frames_read_as_meant(const std::string& file, const std::vector<Body
     }
 }
 
-TEST(Protocol, FramesOfLevel1AreReadAsTheyWereMeant) {
+TEST(Protocol, FramesOfLevel1DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("1/frames.txt", all_bodies());
 }
 
@@ -37,11 +37,11 @@ TEST(Protocol, DecodesTheMirrorQueriesAndMachineStatusOfLevel5) {
          Inspection{55, "relay 7", status(), {MachineStatus{"table", 10, 96, 1000, {replica}}}}});
 }
 
-TEST(Protocol, FramesOfLevel4AreReadAsTheyWereMeant) {
+TEST(Protocol, FramesOfLevel4DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("4/frames.txt", bodies_of_level_4());
 }
 
-TEST(Protocol, FramesOfLevel5AreReadAsTheyWereMeant) {
+TEST(Protocol, FramesOfLevel5DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("5/frames.txt", bodies_of_level_5());
 }
 
