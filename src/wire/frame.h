@@ -264,7 +264,7 @@ struct Properties {
 /// The sender is leaving for good; its id will not come back.
 struct Farewell {
     std::uint64_t term = 0;
-    bool clean = false;          ///< no fault makes it go: whoever stays keeps the registry
+    bool clean = false;          ///< true if the remaining members should keep the registry
     std::uint64_t messages = 0;  ///< the final value of AppMessages::before
 };
 

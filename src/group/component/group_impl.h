@@ -290,7 +290,7 @@ private:
     /// Set by join(), and reset by close(). It ends before what was sent, which it reads.
     std::unique_ptr<group::GroupRunner> thread_;
     MemberId last_direct_from_;
-    bool serves_clients_ = false;  ///< the worker is to tell what happens
+    bool serves_clients_ = false;  ///< true if the worker must report to a ZooKeeper server
 
     // the component's thread's own:
     group::EventHandlers handlers_;

@@ -61,7 +61,7 @@ private:
     std::weak_ptr<net::KeyWatch> watch_;
 };
 
-/// What the groups of one coordinator have in common. Only one join uses it at a time.
+/// The resources that one coordinator's groups share. Only one join uses them at a time.
 struct Shared {
     std::unique_ptr<InprocContext> inproc = {};  ///< from the first group on
     SharedKeyWatch key_watch;

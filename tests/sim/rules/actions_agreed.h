@@ -33,7 +33,7 @@ public:
               Nanos truth);
     /// A durable member has restarted. Its outcomes stay final, unless it may have lost writes.
     void starts_again(MemberId member, bool power_was_cut, bool lost_writes);
-    /// … with that state. What it has no more, nobody can tell it of. A crash may also have lost
+    /// Expects no outcome for actions that the restored state lacks. A crash may also have lost
     /// the events of the actions in `settled`.
     void comes_back(MemberId member, const consensus::StateMachine& machine,
                     const std::vector<PollId>& settled);
