@@ -231,7 +231,10 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     reset_identity();
     joining_.stop();
     founding_.restart_wait();
-    founding_.may_try_at_once();
+    // A volatile member already knows its fellow founders. They cannot accept its proposal until
+    // Hellos have introduced its new id.
+    founding_.may_try_after(context_.options.spec.durable ? Nanos{}
+                                                          : context_.timing().heartbeat / 2);
     // Peers may also have taken new ids, so send a Hello to every endpoint.
     peers_.greet_all_again(now());
     context_.status_changed();

@@ -47,7 +47,7 @@ public:
     void restart_wait() { majority_seen_at_ = base::never; }
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
-    void may_try_at_once() { retry_at_ = base::long_ago; }
+    void may_try_after(Nanos delay) { retry_at_ = context_.now() + delay; }
     /// Lets this member propose without waiting for further members, if it can do so within
     /// election_max. Call it if the member has already waited in its previous incarnation. Leases
     /// stay safe, because a peer in its startup wait still does not count (choose_roster()).

@@ -262,6 +262,13 @@ void Introductions::reply_to_outdated_run(const wire::Header& from, const wire::
 }
 
 void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) {
+    // The link to a rebooted host may be stuck in a retransmission or dial timeout. Reply on a new
+    // link, because restarted members wait only election_max before they found without a survivor.
+    const Peer* peer = peers_.find(from.sender);
+    const bool is_new = !from.incarnation && (peer == nullptr || peer->intro.endpoint.empty());
+    if (is_new && group_.raft && !context_.options.spec.durable && !watch_.has_quorum()) {
+        transport_.close(hello.self.endpoint);
+    }
     introduce(from, hello.self);
     wire::HelloReply reply = reply_to(hello);
     if (group_.raft) {
