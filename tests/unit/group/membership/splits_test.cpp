@@ -10,10 +10,10 @@ TEST(Splits, AreNotInferredFromOneDelayedHeartbeat) {
     AmongOthers here(3);
     here.enter(3);
     here.watch.entered();
-    wire::Standing older;
-    older.incarnation = {0, 1};
-    older.leader = consensus::member(7);
-    older.quorum = older.lease = true;
+    wire::Standing rival;
+    rival.incarnation = {0, 1};
+    rival.leader = consensus::member(7);
+    rival.quorum = rival.lease = true;
     const auto hear_both_leaders = [&] {
         raft::Append append;
         append.term = 2;
@@ -24,7 +24,7 @@ TEST(Splits, AreNotInferredFromOneDelayedHeartbeat) {
         append.entries.push_back(entry);
         here.known.raft->receive(here.context.time, consensus::member(2), append);
         here.pump();
-        (void)here.watch.met_other_incarnation(older.leader, here.meet(7, older));
+        (void)here.watch.met_other_incarnation(rival.leader, here.meet(7, rival));
         return here.told<Split>().size();
     };
     EXPECT_EQ(hear_both_leaders(), 0U);
