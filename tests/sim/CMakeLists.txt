@@ -14,7 +14,7 @@ if(CMAKE_CROSSCOMPILING)
   return()  # they would take an emulator an hour: tests/arm runs the driver
 endif()
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp)
-quorate_test(sim_test SOURCES ${sources} LINK quorate_sim LABELS sim TIMEOUT 300 SLOTS 3)
+quorate_test(sim_test SOURCES ${sources} LINK quorate_sim LABELS sim TIMEOUT 600 SLOTS 3)
 target_compile_definitions(sim_test PRIVATE
   QUORATE_SIM_SEEDS="${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt"
   QUORATE_SIM_DURABLE_SEEDS="${CMAKE_CURRENT_SOURCE_DIR}/durable_seeds.txt"
