@@ -15,7 +15,7 @@
 //   quorate::Replicated replica{plant, "counter", counter};
 //   replica.submit("increment", [](const quorate::RequestDone& done) { show(done.data.view()); });
 //
-// A durable group keeps the state through any crash. A volatile group loses it if a majority fails.
+// A durable group keeps the state through any crash. A volatile group can lose it if a majority crashes.
 //
 // The library calls the machine only on the component's thread, inside dispatch(), next_event() or
 // await(), so that thread reads the state without a lock. docs/how-to/replicated_state.md is the guide.
