@@ -115,7 +115,7 @@ struct ReplyClaim {
     bool operator==(const ReplyClaim&) const = default;
 };
 
-/// One step of a checkpoint (docs/internals/protocol.md, User state machines). Every step is
+/// One step of a checkpoint (docs/internals/replicas.md, User state machines). Every step is
 /// idempotent, and is ignored if it does not match the machine's current checkpoint.
 struct ControlMachine {
     enum class Step : std::uint8_t {

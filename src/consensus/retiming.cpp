@@ -1,5 +1,5 @@
 // Applies the log commands that change the group's heartbeat interval and timeouts
-// (docs/internals/protocol.md, Retiming).
+// (docs/internals/leases.md, Retiming).
 #include <algorithm>
 #include <limits>
 

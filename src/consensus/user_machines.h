@@ -1,7 +1,7 @@
 // The replicated storage of user state machines: for each, the latest snapshot and the commands
 // since. Every member except a witness stores them without interpreting them, so a group can
 // restore a replica even if no other replica is running. Replicas produce the next snapshot through
-// a checkpoint (docs/internals/protocol.md, User state machines).
+// a checkpoint (docs/internals/replicas.md, User state machines).
 //
 // Deterministic. A copy shares all bulk data with the original, and another thread may read it.
 #pragma once

@@ -1,5 +1,5 @@
 // Changes the timeouts of a running node while other nodes may still use the old timeouts
-// (docs/internals/protocol.md, Retiming). promise.cpp keeps leases from overlapping meanwhile.
+// (docs/internals/leases.md, Retiming). promise.cpp keeps leases from overlapping meanwhile.
 #include <algorithm>
 
 #include "base/check.h"

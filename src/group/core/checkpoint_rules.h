@@ -1,5 +1,5 @@
 // The checks that keep a checkpoint from destroying the last copy of an acknowledged command
-// (docs/internals/protocol.md, User state machines). Each replica applies them to its own snapshot,
+// (docs/internals/replicas.md, User state machines). Each replica applies them to its own snapshot,
 // and then abstains or declines to upload, so they need no support from the other members.
 //
 // Pure functions. `own` is this replica's snapshot for the machine's latest checkpoint.

@@ -1,5 +1,5 @@
 // Proposes the checkpoint steps for this member's replicas of user state machines
-// (docs/internals/protocol.md, User state machines).
+// (docs/internals/replicas.md, User state machines).
 //
 // The driver derives each step from the replicated state and from what the component has published.
 // It proposes a step again until the state reflects it, so it needs no outcomes, and uses none of

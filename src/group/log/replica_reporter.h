@@ -1,5 +1,5 @@
 // Announces the condition, waivers and claims of this member's replicas through annotations
-// (docs/internals/protocol.md, User state machines), and logs their problems.
+// (docs/internals/replicas.md, User state machines), and logs their problems.
 //
 // Like CheckpointDriver, it repeats a proposal until the replicated state reflects it. A replica
 // that keeps up and submits nothing causes no proposals. Lives as long as an incarnation.

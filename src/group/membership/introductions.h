@@ -1,5 +1,5 @@
 // Peer discovery: Hello and HelloReply, the exchange of contacts, and the beacon
-// (docs/internals/protocol.md, Introductions).
+// (docs/internals/members.md, Introductions).
 //
 //   introductions.on_turn();
 //   introductions.greeted(from, hello);                  // replies immediately
@@ -68,7 +68,7 @@ public:
     bool is_settled() const;
 
 private:
-    /// Notifies all peers that this member's address changed (docs/internals/protocol.md, Moving).
+    /// Notifies all peers that this member's address changed (docs/internals/members.md, Moving).
     void announce_move();
     bool reports_new_endpoint(const wire::Header& from, const wire::Introduction& self) const;
     void look_for(const wire::Header& from, const wire::Introduction& self);

@@ -1,4 +1,4 @@
-// The newcomer's side of joining an existing incarnation (docs/internals/protocol.md, Joining).
+// The newcomer's side of joining an existing incarnation (docs/internals/members.md, Joining).
 //
 //   joining.on_turn();             // finds an incarnation with a quorum and requests to join it
 //   joining.ask_again();           // after an eviction, or after losing contact with the leader

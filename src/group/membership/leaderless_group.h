@@ -1,6 +1,6 @@
 // Membership of a leaderless group, which has no leader and no log. A newcomer joins immediately.
 // Each member discovers the others independently, by Hello and HelloReply, and notifies its
-// component (docs/internals/protocol.md, Leaderless groups).
+// component (docs/internals/members.md, Leaderless groups).
 //
 // Owned by a single GroupLoop. The member list is stored in GroupState.
 #pragma once

@@ -1,5 +1,5 @@
 // Decides whether the component may act as the leader. The component is given Raft's leader lease
-// only while it is responsive and this member is up to date (docs/internals/protocol.md, The
+// only while it is responsive and this member is up to date (docs/internals/leases.md, The
 // component's lease).
 //
 //   leadership.on_turn();                          // before Raft runs: may decline leadership

@@ -1,4 +1,4 @@
-// Leaves the group cleanly, taking at most 2 s (docs/internals/protocol.md, Leaving).
+// Leaves the group cleanly, taking at most 2 s (docs/internals/members.md, Leaving).
 //
 //   leaving.begin(request, stays_member);
 //   if (leaving.on_turn()) …     // every loop iteration; true when this member can stop

@@ -1,5 +1,5 @@
 // Tracks the group size that this member uses, both during a resize and between incarnations
-// (docs/internals/protocol.md, Resizing). The current value is context.options.spec.size.
+// (docs/internals/members.md, Resizing). The current value is context.options.spec.size.
 //
 // A founding needs a majority of the size. So a member must not found with the old size once a
 // larger size may have taken effect, or two incarnations could be active at once. Owned by a single

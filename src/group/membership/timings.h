@@ -1,5 +1,5 @@
 // Tracks this member's timing (heartbeat and timeouts), which the group can change at run time
-// (docs/internals/protocol.md, Retiming). The current value is context.timing(). After such a
+// (docs/internals/leases.md, Retiming). The current value is context.timing(). After such a
 // change, a member in an incarnation takes the timing from the state machine, and any other member
 // takes it from its peers' HelloReplies.
 //

@@ -1,4 +1,4 @@
-// Sends and receives the blocks of this member's mirrors (docs/internals/protocol.md, Mirrors).
+// Sends and receives the blocks of this member's mirrors (docs/internals/replicas.md, Mirrors).
 //
 // Receivers subscribe with a MirrorRequest, which also acknowledges blocks. A sender keeps only a
 // few blocks unacknowledged, and always sends its newest block, so no backlog builds up in a link

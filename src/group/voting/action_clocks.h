@@ -1,5 +1,5 @@
 // Reads the clocks that timed actions are scheduled on, and checks their error bounds against an
-// action's tolerance (docs/internals/protocol.md, Actions).
+// action's tolerance (docs/internals/polls.md, Actions).
 //
 //   if (!clocks.good_enough_for(terms)) refuse(clocks.explain_unsuitable_clock(terms));
 //   clocks.put_stamp_on(command, machine);      // on the leader
