@@ -37,12 +37,11 @@ protected:
             members.kill(name);
         }
     }
-    /// Excludes all commands that were acknowledged so far from the final check.
-    void forget_acks() {
+    /// Excludes the acknowledgements so far of `name` and of killed members from the final check.
+    void forget_acks(const std::string& name) {
         acks_of_killed_.clear();
-        for (auto& [name, member] : members.all()) {
-            std::erase_if(member->said, [](const auto& line) { return line.starts_with("ack "); });
-        }
+        std::erase_if(members[name].said,
+                      [](const auto& line) { return line.starts_with("ack "); });
     }
 
     std::size_t count(const std::string& name, const std::string& prefix) {
@@ -226,11 +225,13 @@ TEST_F(ReplicatedProcesses, VolatileGroupReportsLossAndConvergesAfterMajorityIsK
     start_all({"refound"});
     const std::size_t losses = count("anna", "error lost");
     kill({"bert", "carl"});
-    instruct("anna", "pause", "idle");
-    forget_acks();
+    // A command in flight has no final outcome until the reset, which needs a restarted member.
+    members["anna"].process.write_line("pause");
     start("bert", {"refound"});
     start("carl", {"refound"});
     await_count("anna", "error lost", losses + 1);
+    await_count("anna", "idle");
+    forget_acks("anna");
     members["anna"].process.write_line("flow");
     expect_equal_and_complete_ledgers();
 }
