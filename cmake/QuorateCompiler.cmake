@@ -57,6 +57,11 @@ if(QUORATE_SANITIZE)
     target_compile_options(quorate_flags INTERFACE -fno-sanitize-recover=undefined)
   endif()
   target_link_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE})
+  # As a position-independent executable, the instrumented `quorate` applies 1.6 million relocations at every start.
+  # Tests that poll with it would then starve the members that they observe.
+  if(QUORATE_SANITIZE STREQUAL "address,undefined")
+    target_link_options(quorate_flags INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
+  endif()
   # Instrumented programs are large, and mold links them several times faster than the default linker.
   find_program(MOLD mold)
   if(MOLD AND NOT QUORATE_FUZZ AND NOT CMAKE_CROSSCOMPILING)

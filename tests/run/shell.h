@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -43,10 +44,13 @@ inline Json program_event(Process& run, const std::string& state, Duration limit
 
 /// Returns false if `condition` does not come true in time.
 inline bool eventually(const std::function<bool()>& condition) {
-    const auto deadline = std::chrono::steady_clock::now() + patience;
-    while (!condition()) {
-        if (std::chrono::steady_clock::now() > deadline) return false;
-        std::this_thread::sleep_for(Duration(5));
+    using Clock = std::chrono::steady_clock;
+    const auto deadline = Clock::now() + patience;
+    for (auto began = Clock::now(); !condition(); began = Clock::now()) {
+        if (Clock::now() > deadline) return false;
+        // A condition that starts a process would otherwise take a whole core from the members.
+        std::this_thread::sleep_for(
+            std::clamp<Clock::duration>(Clock::now() - began, Duration(5), Duration(200)));
     }
     return true;
 }
