@@ -12,7 +12,7 @@
 // Members discover each other through the beacon, or through seeds given as further arguments:
 //   standby bert tcp://127.0.0.1:40123
 //
-// docs/tutorials/standby.md compares this setup with using a lock or a witness.
+// docs/how-to/standby_program.md compares this setup with using a lock or a witness.
 #include "standby.h"
 
 #include <csignal>

@@ -9,7 +9,7 @@ drives no output; it only replicates the set point and breaks the tie. To try it
 Then kill the active controller, or make its loop hang for a minute: pkill -USR1 -f 'standby.py anna'
 The members find each other through the beacon, or through a seed address: standby.py bert tcp://127.0.0.1:40123
 
-docs/tutorials/standby.md compares this with a lock and with a witness.
+docs/how-to/standby_program.md compares this with a lock and with a witness.
 """
 
 import itertools
