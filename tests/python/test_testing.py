@@ -77,6 +77,25 @@ def test_each_process_has_one_coordinator_object(cluster):
     assert "host-4" in repr(plain) and join(cluster.restart(plain))
 
 
+@pytest.mark.parametrize("keeps_state", [True, False])
+def test_keep_state_on_reset_carries_the_registry_past_a_crashed_majority(keeps_state):
+    with Cluster(seed=1) as cluster:
+        def program(host):
+            return host.join_group("feeder", "A", keep_state_on_reset=keeps_state)
+
+        survivor, *others = [cluster.add(component=name, program=program) for name in "abc"]
+        cluster.run_until_leader()
+        feeder(survivor).registry().create("/limit", b"7")
+        cluster.run_for(1)
+        assert feeder(survivor).registry().find("/limit")
+        for host in others:
+            cluster.crash(host)
+        restarted = [cluster.restart(host) for host in others]
+        cluster.run_for(5)
+        assert cluster.leader() is not None
+        assert [bool(feeder(host).registry().find("/limit")) for host in (survivor, *restarted)] == [keeps_state] * 3
+
+
 def test_a_seed_gives_the_same_run_as_in_cpp():
     with Cluster(seed=1) as cluster:
         terms = [0, 0]
