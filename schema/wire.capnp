@@ -120,6 +120,8 @@ struct Standing {
   # The number of times that the group's timing had changed when the sender's current timing was
   # set. It serves as that timing's version.
   retimings @13 :UInt32;
+  # The time since the sender started, if it has not yet been in an incarnation. Otherwise 0.
+  uptimeMs @14 :UInt32;
 }
 
 # The position of the last entry in a member's log.

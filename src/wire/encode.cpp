@@ -151,6 +151,7 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setLease(standing.lease);
     to.setOtherSize(standing.other_size);
     to.setRetimings(standing.retimings);
+    to.setUptimeMs(standing.uptime_ms);
     to.setCompany(standing.company);
     to.setOnlyJoins(standing.only_joins);
     if (standing.inheritance) {

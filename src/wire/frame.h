@@ -73,6 +73,8 @@ struct Standing {
     std::optional<LogEnd> inheritance = {};
     /// consensus::Founding::retimings of the timing that the sender goes by, also outside.
     std::uint32_t retimings = 0;
+    /// The time since the sender started, if it has not yet been in an incarnation. Otherwise 0.
+    std::uint32_t uptime_ms = 0;
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.

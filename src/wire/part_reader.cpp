@@ -75,6 +75,7 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.company = source.getCompany();
     read.other_size = source.getOtherSize();
     read.retimings = source.getRetimings();
+    read.uptime_ms = source.getUptimeMs();
     read.only_joins = source.getOnlyJoins();
     read.unused = source.getUnused();
     if (source.hasInheritance()) {

@@ -109,6 +109,29 @@ TEST(Outage, AQuorumResumesAlthoughAThirdMemberHasRestarted) {
     EXPECT_TRUE(plant.resets.empty());
 }
 
+TEST(Outage, AQuorumResumesIfOnlyARestartedMemberReachesTheOtherVoterAtFirst) {
+    OutageGroup plant(3);
+    plant.connect_only({});
+    plant.cluster.run_for(60s);
+    plant.cluster.heal();
+    plant.cluster.partition({plant.host(0)}, {plant.host(1)});
+    plant.reboot(2);
+    plant.cluster.run_for(1200ms);
+    plant.expect_everywhere("old", 1);
+    EXPECT_TRUE(plant.resets.empty());
+}
+
+TEST(CarriedState, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
+    OutageGroup plant(3);
+    plant.connect_only({});
+    plant.cluster.run_for(60s);
+    plant.connect_only({0, 2});
+    plant.reboot(2);
+    plant.cluster.run_for(2 * plant.spec.timing.election_max);
+    EXPECT_NE(plant.cluster.leader(), nullptr);
+    EXPECT_EQ(plant.limit(2), "old");
+}
+
 TEST(Outage, AnIsolatedMemberKeepsItsStateAndItsAgreedAction) {
     OutageGroup plant(3);
     plant.agree_on_action(40s);

@@ -64,6 +64,10 @@ void Peers::sent_to(MemberId id, Nanos now) {
     if (Peer* peer = look_up(id)) peer->sent_at = now;
 }
 
+void Peers::heard_indirectly(MemberId id, Nanos now) {
+    if (Peer* peer = look_up(id)) peer->heard_indirectly_at = now;
+}
+
 void Peers::keep(MemberId id, bool kept) {
     if (Peer* peer = look_up(id)) peer->kept = kept;
 }

@@ -40,6 +40,8 @@ struct Peer {
     /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
     /// `size` come from that reply.
     Nanos answered_at = base::long_ago;
+    /// The last time that another member reported a recent reply from this peer.
+    Nanos heard_indirectly_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;
     Nanos known_at{};  ///< The time when intro.endpoint was first set or last changed.
@@ -110,6 +112,7 @@ public:
     void measured(MemberId id, Nanos round_trip);
     void shows(MemberId id, std::vector<Property> properties);
     void sent_to(MemberId id, Nanos now);
+    void heard_indirectly(MemberId id, Nanos now);
     /// Sets Peer::kept, which makes a full table evict the peer only as a last resort.
     void keep(MemberId id, bool kept);
 

@@ -28,8 +28,13 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
     FounderCount outsiders;
     all.add(context.options.member.role);
     bool has_evidence = false;
+    bool voter_is_returning = false;
+    Nanos latest_start = base::long_ago;
     for (const auto& [id, peer] : peers.all()) {
         has_evidence |= peer.dead && configuration.is_voter(id);
+        voter_is_returning |= configuration.is_voter(id) && id != context.self &&
+                              !answers(context, peers, peer) &&
+                              peer.heard_indirectly_at + fresh_for(context, peers) >= context.now();
         // Count a peer even if its group size differs. If a resize was in progress, the members
         // converge on one size only after they have abandoned the incarnation (sizes.h).
         if (!may_found(context, peers, peer, peer.size)) continue;
@@ -38,6 +43,10 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         if (theirs.quorum && (theirs.leader || !is_here)) continue;
         all.add(peer.intro.role);
         if (!theirs.incarnation) outsiders.add(peer.intro.role);
+        if (theirs.uptime_ms != 0) {
+            const Nanos uptime = std::chrono::milliseconds(theirs.uptime_ms);
+            latest_start = std::max(latest_start, peer.answered_at - uptime);
+        }
         // If there is a seat for every member, a peer without one has only just started.
         has_evidence |= !is_here || (spec.size <= spec.max_voters && !configuration.is_voter(id));
     }
@@ -49,7 +58,9 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
     return {.suffice = has_evidence && all.usable() >= spec.founders(),
             .are_all = all.usable() >= spec.size,
             .outsiders_suffice = outsiders.usable() >= spec.founders(),
-            .include_quorum = raft::is_quorum(configuration, is_reachable)};
+            .include_quorum = raft::is_quorum(configuration, is_reachable),
+            .voter_is_returning = voter_is_returning,
+            .latest_start = latest_start};
 }
 
 }  // namespace quorate::group

@@ -28,6 +28,12 @@ void Introductions::write_standing(wire::Standing& standing) const {
     standing.only_joins = context_.only_joins;
     standing.other_size = sizes_.other();
     standing.retimings = context_.retimed.count;
+    standing.uptime_ms = 0;
+    if (!group_.was_inside && started_at_ != base::never) {
+        const std::int64_t uptime = (context_.now() - started_at_) / std::chrono::milliseconds(1);
+        standing.uptime_ms =
+            static_cast<std::uint32_t>(std::clamp<std::int64_t>(uptime, 1, UINT32_MAX));
+    }
     standing.inheritance =
         watch_.has_quorum() ? std::nullopt : carry_over_claim(context_, group_, peers_);
     if (!group_.raft) return;
@@ -363,6 +369,11 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     if (!group_.raft) joining_.reached(endpoint);
     promises_.heard_of(reply.standing.epoch);
     learn_contacts(reply.contacts);
+    // Outside an incarnation, a member lists only the peers that reply to it.
+    if (!reply.standing.incarnation) {
+        for (const wire::Contact& contact : reply.contacts)
+            peers_.heard_indirectly(contact.id, context_.now());
+    }
     return &peer;
 }
 

@@ -34,6 +34,7 @@ public:
           announced_endpoint_(transport.endpoint()) {}
 
     void on_turn() {
+        if (started_at_ == base::never) started_at_ = context_.now();
         if (sender_.own_endpoint() != announced_endpoint_) announce_move();
         send_hellos();
         announce();
@@ -102,6 +103,7 @@ private:
     Sizes& sizes_;
     Joining& joining_;
     std::string announced_endpoint_;  ///< This member's endpoint, as last announced to its peers.
+    Nanos started_at_ = base::never;
     Nanos announce_at_{};
     Nanos knocked_at_ = base::long_ago;
     wire::Frame announcement_;  ///< The last beacon frame, kept to reuse its memory.

@@ -191,6 +191,14 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
     Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
+    // If a member's start completed the founders, the network was already working. That member's
+    // connections are also new, so it reaches any live voter without a reconnection delay.
+    const Nanos election_max = context_.timing().election_max;
+    if (seen_.founders_since <= founders.latest_start + election_max &&
+        founders.latest_start + election_max <= now && !founders.voter_is_returning &&
+        !founders.include_quorum) {
+        grace = election_max;
+    }
     if (founders.are_all) grace = {};
     if (seen_.has_quorum) grace = std::max(2 * election, refound_after / 2);
     return has_had_founders_for(grace) ? why : std::nullopt;
