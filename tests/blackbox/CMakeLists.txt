@@ -8,7 +8,7 @@ target_link_libraries(test_process PUBLIC nlohmann_json::nlohmann_json GTest::gt
 file(GLOB blackbox_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp)
 quorate_test(blackbox SOURCES ${blackbox_tests} LINK test_process own_network LABELS blackbox
              BUSY Load.* Paused.* Input.of_more_commands* Member.*nobody_reads* Member.answers_what_is_still_unread*
-                  DataDirectory.that_is_full*)
+                  DataDirectory.that_is_full* DataDirectory.*with_a_full_disk*)
 target_compile_definitions(blackbox PRIVATE QUORATE_ROLLING_RESTART="${PROJECT_SOURCE_DIR}/examples/rolling_restart.sh"
                                             QUORATE_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate@.service")
 add_dependencies(blackbox quorate_cli quorate_bench_cli)

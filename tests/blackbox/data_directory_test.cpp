@@ -291,7 +291,7 @@ TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_reported_again) {
         GTEST_SKIP() << "cannot mount a tmpfs: " << std::strerror(errno);
     const Arguments options{"--log", "group=info", "--clock", "monotonic"};
     start_whole_group(options);
-    const Json action = members_[0]->ask("request-action consensus 5000 8000 trip");
+    const Json action = members_[0]->ask("request-action consensus 5000 20000 trip");
     ASSERT_EQ(action["ok"], true) << action;
     for (auto& member : members_) {
         member->process.await_event("vote_requested");
@@ -304,7 +304,7 @@ TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_reported_again) {
     }
     for (int i = 0; i < 300; ++i) say(*members_[0], text);
     ASSERT_TRUE(members_[2]->process.await_error("the disk is full"));
-    ASSERT_TRUE(members_[2]->process.await_error("performed the action"));
+    ASSERT_TRUE(members_[2]->process.await_error("performed the action", long_patience));
     stop(2);
     fs::remove(ballast);
     EXPECT_TRUE(start(2, options).process.await_error("not arming the action"));

@@ -43,7 +43,10 @@ def test_events_are_dispatched_while_another_thread_joins_a_prepared_group(tmp_p
         plant = coordinator.prepare_group("plant", "A")
         received = threading.Event()
         plant.on_message(lambda _: received.set())
+        joined = threading.Event()
+        plant.on_joined(lambda _: joined.set())
         coordinator.join_group("plant", "A", kind="membership")
+        assert joined.wait(20)
 
         class SuspendingPath:
             """The native join converts this path, and so waits for a dispatch."""
