@@ -111,21 +111,37 @@ TEST(Outage, AQuorumResumesAlthoughAThirdMemberHasRestarted) {
 
 TEST(Outage, AQuorumResumesIfOnlyARestartedMemberReachesTheOtherVoterAtFirst) {
     OutageGroup plant(3);
+    plant.write_on({1, 2});
     plant.connect_only({});
     plant.cluster.run_for(60s);
     plant.cluster.heal();
     plant.cluster.partition({plant.host(0)}, {plant.host(1)});
     plant.reboot(2);
     plant.cluster.run_for(1200ms);
-    plant.expect_everywhere("old", 1);
+    plant.expect_everywhere("new", 11);
+    EXPECT_TRUE(plant.resets.empty());
+}
+
+TEST(Outage, AFurtherRestartDoesNotShortenTheTimeToReconnect) {
+    OutageGroup plant(5);
+    plant.write_on({2, 3, 4});
+    plant.connect_only({});
+    plant.reboot(2);
+    plant.cluster.crash(plant.host(3));
+    plant.cluster.run_for(60s);
+    plant.connect_only({0, 1, 2, 3});
+    plant.cluster.run_for(600ms);
+    plant.reboot(3);
+    plant.cluster.run_for(600ms);
+    plant.expect_everywhere("new", 11);
     EXPECT_TRUE(plant.resets.empty());
 }
 
 TEST(CarriedState, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
     OutageGroup plant(3);
-    plant.connect_only({});
-    plant.cluster.run_for(60s);
     plant.connect_only({0, 2});
+    plant.cluster.crash(plant.host(2));
+    plant.cluster.run_for(60s);
     plant.reboot(2);
     plant.cluster.run_for(2 * plant.spec.timing.election_max);
     EXPECT_NE(plant.cluster.leader(), nullptr);

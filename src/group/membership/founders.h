@@ -17,7 +17,7 @@ struct Founders {
     bool outsiders_suffice = false;
     /// True if they include a quorum of this incarnation, which may therefore elect a leader.
     bool include_quorum = false;
-    /// True if another member reaches a voter that this member does not reach yet.
+    /// True if a peer in no incarnation reaches a voter that this member does not reach yet.
     bool voter_is_returning = false;
     /// The time when the newest of them started, or long_ago if none reports an uptime.
     Nanos latest_start = base::long_ago;

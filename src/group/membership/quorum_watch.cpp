@@ -17,6 +17,19 @@ constexpr Nanos time_to_reconnect = std::chrono::milliseconds(1500);
 std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
+
+/// Returns whether a member's start completed the founders at the time `since`, and that member
+/// reaches no further voter. The network is then assumed to have been working (decision 34).
+bool follows_start(const Context& context, const Peers& peers, const Founders& founders,
+                   Nanos since) {
+    const Timing& timing = context.timing();
+    // Replies that are rare, or list only some contacts, may not reveal a returning voter in time.
+    if (in_a_crowd(context, peers) || fresh_for(context, peers) > timing.election_max) return false;
+    // The reply's latency makes the start seem later than it was.
+    return founders.latest_start - timing.heartbeat <= since &&
+           since <= founders.latest_start + timing.election_max && !founders.voter_is_returning &&
+           !founders.include_quorum;
+}
 }  // namespace
 
 void QuorumWatch::entered() {
@@ -191,14 +204,8 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
     Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
-    // If a member's start completed the founders, the network was already working. That member's
-    // connections are also new, so it reaches any live voter without a reconnection delay.
-    const Nanos election_max = context_.timing().election_max;
-    if (seen_.founders_since <= founders.latest_start + election_max &&
-        founders.latest_start + election_max <= now && !founders.voter_is_returning &&
-        !founders.include_quorum) {
-        grace = election_max;
-    }
+    if (follows_start(context_, peers_, founders, seen_.founders_since))
+        grace = context_.timing().election_max;
     if (founders.are_all) grace = {};
     if (seen_.has_quorum) grace = std::max(2 * election, refound_after / 2);
     return has_had_founders_for(grace) ? why : std::nullopt;

@@ -34,6 +34,7 @@ void expect_same(const Standing& one, const Standing& other) {
     EXPECT_EQ(one.leader, other.leader);
     EXPECT_EQ(one.leader_endpoint, other.leader_endpoint);
     EXPECT_EQ(one.lease, other.lease);
+    EXPECT_EQ(one.uptime_ms, other.uptime_ms);
     EXPECT_EQ(one.company, other.company);
 }
 
@@ -90,6 +91,7 @@ TEST(Hello, OfSomebodyOutsideKnowsNoIncarnation) {
     EXPECT_TRUE(reply.contacts.empty());
     Standing in_company;
     in_company.company = true;
+    in_company.uptime_ms = 7;
     expect_same(sent_and_received(HelloReply{introduction(), in_company, {}, 43, {}}).standing,
                 in_company);
 }
