@@ -347,7 +347,7 @@ void StreamInbox::report_handshake_failure(const Connection& connection,
                                "this process and the connecting process, or on neither"});
     }
     if (connection.stream.state() == State::refused) {
-        const auto from = remote_address(connection.stream.socket());
+        const auto& from = connection.from;
         out.emplace_back(io::SecurityNotice{
             "refused a connection from " + (from ? from->host() : "an unknown host") +
             ": its key " + to_text(connection.proof->sender()) + " is not in " +
@@ -408,9 +408,10 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
         proof = curve.get();
         mechanism = std::move(curve);
     }
+    const auto from = proof != nullptr ? remote_address(socket.get()) : std::nullopt;
     connections_.push_back(
-        {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back),
-         proof});
+        {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back), proof,
+         from});
 }
 
 /// If too many connections are still in their handshake, closes the oldest of them, so that clients

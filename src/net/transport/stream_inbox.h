@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/addresses/address.h"
 #include "net/security/curve_mechanism.h"
 #include "net/transport/incoming_stream.h"
 #include "net/transport/reverse_connection.h"
@@ -53,6 +54,8 @@ private:
     struct Connection {
         IncomingStream stream;
         const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
+        /// The dialler's address, for a failed CURVE handshake. A reset socket does not report it.
+        std::optional<SocketAddress> from = {};
         std::optional<DeploymentProof> expected = {};
         bool waits = false;  ///< paused until there is memory for the rest of its frame
         bool own = false;    ///< on a shared port: the connection is known to belong to this group
