@@ -237,5 +237,29 @@ INSTANTIATE_TEST_SUITE_P(, RejoiningWithALog,
                          ::testing::Values("volatile", "durable_leave", "durable_stop"),
                          [](const auto& each) { return each.param; });
 
+TEST(Leave, DeliversOrderedMessagesThatWaitForTheFirstLeader) {
+    for (std::size_t sender = 0; sender < 3; ++sender) {
+        Cluster cluster{{.seed = 1}};
+        int received = 0;
+        int departures = 0;
+        for (std::size_t i = 0; i < 3; ++i) {
+            Coordinator& host = cluster.add();
+            Group& group = host.join_group("plant", "A", {.size = 3});
+            if (i != sender) {
+                group.on_message([&](const auto&) { ++received; });
+                group.on_member_left([&](const auto&) { ++departures; });
+                continue;
+            }
+            group.on_joined([&host, &group](const auto&) {
+                EXPECT_FALSE(group.leader());
+                EXPECT_TRUE(group.send_ordered("last"));
+                EXPECT_TRUE(host.leave_group(group));
+            });
+        }
+        ASSERT_TRUE(cluster.run_until([&] { return departures == 2; }));
+        EXPECT_EQ(received, 2) << sender;
+    }
+}
+
 }  // namespace
 }  // namespace quorate::testing

@@ -377,9 +377,10 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
 /// requests should wait instead of failing. Outside an incarnation, joining is likely while any
 /// peer answers Hellos, and during the wait after startup in which this member supports no leader.
 /// Inside an incarnation, it is likely only with a quorum, because the peers of a restarted durable
-/// member may stay down.
+/// member may stay down. A member's Leave waits for a leader, so its earlier requests do too.
 bool GroupLoop::Impl::is_joining_first_group() const {
-    if (came_in_ || context_.leaving) return false;
+    if (came_in_) return false;
+    if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;
     if (inside_) return watch_.has_quorum();
     const auto& others = peers_.all();
     return promises_.withholds(context_.time) ||
