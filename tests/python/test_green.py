@@ -65,12 +65,15 @@ def test_greenlets_contend_for_a_tooz_lock(patch):
 
 def test_the_background_greenlet_dispatches_without_free_descriptors():
     ran = run_patched("gevent", """
-        import resource
+        import os, resource
         from members import until
+        # libev may close and recreate its epoll descriptor, so that one must stay below the limit.
+        green.sleep(0.001)
+        os.close(first_free := os.dup(1))
         zk, seen = quorate.Client("site.A", size=1, beacon=""), []
         zk.DataWatch("/a", lambda data, stat: seen.append(data))
         limits = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (3, limits[1]))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (first_free, limits[1]))
         for value in b"1", b"2":  # the first may use a descriptor from before the limit
             zk.create("/a", value)
             until(lambda: seen[-1] == value)
