@@ -137,7 +137,7 @@ void ArmedActions::set_imminent(Armed& armed, bool is_imminent) {
 /// right after it must not make the next run report the action as missed.
 void ArmedActions::find_imminent() {
     const Nanos write_ahead = settled_.write_ahead();
-    constexpr Nanos longest_wait = std::chrono::milliseconds(100);  // the clock may be stepped
+    constexpr Nanos recheck_after = std::chrono::milliseconds(100);  // the clock may be stepped
     constexpr Nanos shortest_wait = std::chrono::milliseconds(1);
     next_check_ = base::never;
     for (auto& [poll, armed] : armed_) {
@@ -146,7 +146,7 @@ void ArmedActions::find_imminent() {
         const Nanos left = terms.at - write_ahead - clocks_.read(terms.clock);
         set_imminent(armed, left < shortest_wait);
         if (armed.is_imminent) continue;
-        next_check_ = std::min(next_check_, context_.now() + std::min(left, longest_wait));
+        next_check_ = std::min(next_check_, context_.now() + std::min(left, recheck_after));
     }
 }
 
