@@ -15,7 +15,8 @@ quorate_test(run_operation SOURCES planned_stop_test.cpp signals_test.cpp status
              LINK test_run own_network LABELS blackbox SLOTS 2)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
-quorate_test(run_connections SOURCES connections_test.cpp outage_test.cpp LINK test_run quorate_hosts LABELS netns.slow)
+# The member pauses between scans for 20 times their cost, which grows with the sockets of parallel tests.
+quorate_test(run_connections SOURCES connections_test.cpp outage_test.cpp LINK test_run quorate_hosts LABELS netns.slow SERIAL)
 foreach(test run_program run_operation run_deadline run_connections)
   add_dependencies(${test} quorate_cli run_subject)
 endforeach()
