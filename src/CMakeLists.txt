@@ -13,7 +13,8 @@ quorate_module(wire quorate_codec)
 target_link_libraries(quorate_wire PRIVATE quorate_schemas)
 quorate_module(storage quorate_codec)
 target_link_libraries(quorate_storage PRIVATE PkgConfig::QUORATE_SODIUM Threads::Threads)
-quorate_module(net quorate_wire)
+quorate_module(channel quorate_base)
+quorate_module(net quorate_wire quorate_channel)
 target_link_libraries(quorate_net PRIVATE PkgConfig::QUORATE_ZMQ PkgConfig::QUORATE_SODIUM Threads::Threads)
 quorate_module(zookeeper FOLDER zookeeper/server quorate_registry)
 if(QUORATE_OPENSSL_FOUND)
@@ -62,7 +63,7 @@ endif()
 quorate_module(testing quorate_group)
 
 # The modules that make up the main library, each listed before the modules that depend on it.
-set(quorate_modules schemas base raft registry consensus codec storage wire net group zookeeper serving recipes)
+set(quorate_modules schemas base raft registry consensus codec storage wire channel net group zookeeper serving recipes)
 set(quorate_modules ${quorate_modules} PARENT_SCOPE)
 
 # The targets that users link: either the static modules or, with BUILD_SHARED_LIBS, shared libraries made from them.

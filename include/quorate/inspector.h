@@ -20,6 +20,7 @@
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/machine_status.h"
+#include "quorate/path_status.h"
 #include "quorate/polls.h"
 #include "quorate/registry.h"
 #include "quorate/result.h"
@@ -51,6 +52,8 @@ struct InspectedStatus {
     std::string name;   ///< the component's
     GroupStatus status;
     std::vector<MachineStatus> machines = {};
+    std::vector<PathStatus> paths = {};  ///< to each endpoint of each monitored peer
+    std::string datagram_problem = {};   ///< why the member has no UDP socket; empty if it has one
 };
 struct InspectedElections {
     std::string group;

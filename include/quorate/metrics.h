@@ -19,6 +19,7 @@
 #include "quorate/events.h"
 #include "quorate/id.h"
 #include "quorate/machine_status.h"
+#include "quorate/path_status.h"
 #include "quorate/spec.h"
 
 namespace [[gnu::visibility("default")]] quorate {
@@ -133,6 +134,8 @@ struct GroupMetrics {
     std::vector<std::string> newcomers;
     std::uint32_t may_fail = 0;  ///< how many more voters can fail without loss of the quorum, as in Seats
     std::vector<MachineStatus> machines = {};
+    std::vector<PathStatus> paths = {};  ///< to each endpoint of each monitored peer
+    std::string datagram_problem = {};   ///< why the member has no UDP socket; empty if it has one
 };
 
 }  // namespace quorate

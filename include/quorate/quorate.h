@@ -18,6 +18,7 @@
 #include "quorate/machine_status.h"
 #include "quorate/metrics.h"
 #include "quorate/mirror.h"
+#include "quorate/path_status.h"
 #include "quorate/real_time.h"
 #include "quorate/registry.h"
 #include "quorate/result.h"

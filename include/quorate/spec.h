@@ -191,6 +191,11 @@ struct MemberOptions {
     /// the voters is known to have crashed. Recent writes may be missing (GroupReset::carries_state). Set it on every
     /// full member. It has no effect in a durable group, or if the others found without reaching this member.
     bool keep_state_on_reset = false;
+    /// This member's endpoints on up to three further networks. Peers use all networks at once, so the failure of one
+    /// interrupts nothing. `advertise` remains the member's identity. Requires a wildcard address in `listen`.
+    std::vector<std::string> also_advertise = {};
+    /// The differentiated services code point (0 to 63) of the TCP segments and datagrams that this member sends to peers.
+    std::uint8_t dscp = 0;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

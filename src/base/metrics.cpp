@@ -16,6 +16,20 @@ std::uint64_t DurationHistogram::count() const {
     return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0});
 }
 
+std::string_view to_string(PathState state) {
+    switch (state) {
+        case PathState::unknown:
+            break;
+        case PathState::up:
+            return "up";
+        case PathState::tcp_only:
+            return "tcp_only";
+        case PathState::down:
+            return "down";
+    }
+    return "unknown";
+}
+
 std::string_view to_string(DropCause cause) {
     switch (cause) {
         case DropCause::garbage:

@@ -8,13 +8,16 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 #include "base/outgoing_frame.h"
 #include "base/public_key.h"
 #include "quorate/events.h"
+#include "quorate/path_status.h"
 
 namespace quorate::io {
 
@@ -66,8 +69,19 @@ struct SeveralAddresses {
     std::vector<std::string> each;  ///< endpoints in digits
 };
 
+/// A peer responds again after an outage of all paths to it.
+struct LinkRestored {};
+
 using TransportEvent = std::variant<FrameArrived, ConnectionClosed, ProbeAnswered, BeaconHeard,
-                                    RefusedByPeer, SecurityNotice, SeveralAddresses>;
+                                    RefusedByPeer, SecurityNotice, SeveralAddresses, LinkRestored>;
+
+/// The transport's part of a PathStatus.
+struct MeasuredPath {
+    std::string_view endpoint;
+    PathState state = PathState::unknown;
+    Duration round_trip{};
+    double loss = 0;
+};
 
 /// Incoming frames that a Transport dropped before anybody looked into them; they only grow.
 struct UnseenDrops {
@@ -109,6 +123,17 @@ public:
     virtual UnseenDrops dropped() const { return {}; }
     /// What the others are told to connect to.
     virtual const std::string& endpoint() const = 0;
+
+    // ---- network paths (docs/internals/datagrams.md) ----
+
+    /// Keeps the link to `endpoint` connected and its paths measured, even without frames. Call it
+    /// about five times a second.
+    virtual void monitor(const std::string& /*endpoint*/) {}
+    /// Returns the paths to the peer at `endpoint`. They are valid until the next call of any
+    /// function. Does not allocate.
+    virtual std::span<const MeasuredPath> paths(const std::string& /*endpoint*/) const { return {}; }
+    /// Returns why this member has no UDP socket, or an empty string if it has one.
+    virtual std::string_view datagram_problem() const { return {}; }
 
     // ---- where members are authenticated; without that, these do nothing ----
 

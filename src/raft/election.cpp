@@ -154,6 +154,17 @@ void Raft::become_leader(Moment now) {
     leading_.first_own_index = log_.last_index();
 }
 
+/// The former leader goes first: its delayed heartbeats arrive now, and bind the voters to it. The
+/// others follow by rank, so that they do not split the vote.
+void Raft::network_restored(Moment now) {
+    if (leader_ || role_ == Role::candidate) return;
+    const Nanos::rep rank = following_.last_leader == options_.self
+                                ? 0
+                                : 1 + std::min<Nanos::rep>(following_.successor_rank, 16);
+    following_.election_deadline =
+        std::min(following_.election_deadline, now.monotonic + rank * options_.heartbeat / 2);
+}
+
 void Raft::suspect(MemberId id) {
     if (role_ == Role::leader) {
         const auto found = leading_.progress.find(id);

@@ -184,6 +184,8 @@ public:
     /// The owner's loop was late by `late`: a leader or candidate that was late by election_min or
     /// more steps down; a follower gives the others one full election timeout (rule 10).
     void stalled(Moment now, Nanos late);
+    /// Reports the end of a network outage. A member without a leader then campaigns early.
+    void network_restored(Moment now);
     /// The snapshot, entries and hard state of the output with this last_persisting are on disk.
     /// Once for each output, in their order (one that had nothing to persist may be left out while
     /// none before it is still waiting). `term`: term() when that output was taken.

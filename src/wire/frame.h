@@ -17,6 +17,7 @@
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/machine_status.h"
+#include "quorate/path_status.h"
 #include "quorate/polls.h"
 #include "raft/messages.h"
 #include "registry/changes.h"
@@ -275,6 +276,7 @@ struct Beacon {
     Introduction self;
     Standing standing;
     base::PublicKey key = {};  ///< a hint; none where members are not authenticated
+    std::vector<std::string> also_at = {};  ///< the sender's MemberOptions::also_advertise
 };
 
 /// The answer to a Hello whose sender has not proven that it knows the deployment's token.
@@ -328,6 +330,8 @@ struct Inspection {
                  std::vector<PollRecord>>
         answer;
     std::vector<MachineStatus> machines = {};  ///< accompanies a GroupStatus
+    std::vector<PathStatus> paths = {};        ///< accompanies a GroupStatus
+    std::string datagram_problem = {};         ///< accompanies a GroupStatus
 };
 
 using Body =

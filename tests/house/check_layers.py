@@ -21,7 +21,8 @@ ALLOWED = {
     "wire": {"base", "raft", "registry", "consensus", "codec"},
     # The web server of the metrics and the live page. The executable links it too.
     "http": {"io"},
-    "net": {"base", "io", "wire"},
+    "channel": {"base"},
+    "net": {"base", "io", "wire", "channel"},
     "storage": {"base", "io", "raft", "consensus", "codec"},
     "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage"},
     # The ZooKeeper protocol on an abstract store, and that store's implementation on a member.
@@ -30,7 +31,7 @@ ALLOWED = {
     # The registry API, backed by a ZooKeeper client instead of a group's worker.
     "zookeeper/ensemble": {"base", "registry", "io", "zookeeper/server", "group"},
     # The test kit, and the simulated network, clocks and disks. No other module may include it.
-    "testing": {"base", "raft", "registry", "consensus", "codec", "io", "storage", "group"},
+    "testing": {"base", "raft", "registry", "consensus", "codec", "io", "channel", "storage", "group"},
     # Recipes use only the public headers, as user code does.
     "recipes": set(),
     # Queries members over the network, and presents the results of Group's queries.
@@ -42,7 +43,7 @@ ALLOWED = {
 ROOMS = [{"core"}, {"membership", "voting", "messages", "sessions"}, {"log"}, {"status"}, {"loop"}, {"thread"},
          {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}
-PURE = {"base", "raft", "registry", "consensus", "zookeeper/server"}
+PURE = {"base", "raft", "registry", "consensus", "channel", "zookeeper/server"}
 # Pure modules may use threads, clocks, sockets, files, logging and randomness only through injected interfaces.
 IMPURE = re.compile(
     r"#include\s*<(thread|mutex|atomic|condition_variable|future|fstream|iostream|filesystem|"

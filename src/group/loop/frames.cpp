@@ -35,6 +35,9 @@ void GroupLoop::Impl::take(const io::TransportEvent& event) {
         void operator()(const io::RefusedByPeer& e) { loop.access_.refused(e.reason); }
         void operator()(const io::SecurityNotice& e) { loop.access_.post_notice(e.sentence); }
         void operator()(const io::SeveralAddresses& e) { loop.introductions_.found_several(e); }
+        void operator()(const io::LinkRestored&) {
+            if (loop.group_.raft) loop.group_.raft->network_restored(loop.context_.time);
+        }
     };
     std::visit(Visitor{*this}, event);
 }

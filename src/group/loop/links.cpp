@@ -4,6 +4,10 @@
 
 namespace quorate::group {
 
+namespace {
+constexpr Nanos path_check_interval = std::chrono::milliseconds(200);
+}  // namespace
+
 bool Links::in_a_crowd() const {
     return group_.raft && group_.roster().size() > context_.options.crowd;
 }
@@ -42,7 +46,17 @@ bool Links::reaches(MemberId id) {
     return true;
 }
 
+bool Links::measures(MemberId id) const {
+    return id != context_.self && monitors(id) && !peers_.is_dead(id);
+}
+
 void Links::on_heartbeat() {
+    if (context_.now() >= measure_at_) {
+        measure_at_ = context_.now() + path_check_interval;
+        for (const MemberRecord& member : group_.roster()) {
+            if (measures(member.id)) transport_.monitor(sender_.endpoint_of(member.id));
+        }
+    }
     if (tidied_at_ + context_.timing().peer_timeout > context_.now()) return;
     tidied_at_ = context_.now();
     sender_.forget_former();

@@ -29,10 +29,12 @@ public:
           joining_(joining),
           inspections_(inspections) {}
 
-    /// Closes unused links, at most once per peer_timeout.
+    /// Has the transport measure the paths to peers, and closes unused links once per peer_timeout.
     void on_heartbeat();
     /// Returns whether this member should probe `id` when its connection closes.
     bool monitors(MemberId id) const;
+    /// Returns whether the transport measures the paths to the roster member `id`.
+    bool measures(MemberId id) const;
     /// Returns whether to send Raft messages to `id` now: never if it is declared dead, and always
     /// if it is in the roster or was heard recently. Any other receiver is an evicted member that
     /// is still in the Raft configuration. It may only be partitioned, so this returns true once
@@ -57,6 +59,7 @@ private:
     const Joining& joining_;
     Inspections& inspections_;
     Nanos tidied_at_{};
+    Nanos measure_at_ = base::long_ago;
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().
     /// For each silent evicted member, the earliest time at which reaches() allows another retry.
     std::map<MemberId, Nanos> retry_at_;

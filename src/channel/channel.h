@@ -1,0 +1,138 @@
+// Carries frames between two members over datagrams and TCP together, and repairs losses within
+// milliseconds (docs/internals/datagrams.md).
+//
+// Short frames travel as datagrams on every path. Long frames and bursts travel over TCP. If either
+// route stalls, the other one repeats the frames. The peer delivers each frame once, in order.
+//
+//   channel.start(2, now);                  // the peer has two endpoints
+//   channel.connected({}, now);             // the TCP link is open
+//   channel.send(frame, now);
+//   channel.transmit(now);                  // after each batch of calls, and at deadline()
+//   channel.receive_packet(bytes, now);     // calls Carrier::deliver()
+//
+// This class does no I/O and no authentication, so the simulator runs it unchanged.
+#pragma once
+
+#include "channel/paths.h"
+#include "channel/reassembly.h"
+#include "channel/send_queue.h"
+
+namespace quorate::channel {
+
+class Channel {
+public:
+    /// After an outage of this length, the channel leaves its frames to TCP.
+    static constexpr Nanos longest_outage = std::chrono::seconds(2);
+
+    /// `carrier` must outlive the channel.
+    explicit Channel(Carrier& carrier) : carrier_(carrier) {}
+
+    /// Scales the timers to the group's heartbeat interval.
+    void set_heartbeat(Nanos heartbeat);
+    /// Lowers the size of packets for a path with a small MTU.
+    void set_packet_limit(std::size_t bytes);
+    /// Starts over with a new process at the peer's endpoint, which has `path_count` endpoints.
+    void start(std::size_t path_count, Nanos now);
+    /// Requests an acknowledgement, and repeats the request until it arrives or times out.
+    void probe(Nanos now);
+    /// Keeps an idle channel's paths measured. Call it several times a second.
+    void monitor(Nanos now);
+
+    // ---- the outgoing TCP link ----
+    /// Queues a marker and all unacknowledged frames on a new connection. The caller must first
+    /// empty the link's queue, and pass its frames, without markers, as `unsent`.
+    void connected(std::span<base::OutgoingFrame> unsent, Nanos now);
+    /// Leaves all frames to TCP until the next connected(), because the link closes or is refused.
+    void suspend(Nanos now);
+    /// Queues a marker with the current position.
+    void mark() { carrier_.stream_marker(queue_.take_marker()); }
+
+    // ---- sending ----
+    void send(base::OutgoingFrame frame, Nanos now);
+    /// Sends a heartbeat past the queued frames if is_held_up(). It may arrive twice. Returns
+    /// false if the caller must send it in the usual way.
+    bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
+    void transmit(Nanos now);
+    /// Returns when transmit() is due next, or base::never.
+    Nanos deadline() const { return deadline_; }
+
+    // ---- receiving ----
+    /// Returns false if the packet is invalid. Ignores copies and replays.
+    bool receive_packet(std::string_view bytes, Nanos now);
+    /// Handles a frame from TCP, and advances `position`, which the caller keeps per connection.
+    void receive_frame(Position& position, Payload frame, Nanos now);
+    void receive_marker(Position position) { reassembly_.skip_to(position, carrier_); }
+
+    // ---- state ----
+    std::span<const Path> paths() const { return paths_.all(); }
+    /// Returns whether frames currently travel as datagrams.
+    bool is_up() const { return keeps_frames_ && paths_.any_is_up(); }
+    /// Returns whether a new frame would wait noticeably behind earlier ones.
+    bool is_held_up(Nanos now) const;
+    /// Returns whether a new connection could repeat every unacknowledged frame.
+    bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
+    /// Returns whether TCP has frames that are unacknowledged, and that no datagram repeats.
+    bool waits_for_stream() const;
+    std::uint64_t kept_bytes() const { return queue_.end() - queue_.begin(); }
+    /// Returns the number of frames that wait for the next transmit().
+    std::size_t queued_frames() const { return queued_frames_; }
+
+private:
+    /// The data of one packet: a range of ordered bytes, or one frame from send_ahead().
+    struct Segment {
+        Position position = 0;
+        std::size_t size = 0;
+        Payload ahead = {};
+        std::uint64_t number = 0;  ///< of the packet that carried it last
+    };
+
+    void choose_route(Nanos now);
+    void stream_all(Nanos now);
+    void stop_keeping(Nanos now);
+    void send_segments(Nanos now);
+    void send_segment(Segment segment, Nanos now);
+    void send_packet(Packet& packet, Nanos now);
+    bool is_new(std::uint64_t number) const;
+    void record_arrival(const Packet& packet, Nanos now);
+    void apply_acknowledgement(const Packet& packet, Nanos now);
+    bool settle_segments(const Packet& packet);
+    Nanos probe_interval(Nanos now) const;
+    Nanos stall_time() const;
+    bool is_lossy(Nanos now) const { return now < lossy_until_; }
+
+    Carrier& carrier_;
+    Paths paths_;
+    Nanos ack_delay_ = std::chrono::milliseconds(5);
+    std::size_t segment_bytes_ = max_packet_bytes - max_header_bytes;
+    Nanos deadline_ = base::never;
+    Nanos lossy_until_ = base::long_ago;
+
+    SendQueue queue_;
+    std::size_t queued_frames_ = 0;
+    bool is_suspended_ = true;
+    bool keeps_frames_ = false;  ///< false while TCP alone is responsible for delivery
+    Position next_ = 0;          ///< the bytes from next_ to routed_ wait for a datagram
+    Position routed_ = 0;
+    base::RecyclingDeque<Segment> in_flight_;  ///< ordered by packet number
+    base::RecyclingDeque<Segment> lost_;
+    std::size_t in_flight_bytes_ = 0;
+    std::size_t window_ = 10 * max_packet_bytes;  ///< the limit on in_flight_bytes_
+    std::uint64_t window_halved_at_ = 0;          ///< a packet number
+
+    std::uint64_t sent_ = 0;             ///< the last packet number; start() never resets it
+    std::uint64_t awaited_ = 0;          ///< the last packet that requested an acknowledgement
+    std::uint64_t confirmed_ = 0;        ///< the newest packet that the peer has received
+    std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
+    Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
+    Nanos stalled_since_ = base::never;  ///< since when the peer has delivered no awaited frame
+    Nanos probe_at_ = base::never;
+    Nanos sent_at_ = base::long_ago;
+
+    Reassembly reassembly_;
+    std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)
+    std::uint64_t received_ = 0;
+    Nanos ack_at_ = base::never;
+    bool peer_waits_ = false;  ///< true if the peer probes unless it receives the next packet
+};
+
+}  // namespace quorate::channel

@@ -1,0 +1,63 @@
+// Encodes and decodes the contents of one datagram (docs/internals/datagrams.md, Format).
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+namespace quorate::channel {
+
+/// The offset of a byte in the sequence of all ordered frames that a channel has sent.
+using Position = std::uint64_t;
+
+inline constexpr std::size_t max_paths = 4;
+/// With its key id and authentication tag, a packet takes 1,200 bytes, which fit any IPv6 path.
+inline constexpr std::size_t max_packet_bytes = 1176;
+/// A packet's first bytes hold its number and path. A channel never repeats them.
+inline constexpr std::size_t nonce_bytes = 8;
+/// A longer frame is bulk data, and travels only over TCP.
+inline constexpr std::size_t max_repaired_frame = 16 << 10;
+/// In the sequence of positions, each frame follows its length.
+inline constexpr std::size_t length_bytes = 2;
+/// Packets carry no byte that is this far beyond the receiver's last complete frame.
+inline constexpr std::size_t receive_window = 64 << 10;
+
+/// The receiver's measurements of one of the sender's paths.
+struct PathReport {
+    std::uint32_t sequence = 0;  ///< of the newest packet on the path
+    std::uint32_t echo_us = 0;   ///< that packet's `sent_us`, plus the time since it arrived
+    std::uint16_t loss = 0;      ///< in 65,535ths
+};
+
+struct Packet {
+    enum class Ack : std::uint8_t { not_needed, soon, immediately };
+
+    std::uint64_t number = 0;  ///< from 1; copies on several paths have the same number
+    std::uint8_t path = 0;
+    std::uint32_t sequence = 0;  ///< counts the packets on `path`
+    std::uint32_t sent_us = 0;
+    Ack ack = Ack::not_needed;
+
+    std::uint64_t newest = 0;    ///< the highest packet number received
+    std::uint64_t received = 0;  ///< bit N is set if packet `newest` - N was received
+    Position delivered = 0;      ///< the end of the last frame received in order
+    std::uint8_t report_count = 0;
+    std::array<PathReport, max_paths> reports = {};
+
+    /// If true, `data` is one whole frame that may overtake others, and has no position.
+    bool is_ahead = false;
+    Position position = 0;
+    std::string_view data = {};
+};
+
+inline constexpr std::size_t max_header_bytes = 51 + 10 * max_paths;
+
+/// Writes `packet`, whose data must fit, into `buffer`. Returns the written bytes.
+std::string_view encode(const Packet& packet, std::span<char, max_packet_bytes> buffer);
+/// Returns nullopt if `bytes` is invalid. The result refers to `bytes`.
+std::optional<Packet> decode(std::string_view bytes);
+
+}  // namespace quorate::channel

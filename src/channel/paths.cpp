@@ -1,0 +1,115 @@
+#include "channel/paths.h"
+
+#include <algorithm>
+
+namespace quorate::channel {
+
+namespace {
+
+/// Allows for the time that the peer's worker needs to wake up and respond.
+constexpr Nanos least_timeout_margin = std::chrono::milliseconds(1);
+/// A path is down once this many packets are unconfirmed, and have been for `least_outage`.
+constexpr std::uint32_t down_after = 2 * Paths::doubtful_after;
+constexpr Nanos least_outage = std::chrono::milliseconds(100);
+constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
+constexpr Nanos loss_half_life = std::chrono::seconds(5);
+constexpr double total_loss = 65535;
+
+std::uint32_t wrapped_us(Nanos time) {
+    return static_cast<std::uint32_t>(time / std::chrono::microseconds(1));
+}
+
+void apply_report(Path& path, const PathReport& report, Nanos now) {
+    const std::uint32_t advance = report.sequence - path.confirmed;
+    if (advance == 0 || advance > path.sent - path.confirmed) return;
+    path.confirmed = report.sequence;
+    path.state = PathState::up;
+    path.down_at = base::never;
+    path.loss = report.loss / total_loss;
+    Nanos sample = std::chrono::microseconds(
+        std::max(static_cast<std::int32_t>(wrapped_us(now) - report.echo_us), 1));
+    if (path.round_trip == Nanos{}) {
+        path.round_trip = std::min<Nanos>(sample, std::chrono::seconds(1));
+        path.variation = path.round_trip / 2;
+        return;
+    }
+    // A stalled process causes one huge sample, which must not delay the next repairs.
+    sample = std::min(sample, 2 * path.timeout());
+    path.variation += (std::chrono::abs(sample - path.round_trip) - path.variation) / 4;
+    path.round_trip += (sample - path.round_trip) / 8;
+}
+
+}  // namespace
+
+Nanos Path::timeout() const {
+    return round_trip + std::max(4 * variation, least_timeout_margin);
+}
+
+bool Paths::any_is_up() const {
+    return std::ranges::count(all(), PathState::up, &Path::state) > 0;
+}
+
+bool Paths::any_is_unconfirmed() const {
+    // The last packet of an exchange is never confirmed.
+    return std::ranges::any_of(all(), [](const Path& path) {
+        return path.state != PathState::down && path.sent - path.confirmed > 1;
+    });
+}
+
+Nanos Paths::timeout() const {
+    const bool any_up = any_is_up();
+    Nanos shortest = base::never;
+    for (const Path& path : all()) {
+        if (any_up ? path.state == PathState::up : path.round_trip > Nanos{})
+            shortest = std::min(shortest, path.timeout());
+    }
+    return shortest == base::never ? least_timeout_margin : shortest;
+}
+
+void Paths::send(Packet& packet, Carrier& carrier, Nanos now) {
+    packet.sent_us = wrapped_us(now);
+    for (std::size_t i = 0; i < max_paths; ++i) {
+        const Arrivals& from = incoming_[i];
+        if (from.number == 0) continue;
+        packet.report_count = static_cast<std::uint8_t>(i + 1);
+        packet.reports[i] = {from.sequence, packet.sent_us + from.clock_offset_us,
+                             static_cast<std::uint16_t>(total_loss * from.missed / from.expected)};
+    }
+    const bool any_up = any_is_up();
+    std::array<char, max_packet_bytes> buffer;
+    for (std::size_t i = 0; i < count_; ++i) {
+        Path& path = outgoing_[i];
+        if (any_up && path.state == PathState::down && now < path.sent_at + down_path_interval)
+            continue;
+        path.sent_at = now;
+        const std::uint32_t unconfirmed = ++path.sent - path.confirmed;
+        if (unconfirmed >= doubtful_after && path.down_at == base::never)
+            path.down_at = now + std::max(least_outage, 4 * path.timeout());
+        if (unconfirmed >= down_after && now >= path.down_at) path.state = PathState::down;
+        packet.path = static_cast<std::uint8_t>(i);
+        packet.sequence = path.sent;
+        carrier.send_packet(i, encode(packet, buffer));
+    }
+}
+
+void Paths::receive(const Packet& packet, Nanos now) {
+    Arrivals& from = incoming_[packet.path];
+    if (packet.number <= from.number) return;
+    if (now >= from.decay_at) {
+        from.decay_at = now + loss_half_life;
+        from.expected /= 2;
+        from.missed /= 2;
+    }
+    // A long gap is an outage, which the path's state has already shown.
+    const std::uint32_t gap = packet.sequence - from.sequence - 1;
+    const std::uint32_t missed = from.number == 0 || gap >= down_after ? 0 : gap;
+    from.missed += missed;
+    from.expected += missed + 1;
+    from.number = packet.number;
+    from.sequence = packet.sequence;
+    from.clock_offset_us = packet.sent_us - wrapped_us(now);
+    for (std::size_t i = 0; i < std::min<std::size_t>(packet.report_count, count_); ++i)
+        apply_report(outgoing_[i], packet.reports[i], now);
+}
+
+}  // namespace quorate::channel

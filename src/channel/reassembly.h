@@ -1,0 +1,38 @@
+// Merges the bytes from datagrams with the frames from TCP, and delivers each frame once, in order.
+#pragma once
+
+#include "base/recycling.h"
+#include "channel/carrier.h"
+
+namespace quorate::channel {
+
+/// Returns a copy of `bytes` in recycled memory.
+Payload copy_of(std::string_view bytes);
+
+class Reassembly {
+public:
+    Position delivered() const { return delivered_; }
+
+    /// Adds the data of a packet. Returns false, and stores nothing, if it exceeds the window.
+    bool add_bytes(Position position, std::string_view bytes, Carrier& carrier);
+    /// Adds a frame from TCP. It never waits, because TCP also carries the earlier frames that
+    /// were unacknowledged.
+    void add_frame(Position position, Payload frame, Carrier& carrier);
+    /// Stops waiting for the frames before `position`, which the sender no longer has. If an older
+    /// connection still brings them, they are delivered late.
+    void skip_to(Position position, Carrier& carrier);
+
+private:
+    Position contiguous_end() const { return delivered_ + partial_.size(); }
+    void append(Position position, std::string_view bytes);
+    void advance_to(Position position);
+    void deliver_complete_frames(Carrier& carrier);
+
+    Position delivered_ = 0;
+    base::RecyclingString partial_;                ///< the bytes from delivered_ to the first gap
+    base::RecyclingMap<Position, Payload> early_;  ///< the bytes after that gap
+    Position skipped_begin_ = 0;
+    Position skipped_end_ = 0;
+};
+
+}  // namespace quorate::channel

@@ -1,0 +1,58 @@
+// Keeps a channel's ordered frames until the peer has acknowledged them, and tracks which of them
+// were passed to TCP.
+//
+// Invariant: TCP skips only frames that are acknowledged or no longer kept. The receiver therefore
+// never holds back a frame from TCP to wait for a datagram.
+#pragma once
+
+#include <span>
+
+#include "base/recycling.h"
+#include "channel/carrier.h"
+
+namespace quorate::channel {
+
+class SendQueue {
+public:
+    Position acknowledged() const { return acknowledged_; }
+    /// Returns the position of the first kept frame. It exceeds acknowledged() after discard().
+    Position begin() const { return frames_.empty() ? end_ : frames_.front().position; }
+    Position end() const { return end_; }
+    /// Returns the end of the last frame that was passed to TCP.
+    Position streamed() const { return streamed_; }
+    bool is_all_streamed() const { return streamed_frames_ == frames_.size(); }
+    /// Returns when the first kept frame was passed to TCP, or base::never if it was not.
+    Nanos streaming_since() const;
+    /// Returns the end of the frames, from acknowledged() on, that datagrams can carry now.
+    Position repairable_end() const;
+    /// Copies kept bytes, from `position` on, until `into` is full.
+    void read(Position position, std::span<char> into) const;
+
+    void push(base::OutgoingFrame frame);
+    void acknowledge(Position position);
+    /// Passes all kept frames to TCP that it does not have yet.
+    void stream_all(Carrier& carrier, Nanos now);
+    /// Stops keeping the frames. The caller must have called stream_all().
+    void discard();
+    /// Returns the position of the next frame for TCP. The caller must send it as a marker.
+    Position take_marker();
+    /// Prepares to pass all kept frames to a new connection. `unsent` lists the last frames that
+    /// were passed to TCP but never written. They are kept again, unless they are acknowledged.
+    void rewind(std::span<base::OutgoingFrame> unsent);
+
+private:
+    struct Kept {
+        base::OutgoingFrame frame;
+        Position position = 0;
+        Nanos streamed_at{};
+        Position end() const { return position + length_bytes + frame.size(); }
+    };
+
+    base::RecyclingDeque<Kept> frames_;
+    std::size_t streamed_frames_ = 0;  ///< how many of frames_ were passed to TCP
+    Position acknowledged_ = 0;
+    Position streamed_ = 0;
+    Position end_ = 0;
+};
+
+}  // namespace quorate::channel
