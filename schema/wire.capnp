@@ -152,6 +152,7 @@ struct Beacon {
   self @0 :Introduction;
   standing @1 :Standing;
   key @2 :Data;                 # the sender's public key; only a hint for connecting
+  alsoAt @3 :List(Text);        # the sender's endpoints on further networks; at most three
 }
 
 # The response to a Hello whose sender did not prove that it knows the deployment's token.
@@ -472,7 +473,24 @@ struct Inspection {
     change @5 :ChangeDone;
     polls @6 :List(PollRecord);
   }
-  machines @7 :List(MachineStatus);  # accompanies `status`
+  machines @7 :List(MachineStatus);  # accompanies `status`, as do the following fields
+  paths @8 :List(PathStatus);
+  datagramProblem @9 :Text;
+}
+
+# See include/quorate/path_status.h.
+struct PathStatus {
+  id :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  name @2 :Text;
+  endpoint @3 :Text;
+  state @4 :State;
+  roundTripNs @5 :Int64;
+  loss @6 :Float64;             # from 0 to 1
+
+  enum State { unknown @0; up @1; tcpOnly @2; down @3; }
 }
 
 # See include/quorate/machine_status.h.

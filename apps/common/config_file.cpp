@@ -116,7 +116,7 @@ void ConfigFile::read_line(std::size_t number, const std::string& line) {
     const auto before = std::find_if(lines_.begin(), lines_.end(), [&](const Line& each) {
         return each.section == section_ && each.name == read.name;
     });
-    if (before != lines_.end() && read.name != "seed") {
+    if (before != lines_.end() && read.name != "seed" && read.name != "also-advertise") {
         refuse(number, read.name + " is already set on line " + std::to_string(before->number) +
                            ": remove one of the two lines");
     }

@@ -27,6 +27,8 @@ constexpr Name names[] = {
     {"Timing::peer_timeout", "--peer-timeout-ms"},
     {"MemberOptions::listen", "--listen"},
     {"MemberOptions::advertise", "--advertise"},
+    {"MemberOptions::also_advertise", "--also-advertise"},
+    {"MemberOptions::dscp", "--dscp"},
     {"MemberOptions::seeds", "--seed"},
     {"MemberOptions::beacon_interface", "--beacon-interface"},
     {"MemberOptions::beacon_hops", "--beacon-hops"},

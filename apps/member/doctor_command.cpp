@@ -35,9 +35,9 @@ void print_text(const Finding& finding) {
 
 /// What an examination goes by.
 auto examined_of(const MemberOptions& member) {
-    return std::tie(member.listen, member.advertise, member.seeds, member.beacon,
-                    member.beacon_interface, member.beacon_hops, member.security, member.clock,
-                    member.clock_error, member.real_time);
+    return std::tie(member.listen, member.advertise, member.also_advertise, member.seeds,
+                    member.beacon, member.beacon_interface, member.beacon_hops, member.security,
+                    member.clock, member.clock_error, member.real_time);
 }
 
 /// Groups that share their port and all else are examined once: a doctor on another host is there

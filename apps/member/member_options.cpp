@@ -37,6 +37,8 @@ OptionGroups member_options() {
     all.add("Network and discovery").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
         ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: derived from --listen)")
+        ("also-advertise", po::value<std::vector<std::string>>(), "this member's address on a further network, as tcp://HOST:PORT; may be given up to three times; requires a wildcard address in --listen")
+        ("dscp", text("0"), "differentiated services code point of the packets sent to peers, 0 to 63")
         ("seed", po::value<std::vector<std::string>>(), "address of a member to contact first, as tcp://HOST:PORT; may be repeated")
         ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address for discovering peers, as HOST:PORT, or off")
         ("beacon-interface", none(), "name of the network interface for the beacon (default: the one with the --listen address, if any)")
@@ -130,6 +132,9 @@ void take_spec(const Values& values, GroupSpec& spec) {
 void take_addresses(const Values& values, MemberOptions& member) {
     member.listen = values.text("listen");
     if (values.has("advertise")) member.advertise = values.text("advertise");
+    if (values.has("also-advertise"))
+        member.also_advertise = values.map["also-advertise"].as<std::vector<std::string>>();
+    member.dscp = static_cast<std::uint8_t>(number_in(values, "dscp", 0, 63));
     if (values.has("seed")) member.seeds = values.map["seed"].as<std::vector<std::string>>();
     member.beacon = values.text("beacon");
     if (member.beacon.empty()) refuse("beacon", "must not be empty: expected HOST:PORT or off");

@@ -64,6 +64,8 @@ struct CoordinatorOptions {
     bool keeps_lease = MemberOptions{}.keeps_lease;
     bool drop_stale_leader_messages = MemberOptions{}.drop_stale_leader_messages;
     bool keep_state_on_reset = MemberOptions{}.keep_state_on_reset;
+    std::vector<std::string> also_advertise = {};
+    std::uint8_t dscp = MemberOptions{}.dscp;
 
     /// The same, as join_group() takes it.
     MemberOptions member() const;

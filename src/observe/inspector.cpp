@@ -102,7 +102,9 @@ Result<InspectedStatus> Inspector::status() {
     if (status == nullptr) return wrong_answer();
     status->id = answer->from.sender;
     return InspectedStatus{std::string(answer->from.group), answer->response.name,
-                           std::move(*status), std::move(answer->response.machines)};
+                           std::move(*status), std::move(answer->response.machines),
+                           std::move(answer->response.paths),
+                           std::move(answer->response.datagram_problem)};
 }
 
 Result<InspectedElections> Inspector::elections() {

@@ -98,7 +98,9 @@ struct Measure {
         return words;
     }
     std::size_t operator()(const Beacon& m) const {
-        return words_of(m.self) + words_of(m.standing) + words_of(m.key);
+        std::size_t words = words_of(m.self) + words_of(m.standing) + words_of(m.key);
+        for (const std::string& endpoint : m.also_at) words += words_of(endpoint);
+        return words;
     }
     std::size_t operator()(const OtherDeployment&) const { return 0; }
     std::size_t operator()(const Inspect& m) const {
@@ -410,6 +412,9 @@ struct Writer {
         write(to.initSelf(), m.self);
         write(to.initStanding(), m.standing);
         if (m.key) to.setKey(as_bytes(m.key));
+        if (m.also_at.empty()) return;
+        auto list = to.initAlsoAt(count_of(m.also_at.size()));
+        for (unsigned i = 0; i < list.size(); ++i) list.set(i, as_text(m.also_at[i]));
     }
     void operator()(const OtherDeployment& m) { body.initOtherDeployment().setNonce(m.nonce); }
     void operator()(const Inspect& m) {

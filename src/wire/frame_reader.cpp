@@ -132,7 +132,11 @@ MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
 }
 
 Beacon FrameReader::beacon(capn::Beacon::Reader source) const {
-    return {introduction(source.getSelf()), standing(source.getStanding()), key(source.getKey())};
+    Beacon read{introduction(source.getSelf()), standing(source.getStanding()),
+                key(source.getKey())};
+    require(source.getAlsoAt().size() < max_endpoints_per_member, "too many endpoints in a beacon");
+    for (const auto each : source.getAlsoAt()) read.also_at.push_back(endpoint(each));
+    return read;
 }
 
 Body FrameReader::body(capn::Frame::Body::Reader source) const {

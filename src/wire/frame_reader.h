@@ -17,6 +17,9 @@ namespace quorate::wire {
 
 namespace capn = schema::wire;
 
+/// Counts MemberOptions::advertise and MemberOptions::also_advertise.
+inline constexpr std::size_t max_endpoints_per_member = 4;
+
 /// Why a frame is refused. Never leaves decode().
 struct Bad {
     const char* what;
@@ -66,6 +69,7 @@ private:
     Inspection inspection(capn::Inspection::Reader source) const;
     GroupStatus status(capn::Status::Reader source) const;
     MachineStatus machine_status(capn::MachineStatus::Reader source) const;
+    static PathStatus path_status(capn::PathStatus::Reader source);
     PollRecord poll_record(capn::PollRecord::Reader source) const;
     // registry_page.cpp
     RegistryPage registry_page(capn::RegistryPage::Reader source) const;

@@ -42,6 +42,10 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
             read.answer = status(source.getStatus());
             for (const auto each : source.getMachines())
                 read.machines.push_back(machine_status(each));
+            require(source.getPaths().size() <= limits_.members * max_endpoints_per_member,
+                    "too many paths in a status response");
+            for (const auto each : source.getPaths()) read.paths.push_back(path_status(each));
+            read.datagram_problem = sentence(source.getDatagramProblem());
             return read;
         case capn::Inspection::ELECTIONS: {
             std::vector<ElectionRecord> elections;
@@ -78,6 +82,19 @@ MachineStatus FrameReader::machine_status(capn::MachineStatus::Reader source) co
                                  each.getVersion(), each.getCurrent(), each.getLagBytes(),
                                  sentence(each.getProblem())});
     }
+    return read;
+}
+
+PathStatus FrameReader::path_status(capn::PathStatus::Reader source) {
+    const double loss = source.getLoss();
+    require(loss >= 0 && loss <= 1, "path loss out of range");
+    PathStatus read;
+    read.id = some_id<MemberId>(source.getId());
+    read.name = required_name(source.getName());
+    read.endpoint = endpoint(source.getEndpoint());
+    read.state = enumerator(source.getState(), PathState::down);
+    read.round_trip = time(source.getRoundTripNs());
+    read.loss = loss;
     return read;
 }
 

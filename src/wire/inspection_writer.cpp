@@ -21,6 +21,7 @@ constexpr std::size_t election_words = 20;
 constexpr std::size_t vote_words = 12;
 constexpr std::size_t poll_words = 28;
 constexpr std::size_t ballot_words = 6;
+constexpr std::size_t path_words = 7;
 
 std::size_t words_of(const std::string& text) {
     return text.size() / 8 + 2;
@@ -188,10 +189,25 @@ void write_machine_status(capn::MachineStatus::Builder to, const MachineStatus& 
         list[i].setProblem(as_text(replica.problem));
     }
 }
+
+void write_paths(capn::Inspection::Builder to, const std::vector<PathStatus>& paths) {
+    auto list = to.initPaths(count_of(paths.size()));
+    for (unsigned i = 0; i < list.size(); ++i) {
+        const PathStatus& path = paths[i];
+        write_id(list[i].getId(), path.id);
+        list[i].setName(as_text(path.name));
+        list[i].setEndpoint(as_text(path.endpoint));
+        list[i].setState(to_schema<capn::PathStatus::State>(path.state));
+        list[i].setRoundTripNs(path.round_trip.count());
+        list[i].setLoss(path.loss);
+    }
+}
 }  // namespace
 
 std::size_t inspection_words(const Inspection& inspection) {
-    std::size_t words = 2;
+    std::size_t words = 3 + words_of(inspection.datagram_problem);
+    for (const PathStatus& path : inspection.paths)
+        words += path_words + words_of(path.name) + words_of(path.endpoint);
     for (const MachineStatus& machine : inspection.machines) {
         words += 6 + words_of(machine.name);
         for (const ReplicaStatus& replica : machine.replicas) {
@@ -205,6 +221,9 @@ void write_inspection(capn::Inspection::Builder to, const Inspection& inspection
     to.setNonce(inspection.nonce);
     to.setName(as_text(inspection.name));
     std::visit(AnswerWriter{to}, inspection.answer);
+    if (!inspection.paths.empty()) write_paths(to, inspection.paths);
+    if (!inspection.datagram_problem.empty())
+        to.setDatagramProblem(as_text(inspection.datagram_problem));
     if (inspection.machines.empty()) return;
     auto list = to.initMachines(count_of(inspection.machines.size()));
     for (unsigned i = 0; i < list.size(); ++i)

@@ -38,7 +38,9 @@ def _parser() -> argparse.ArgumentParser:
         help="timing profile for groups whose timing the model does not set (default: lan)")
     for name in ("listen", "advertise", "beacon", "beacon-interface", "key", "authorized-keys", "token-file"):
         add(f"--{name}", help="see `quorate member --help`")
-    add("--seed", action="append", default=[], help="see `quorate member --help`")
+    for name in ("seed", "also-advertise"):
+        add(f"--{name}", action="append", default=[], help="see `quorate member --help`")
+    add("--dscp", type=int, choices=range(64), metavar="N", help="see `quorate member --help`")
     return parser
 
 
@@ -50,7 +52,7 @@ def _number(option: str, word: str) -> int:
 
 def _settings(asked: argparse.Namespace, groups: dict[str, riaps.GroupType]) -> dict[str, Any]:
     """Returns the keyword arguments for configure(), built from the command line."""
-    settings = {name: value for name in ("listen", "advertise", "beacon", "beacon_interface")
+    settings = {name: value for name in ("listen", "advertise", "also_advertise", "dscp", "beacon", "beacon_interface")
                 if (value := getattr(asked, name)) is not None}
     if asked.beacon == "off":
         settings["beacon"] = ""

@@ -10,7 +10,7 @@ import quorate
 
 TIMES = ("heartbeat_ms", "election_min_ms", "election_max_ms", "peer_timeout_ms")
 OPTIONS = ("size", "timeout", "role", "listen", "advertise", "seed", "beacon", "beacon_interface", "beacon_hops",
-           "data_dir", "key", "authorized_keys", "token_file", "profile", *TIMES)
+           "data_dir", "key", "authorized_keys", "token_file", "profile", "also_advertise", "dscp", *TIMES)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -38,7 +38,8 @@ class Settings:
         Another coordinator on this host may be using the configured port and directory.
         """
         listen = self.options.listen.rpartition(":")[0] + ":0"
-        return dataclasses.replace(self.options, role=quorate.Role.observer, listen=listen, advertise="", data_dir="")
+        return dataclasses.replace(self.options, role=quorate.Role.observer, listen=listen, advertise="",
+                                   also_advertise=[], data_dir="")
 
 
 def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]]) -> Settings:
@@ -64,6 +65,13 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
             raise ValueError(f"invalid {name} `{text(name)}`: expected a non-negative integer of at most 9 digits")
         return int(text(name, 1))
 
+    def endpoints(name: str) -> list[str]:
+        return [str(endpoint) for each in given.get(name, ())
+                for endpoint in (each if isinstance(each, (list, tuple)) else str(each).split(","))]
+
+    dscp = count("dscp") if "dscp" in given else 0
+    if dscp > 63:
+        raise ValueError(f"invalid dscp `{dscp}`: expected 0 to 63")
     timing = quorate.find_timing(text("profile", "lan"))
     if timing is None:
         raise ValueError(f"invalid profile `{text('profile')}`: expected rt, lan, wan or riaps")
@@ -87,8 +95,9 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         role=quorate.Role(text("role", "member")),
         listen=text("listen", defaults.listen),
         advertise=text("advertise"),
-        seeds=[str(seed) for each in given.get("seed", ())
-               for seed in (each if isinstance(each, (list, tuple)) else str(each).split(","))],
+        also_advertise=endpoints("also_advertise"),
+        dscp=dscp,
+        seeds=endpoints("seed"),
         beacon="" if text("beacon") == "off" else text("beacon", defaults.beacon),
         beacon_interface=text("beacon_interface"),
         beacon_hops=count("beacon_hops"),

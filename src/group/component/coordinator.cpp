@@ -99,7 +99,9 @@ MemberOptions CoordinatorOptions::member() const {
             .component_timeout = component_timeout,
             .keeps_lease = keeps_lease,
             .drop_stale_leader_messages = drop_stale_leader_messages,
-            .keep_state_on_reset = keep_state_on_reset};
+            .keep_state_on_reset = keep_state_on_reset,
+            .also_advertise = also_advertise,
+            .dscp = dscp};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)
