@@ -7,9 +7,9 @@ add_library(quorate_bench STATIC ${measurements} ${processes})
 set_source_files_properties(${measurements} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Simulated hosts in network namespaces. The tests use this library too.
-add_library(quorate_hosts STATIC hosts/network.cpp)
+add_library(quorate_hosts STATIC hosts/lans.cpp hosts/network.cpp)
 target_include_directories(quorate_hosts PUBLIC hosts)
-target_link_libraries(quorate_hosts PRIVATE quorate_flags)
+target_link_libraries(quorate_hosts PRIVATE Threads::Threads quorate_flags)
 
 # The worker of the raft-core benchmark: the Raft core alone, in a program that counts its allocations.
 file(GLOB core_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/core/*.cpp)

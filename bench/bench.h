@@ -31,6 +31,13 @@ std::span<const Profile> profiles();
 /// Null if there is none of that name.
 const Profile* find_profile(std::string_view name);
 
+/// A further result of a benchmark. The name is its JSON field, and includes the unit.
+struct Quantity {
+    std::string name;
+    double value = 0;
+    std::optional<double> baseline = {};
+};
+
 /// What one setting of a measurement came to. What does not apply is left out.
 struct Figure {
     std::string name;
@@ -55,6 +62,7 @@ struct Figure {
     std::optional<double> baseline_p50_us = {};
     std::optional<double> baseline_per_second = {};
     std::optional<double> baseline_resident_kib = {};
+    std::vector<Quantity> quantities = {};
     /// Ours by the baseline's: of rates where both have one, else of medians, else of sizes.
     std::optional<double> ratio() const;
 };

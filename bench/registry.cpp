@@ -13,8 +13,10 @@
 #include "bench/bare/nodes.h"
 #include "bench/bench.h"
 #include "bench/measurements.h"
+#include "bench/member/lan_worker.h"
 #include "bench/member/member_worker.h"
 #include "bench/names.h"
+#include "bench/network_faults.h"
 #include "bench/plant.h"
 
 namespace quorate::bench {
@@ -58,6 +60,8 @@ constexpr Measurement all_measurements[] = {
      measure_failover_hang},
     {"standby", "time without an active program during a failover of quorate run; requires root",
      measure_standby},
+    {"network", "lease and latency under loss, blackouts, LAN failure, slow links; requires root",
+     [](const Profile& profile, const Report& report) { measure_network(profile, {}, report); }},
     {"election-cold", "time from starting 5 processes until all of them know the leader",
      measure_election_cold},
     {"idle", "CPU time, memory and network frames of an idle member", measure_idle},
@@ -106,6 +110,7 @@ using Worker = void (*)(const std::vector<std::string>&);
 const std::map<std::string, Worker>& workers() {
     static const std::map<std::string, Worker> all = {
         {"member", run_member_worker},
+        {"lan-member", run_lan_worker},
         {"relay", bare::run_relay},
         {"bouncer", bare::run_bouncer},
         {"floor-leader", bare::run_floor_leader},

@@ -25,6 +25,13 @@ OptionGroups bench_options() {
                                                 po::value<std::string>()->default_value("lan"),
                                                 "timing preset: rt, lan, wan or riaps")(
         "json", po::bool_switch(), "print one JSON object per line");
+    auto add = options.add("Options of the network benchmark").add_options();
+    add("fault", po::value<std::vector<std::string>>(),
+        "loss-PERCENT, blackout-MS, rt-one-down, lan-failure, slow-links or slow-follower; may be "
+        "repeated (default: nine standard faults)");
+    add("keys", po::value<std::string>()->default_value("both"), "encryption: on, off or both");
+    add("tcp-only", po::bool_switch(), "block UDP, to measure without datagrams");
+    add("seconds", po::value<int>()->default_value(20), "length of each run, 1 to 3600");
     return options;
 }
 
@@ -32,7 +39,8 @@ OptionGroups bench_options() {
 
 Manual bench_manual() {
     Manual manual{
-        .usage = {"bench NAME [--profile rt|lan|wan|riaps] [--json]", "bench --list"},
+        .usage = {"bench NAME [--profile rt|lan|wan|riaps] [--json]", "bench network [OPTION...]",
+                  "bench --list"},
         .about =
             "Runs the benchmark NAME on this machine, measures a baseline in the same run,\n"
             "and prints both results and their ratio. The benchmarks are in the program\n"

@@ -13,6 +13,7 @@
 #include "apps/common/program_main.h"
 #include "apps/common/subcommand.h"
 #include "bench/bench.h"
+#include "bench/network_faults.h"
 
 namespace quorate::apps {
 
@@ -67,6 +68,10 @@ void print_json(const bench::Figure& figure) {
     add("baseline_per_second", figure.baseline_per_second);
     add("baseline_resident_kib", figure.baseline_resident_kib);
     add("ratio", figure.ratio());
+    for (const bench::Quantity& each : figure.quantities) {
+        add(each.name.c_str(), each.value);
+        add(("baseline_" + each.name).c_str(), each.baseline);
+    }
     std::cout << line.dump() << std::endl;
 }
 
@@ -99,7 +104,36 @@ void print_row(const bench::Figure& figure) {
     add("allocations per entry", figure.baseline_allocations_per_entry, 3);
     row << "   baseline: " << figure.baseline << '\n';
     add("ratio ", figure.ratio(), 2);
+    for (const bench::Quantity& each : figure.quantities) {
+        row << "\n  " << std::left << std::setw(20) << each.name << std::right << std::defaultfloat
+            << std::setprecision(9) << std::setw(11) << rounded(each.value);
+        if (each.baseline) add("baseline", rounded(*each.baseline), 9);
+    }
     std::cout << row.str() << std::endl;
+}
+
+/// Returns the options of the network benchmark, or nothing if none of them is given. Throws
+/// std::invalid_argument for an invalid value.
+std::optional<bench::NetworkOptions> read_network_options(const po::variables_map& map) {
+    const auto is_given = [&](const char* name) {
+        return !map[name].empty() && !map[name].defaulted();
+    };
+    if (!is_given("fault") && !is_given("keys") && !is_given("tcp-only") && !is_given("seconds")) {
+        return std::nullopt;
+    }
+    const std::string keys = map["keys"].as<std::string>();
+    if (keys != "on" && keys != "off" && keys != "both") {
+        throw std::invalid_argument("--keys must be on, off or both, not " + quoted(keys));
+    }
+    const int seconds = map["seconds"].as<int>();
+    if (seconds < 1 || seconds > 3600) {
+        throw std::invalid_argument("--seconds must be 1 to 3600, not " + std::to_string(seconds));
+    }
+    bench::NetworkOptions options{.tcp_only = map["tcp-only"].as<bool>(),
+                                  .length = std::chrono::seconds(seconds)};
+    if (is_given("fault")) options.faults = map["fault"].as<std::vector<std::string>>();
+    if (keys != "both") options.keys = {keys == "on"};
+    return options;
 }
 
 int measure(const po::variables_map& map) {
@@ -117,9 +151,21 @@ int measure(const po::variables_map& map) {
                               quoted(timing));
         return exit_usage;
     }
+    const bench::Report report = map["json"].as<bool>() ? print_json : print_row;
     try {
-        measurement->run(*profile, map["json"].as<bool>() ? print_json : print_row);
-    } catch (const bench::Failed& failed) {
+        const auto network = read_network_options(map);
+        if (!network) {
+            measurement->run(*profile, report);
+        } else if (name == "network") {
+            bench::measure_network(*profile, *network, report);
+        } else {
+            complain("bench", "only NAME network takes --fault, --keys, --tcp-only and --seconds");
+            return exit_usage;
+        }
+    } catch (const std::invalid_argument& invalid) {
+        complain("bench", invalid.what());
+        return exit_usage;
+    } catch (const std::runtime_error& failed) {
         complain("bench", "cannot run benchmark " + name + ": " + failed.what());
         return exit_internal;
     }

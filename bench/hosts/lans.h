@@ -1,0 +1,63 @@
+// Hosts in network namespaces that share one or more switched LANs, into which the caller injects
+// faults. Host H has the interface ethL on LAN L, and each LAN is a bridge in a further namespace.
+//
+//   Lans lans(3, 2);
+//   lans.drop({Lans::random_loss(5), Lans::whole_lan(0)});
+//   lans.drop({});
+//
+// The bridge drops the packets, because a sender's TCP would notice a drop on its own host and
+// retry early. Segmentation offload is off, so that each drop loses one packet. TCP uses CUBIC,
+// whatever the machine's default is. All functions throw std::runtime_error if a command fails.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::netns {
+
+class Lans {
+public:
+    /// Returns the missing privilege, tool or kernel feature, or nothing if Lans can be used.
+    static std::optional<std::string> why_not();
+
+    Lans(std::size_t hosts, std::size_t lans);
+    ~Lans();
+    Lans(const Lans&) = delete;
+    Lans& operator=(const Lans&) = delete;
+
+    std::size_t size() const { return lans_; }
+    /// Returns the name of the host's namespace.
+    std::string space(std::size_t host) const { return prefix_ + std::to_string(host); }
+    static std::string endpoint(std::size_t host, std::size_t lan);
+    /// Runs a program on `host`, and returns its output. `command` is parsed by the shell.
+    std::string run(std::size_t host, const std::string& command) const;
+
+    // Matches for drop(), in the syntax of nft(8).
+    static std::string random_loss(double percent);
+    static std::string whole_lan(std::size_t lan);
+    static constexpr const char* all_udp = "ip protocol udp";
+
+    /// Drops every packet that satisfies one of `matches`. Replaces the earlier ones atomically.
+    void drop(const std::vector<std::string>& matches);
+    /// Stops all forwarding on `lan` for `length`, and returns when it resumes. The hosts keep
+    /// their carrier. Unlike drop(), it starts no program, so it can time short outages.
+    void black_out(std::size_t lan, std::chrono::milliseconds length);
+    void set_carrier(std::size_t host, std::size_t lan, bool present);
+    /// Limits both directions of the host's link, each with a queue of 50 ms.
+    void limit_rate(std::size_t host, std::size_t lan, int kbit_per_second);
+
+private:
+    std::string switch_space() const { return prefix_ + "switch"; }
+    void create();
+    void remove() noexcept;
+
+    std::size_t hosts_;
+    std::size_t lans_;
+    std::string prefix_;
+    int switch_socket_ = -1;  ///< belongs to the bridges' namespace, for ioctl()
+};
+
+}  // namespace quorate::netns

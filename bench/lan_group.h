@@ -1,0 +1,84 @@
+// A group of three member processes on LANs of their own, for the `network` benchmark and for
+// tests. Under load, each member makes 20 commits and requests 4 votes per second.
+//
+//   LanGroup group({.lans = 2});
+//   group.form();
+//   group.start_load();
+//   group.lans().drop({netns::Lans::whole_lan(0)});
+//   group.stop_load();
+//   group.lease_gaps();
+//
+// Not thread-safe. Throws Failed if a member exits or a wait times out.
+#pragma once
+
+#include <map>
+
+#include "bench/hosts/lans.h"
+#include "bench/process.h"
+#include "bench/samples.h"
+
+namespace quorate::bench {
+
+/// A period of 0 ms disables that part of the load.
+struct LanSettings {
+    std::string_view profile = "lan";
+    std::size_t lans = 1;
+    bool keys = false;
+    bool real_time = false;  ///< runs the members under SCHED_FIFO
+    int dscp = 0;
+    int mirror_ms = 1;
+    int mirror_bytes = 256;
+    int message_ms = 0;  ///< between the short unordered messages of each member
+    int bulk_ms = 0;     ///< between the lease holder's unordered messages of bulk_bytes
+    int bulk_bytes = 0;
+};
+
+class LanGroup {
+public:
+    static constexpr std::size_t hosts = 3;
+    /// In nanoseconds of CLOCK_MONOTONIC.
+    struct Interval {
+        std::int64_t begin = 0;
+        std::int64_t end = 0;
+    };
+
+    explicit LanGroup(const LanSettings& settings);
+    ~LanGroup();
+
+    netns::Lans& lans() { return lans_; }
+    Process& member(std::size_t host) { return members_.at(host); }
+    /// Starts a member whose seeds are all endpoints of the hosts `seeds`.
+    void start(std::size_t host, const std::vector<std::size_t>& seeds);
+    void kill(std::size_t host) { members_.erase(host); }
+    /// Waits until the running members are exactly the live voters, and one of them holds the
+    /// lease. Returns that member's host.
+    std::size_t await_settled();
+    /// Starts all members, and returns await_settled().
+    std::size_t form();
+    /// Sends a command (member/lan_worker.h), and returns the values of the response.
+    std::string query(std::size_t host, const std::string& command);
+
+    void start_load();
+    void stop_load();
+    /// Waits until every request has finished, and then up to `timeout` for unordered messages.
+    /// Returns the number of deliveries that are still missing.
+    std::int64_t drain(Duration timeout);
+    Interval load_interval() const { return load_; }
+    /// Returns the values that all running members have recorded in a series.
+    Samples series(const std::string& name);
+    /// Returns the sorted times in a series, from start_load() on.
+    std::vector<std::int64_t> times(const std::string& name);
+    /// Returns the parts of load_interval() in which no member held the lease, in order.
+    std::vector<Interval> lease_gaps();
+
+private:
+    void command_all(const std::string& command);
+
+    const LanSettings settings_;
+    netns::Lans lans_;
+    std::string key_folder_;  ///< empty without keys
+    std::map<std::size_t, Process> members_;
+    Interval load_;
+};
+
+}  // namespace quorate::bench
