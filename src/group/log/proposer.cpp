@@ -41,7 +41,8 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    if (!watch_.has_quorum()) {
+    // A leader that is heard only now and then may still receive the request.
+    if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
             ErrorCode::no_quorum,
             "too few members are reachable for a quorum: wait for the quorum_regained event"};

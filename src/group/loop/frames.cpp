@@ -314,6 +314,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         if (!inside_) return;
     } else {
         observation_.arrived(from.sender, message);
+        watch_.on_raft_message(from.sender, message);
         if (group_.leads() && inside_->lost_entries.are_shown_by(from, message, *group_.raft)) {
             context_.log_info("member " + sender_.name_of(from.sender) +
                               " has lost log entries that it had acknowledged");

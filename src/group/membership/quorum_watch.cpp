@@ -34,7 +34,7 @@ bool follows_start(const Context& context, const Peers& peers, const Founders& f
 
 void QuorumWatch::entered() {
     seen_.has_quorum = true;
-    seen_.quorum_at = seen_.leader_heard_at = context_.now();
+    seen_.quorum_at = seen_.leader_heard_at = seen_.listening_since = context_.now();
 }
 
 void QuorumWatch::left() {
@@ -112,6 +112,46 @@ bool QuorumWatch::hears_quorum() const {
     });
 }
 
+void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
+    const Nanos now = context_.now();
+    if (std::holds_alternative<raft::Append>(message) ||
+        std::holds_alternative<raft::InstallSnapshot>(message)) {
+        // A leader that cannot hear this member evicts it, but still sends it an occasional frame
+        // (Links::reaches()). A single frame therefore proves nothing.
+        if (now <= seen_.leader_frame_at + context_.timing().election_max)
+            seen_.steadily_led_at = now;
+        seen_.leader_frame_at = now;
+        return;
+    }
+    const auto* vote = std::get_if<raft::ElectionReply>(&message);
+    const bool is_leaderless = vote != nullptr
+                                   ? vote->refusal != raft::VoteRefusal::sticky &&
+                                         vote->refusal != raft::VoteRefusal::stale_term
+                                   : std::holds_alternative<raft::ElectionRequest>(message);
+    if (is_leaderless && group_.raft->configuration().is_voter(from))
+        seen_.leaderless_at[from] = now;
+}
+
+/// This member is cut off if it has no leader, and too few voters are free to elect one with it.
+/// As in hears_quorum(), the previous result stands for the time that an election takes.
+void QuorumWatch::check_cut_off() {
+    const Nanos now = context_.now();
+    const Nanos timeout = context_.timing().election_max;
+    if (group_.leads()) seen_.steadily_led_at = now;
+    std::erase_if(seen_.leaderless_at,
+                  [&](const auto& voter) { return voter.second + 2 * timeout < now; });
+    const auto is_free = [&](MemberId id) {
+        return id == context_.self || seen_.leaderless_at.contains(id);
+    };
+    if (now <= seen_.steadily_led_at + timeout ||
+        raft::is_quorum(group_.raft->configuration(), is_free)) {
+        seen_.is_cut_off = false;
+    } else if (!is_led() ||
+               now >= std::max(seen_.steadily_led_at, seen_.listening_since) + 3 * timeout) {
+        seen_.is_cut_off = true;
+    }
+}
+
 bool QuorumWatch::is_alive(MemberId id) const {
     if (id == context_.self) return true;
     if (peers_.is_dead(id)) return false;
@@ -119,7 +159,7 @@ bool QuorumWatch::is_alive(MemberId id) const {
     if (group_.leads()) return detection_.last_heard_at(id) + election_max >= context_.now();
     // A follower hears only the leader. While it has a quorum, it assumes that a member is alive
     // until the leader evicts it.
-    if (seen_.has_quorum) return true;
+    if (has_usable_quorum()) return true;
     const Peer* peer = peers_.find(id);
     return peer && peer->heard_at + 2 * election_max >= context_.now();
 }
@@ -134,12 +174,16 @@ std::uint32_t QuorumWatch::alive_count() const {
 }
 
 void QuorumWatch::report_quorum() {
-    if (!context_.joined || seen_.has_quorum != reported_quorum_lost_) return;
-    reported_quorum_lost_ = !seen_.has_quorum;
+    seen_.has_joined |= context_.joined;
+    // An evicted member reports a loss now, and not only when the network lets it rejoin.
+    const bool may_report =
+        context_.joined || (seen_.has_joined && !context_.leaving && !has_usable_quorum());
+    if (!may_report || has_usable_quorum() != reported_quorum_lost_) return;
+    reported_quorum_lost_ = !has_usable_quorum();
     // The roster can briefly exceed spec.size, so report the larger of the two. When a group grows
     // from one to two, the second member joins before the size changes.
     const std::uint32_t size = std::max(context_.options.spec.size, group_.machine->deployed());
-    if (seen_.has_quorum) {
+    if (has_usable_quorum()) {
         context_.outbox.post(QuorumRegained{size, alive_count()});
     } else {
         context_.outbox.post(QuorumLost{size, alive_count()});
@@ -147,12 +191,13 @@ void QuorumWatch::report_quorum() {
 }
 
 std::optional<std::string> QuorumWatch::check_quorum() {
-    const bool had = seen_.has_quorum;
+    const bool had = has_usable_quorum();
     seen_.has_quorum = hears_quorum();
     if (seen_.has_quorum) seen_.quorum_at = context_.now();
-    if (seen_.has_quorum != had) {
+    check_cut_off();
+    if (has_usable_quorum() != had) {
         context_.status_changed();
-        context_.log_info(seen_.has_quorum ? "quorum regained" : "quorum lost");
+        context_.log_info(had ? "quorum lost" : "quorum regained");
     }
     report_quorum();
     if (context_.leaving || (seen_.has_quorum && is_led())) {

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -39,7 +40,7 @@ public:
     /// Restarts the leader timeout after this member stalled, because the leader may still be
     /// alive.
     void on_local_stall() {
-        seen_.leader_heard_at = context_.now();
+        seen_.leader_heard_at = seen_.listening_since = context_.now();
         seen_.founders_since = base::never;
     }
 
@@ -64,7 +65,14 @@ public:
     Nanos led_since() const { return seen_.led_since; }
 
     // ---- the quorum ----
+    /// Returns whether the incarnation has a quorum, as far as this member hears. The rules for
+    /// abandoning an incarnation use this, so a member that is merely cut off keeps its state.
     bool has_quorum() const { return seen_.has_quorum; }
+    /// Returns whether this member can also use that quorum, which is what the component and the
+    /// status report. It cannot if the other voters follow a leader from which it is cut off.
+    bool has_usable_quorum() const { return seen_.has_quorum && !seen_.is_cut_off; }
+    /// Records the evidence for has_usable_quorum(). This member must be in an incarnation.
+    void on_raft_message(MemberId from, const raft::Message& message);
     /// Returns whether the voters that have not been declared dead could form a quorum. Also
     /// returns true while this member has not joined, and has heard a leader recently. This member
     /// must be in an incarnation.
@@ -80,9 +88,9 @@ public:
     bool has_had_founders_for(Nanos time) const {
         return seen_.founders_since <= context_.now() - time;
     }
-    /// Posts QuorumLost or QuorumRegained if this member has joined and has_quorum() changed since
-    /// the last such event. The two events strictly alternate, even across evictions and
-    /// incarnations.
+    /// Posts QuorumLost or QuorumRegained if this member has joined and has_usable_quorum()
+    /// changed since the last such event. The two events strictly alternate, even across evictions
+    /// and incarnations.
     void report_quorum();
     bool is_alive(MemberId id) const;
 
@@ -95,6 +103,7 @@ public:
 
 private:
     bool hears_quorum() const;
+    void check_cut_off();
     void greet_members();
     std::optional<std::string> reason_to_refound();
     bool can_be_replaced() const;
@@ -118,6 +127,14 @@ private:
         Nanos quorum_at{};  ///< The last time that this member had or reached a quorum.
         Nanos founders_since = base::never;  ///< The time since which Founders::suffice has held.
         bool logged_wait = false;
+        bool has_joined = false;  ///< Stays true after an eviction.
+        bool is_cut_off = false;
+        Nanos listening_since{};  ///< When this member entered, or resumed after a stall.
+        Nanos leader_frame_at = base::long_ago;
+        /// The last time that this member led, or received a leader's frames in close succession.
+        Nanos steadily_led_at = base::long_ago;
+        /// For each voter, the last time that it showed that it has no leader either.
+        std::map<MemberId, Nanos> leaderless_at;
     } seen_;
     bool reported_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
     std::set<IncarnationId> reported_splits_;

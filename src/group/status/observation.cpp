@@ -173,7 +173,7 @@ void Observation::publish_metrics() {
     metrics.id = context_.self;
     metrics.state = state_of(context_, group_);
     metrics.has_leader = raft && raft->leader();
-    metrics.quorum = raft && watch_.has_quorum();
+    metrics.quorum = raft && watch_.has_usable_quorum();
     metrics.term = group_.term();
     metrics.epoch = group_.epoch();
     metrics.commit_index = raft ? raft->commit_index() : 0;

@@ -44,7 +44,7 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.epoch = group_.epoch();
     status.incarnation = group_.incarnation();
     status.commit_index = raft ? raft->commit_index() : 0;
-    status.quorum = raft && watch_.has_quorum();
+    status.quorum = raft && watch_.has_usable_quorum();
     status.lease = context_.time.elapsed < leadership_.lease_until();
     status.disk_full = disk_.is_full();
     status.may_fail = seats_.may_fail();
