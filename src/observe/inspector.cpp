@@ -62,6 +62,7 @@ Result<observe::QueryClient::Answer> Inspector::Impl::ask(wire::Inspect question
     if (status != nullptr && !status->members.empty()) {
         others_.clear();
         for (const MemberInfo& member : status->members) others_.push_back(member.endpoint);
+        for (const PathStatus& path : answer->response.paths) others_.push_back(path.endpoint);
     }
     return answer;
 }

@@ -75,6 +75,8 @@ void Search::listen() {
     for (const wire::Announcement& heard : listener_.collect()) {
         if (heard.group == options_.group) {
             consider(heard.said.self.endpoint, heard.said.key);
+            for (const std::string& endpoint : heard.said.also_at)
+                consider(endpoint, heard.said.key);
         } else if (other_groups_.size() < most_other_groups) {
             other_groups_.insert(heard.group);
         }
@@ -107,6 +109,7 @@ bool Search::take(const QueryClient::Outcome& outcome) {
     if (has_full_state(*status)) return true;
     if (second_best_.empty() || status->state != State::outside) second_best_ = outcome.endpoint;
     for (const MemberInfo& member : status->members) consider(member.endpoint);
+    for (const PathStatus& path : outcome.answer->response.paths) consider(path.endpoint);
     return false;
 }
 

@@ -249,6 +249,7 @@ void Introductions::announce() {
     beacon.self.role = context_.options.member.role;
     write_standing(beacon.standing);
     beacon.key = transport_.key();
+    beacon.also_at = context_.options.member.also_advertise;
     transport_.announce(wire::encode(frame));
 }
 
@@ -346,10 +347,10 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     }
     greeting->answered = true;
     greeting->owner = from.sender;
-    if (greeting->hinted) peers_.greet(endpoint, context_.now());
     // A reply proves ownership of an endpoint only if the Hello went to the sender's advertised
     // endpoint.
     const bool there = reply.self.endpoint == endpoint;
+    if (there && greeting->hinted) peers_.greet(endpoint, context_.now());
     if (there) mark_predecessors_dead(from.sender, endpoint, greeting->sent_at);
     introduce(from, reply.self);
     if (there) follow(from.sender, endpoint, greeting->sent_at);
@@ -395,6 +396,23 @@ bool Introductions::gives_way(MemberId id, const Peer& peer, const GroupSpec& th
     return ours == other ? id < context_.self : ours;
 }
 
+/// Returns the announced endpoint that was dialled least recently, because any of the sender's
+/// networks may be down. Once the sender replies, the transport knows all its endpoints.
+const std::string& Introductions::endpoint_to_dial(MemberId id, const wire::Beacon& beacon) {
+    const Peer* peer = peers_.find(id);
+    if (peer != nullptr && answers(context_, peers_, *peer)) return beacon.self.endpoint;
+    const auto dialled_at = [this](const std::string& endpoint) {
+        const HelloTarget* greeting = peers_.find_greeting(endpoint);
+        if (greeting == nullptr) return base::long_ago;
+        return greeting->hinted ? greeting->sent_at : base::never;  // send_hellos() dials the rest
+    };
+    const std::string* oldest = &beacon.self.endpoint;
+    for (const std::string& endpoint : beacon.also_at) {
+        if (dialled_at(endpoint) < dialled_at(*oldest)) oldest = &endpoint;
+    }
+    return *oldest;
+}
+
 void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& beacon) {
     const bool stranger =
         context_.is_leaderless()
@@ -404,7 +422,8 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
     // endpoint is dialled at most once in two heartbeats.
     if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
-    HelloTarget& greeting = peers_.greet_hinted(beacon.self.endpoint, context_.now());
+    const std::string& endpoint = endpoint_to_dial(from.sender, beacon);
+    HelloTarget& greeting = peers_.greet_hinted(endpoint, context_.now());
     const Nanos pause = 2 * context_.timing().heartbeat;
     if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;
     // In a large group, dial at most once per heartbeat. Contact lists supply the remaining peers.
@@ -412,7 +431,7 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
     if (many && context_.now() < knocked_at_ + context_.timing().heartbeat) return;
     knocked_at_ = context_.now();
     const wire::Frame knock = sender_.frame_to({}, hello_for(greeting));
-    transport_.knock(beacon.self.endpoint, beacon.key, wire::encode(knock));
+    transport_.knock(endpoint, beacon.key, wire::encode(knock));
 }
 
 void Introductions::found_several(const io::SeveralAddresses& seed) {

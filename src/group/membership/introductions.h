@@ -74,6 +74,7 @@ private:
     bool reports_new_endpoint(const wire::Header& from, const wire::Introduction& self) const;
     void look_for(const wire::Header& from, const wire::Introduction& self);
     void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
+    const std::string& endpoint_to_dial(MemberId id, const wire::Beacon& beacon);
     void send_hellos();
     /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
     void announce();

@@ -30,7 +30,12 @@ BeaconPlace beacon_place(const MemberOptions& member) {
     place.interface = member.beacon_interface;
     place.hops = member.beacon_hops;
     // A named interface decides alone: groups that listen elsewhere share its beacon too.
-    if (place.interface.empty()) place.listen_host = listening_host(member.listen);
+    if (!place.interface.empty()) return place;
+    place.listen_host = listening_host(member.listen);
+    if (member.also_advertise.empty()) return place;
+    place.advertised_hosts.push_back(listening_host(member.advertise));
+    for (const std::string& endpoint : member.also_advertise)
+        place.advertised_hosts.push_back(listening_host(endpoint));
     return place;
 }
 
@@ -60,6 +65,7 @@ bool Beacon::open() {
     if (!set(SOL_SOCKET, SO_REUSEADDR, 1) || !set(SOL_SOCKET, SO_BROADCAST, 1)) return false;
     if (place_.interface.empty()) {
         choose_ways();
+        add_advertised_ways();
     } else if (!take_named_way()) {
         return false;
     }
@@ -157,6 +163,38 @@ void Beacon::choose_ways() {
     lacks_network_ = usable.empty();
     spans_networks_ = usable.size() > 1 && !v6;
     ways_ = lacks_network_ ? std::vector{loopback} : usable;
+}
+
+bool Beacon::can_use_several_networks() const {
+    const bool has_scope = address_.family() == AF_INET6 && address_.v6().sin6_scope_id != 0;
+    return place_.interface.empty() && !has_scope &&
+           (is_multicast(address_) || is_to_all(address_));
+}
+
+/// Uses the interface of each advertised address. The result of choose_ways() remains too if no
+/// interface has one of the addresses, as behind NAT or when `advertise` is left to the member.
+void Beacon::add_advertised_ways() {
+    if (place_.advertised_hosts.empty() || !can_use_several_networks()) return;
+    std::vector<Way> ways;
+    const auto add = [&ways](const Way& way) {
+        if (std::ranges::count(ways, way.index, &Way::index) == 0) ways.push_back(way);
+    };
+    const auto all = interfaces();
+    bool found_all = true;
+    for (const std::string& host : place_.advertised_hosts) {
+        const auto found =
+            std::ranges::find_if(all, [&](const Interface& each) { return each.is(host); });
+        if (found == all.end()) {
+            found_all = false;
+        } else if (found->up && !found->loopback) {
+            add({found->name, found->index});
+        }
+    }
+    if (ways.empty()) return;
+    if (!found_all) std::ranges::for_each(ways_, add);
+    ways_ = std::move(ways);
+    // Hearing peers on a further network must not make that address the member's first endpoint.
+    spans_networks_ = false;
 }
 
 /// A broadcast has no option that says where it is heard, so its whole socket is bound to the

@@ -28,10 +28,12 @@ struct BeaconPlace {
     std::string listen_host = {};
     /// How many networks a multicast datagram may cross, 1 to 255.
     std::uint32_t hops = 1;
+    /// The advertised addresses of a member that is on several networks; otherwise empty.
+    std::vector<std::string> advertised_hosts = {};
     auto operator<=>(const BeaconPlace&) const = default;
 };
 
-/// Blocks if the member listens on a host by name, until that is looked up.
+/// Blocks until the member's own host names, if any, are looked up.
 BeaconPlace beacon_place(const MemberOptions& member);
 
 /// Goes by the interfaces and routes as they are when it is made. Make another when they change.
@@ -49,6 +51,8 @@ public:
     std::vector<Datagram> receive(std::size_t max);
     /// -1 when off or not usable.
     int fd() const { return socket_.get(); }
+    /// Returns whether the beacon's address and options allow it to use several networks.
+    bool can_use_several_networks() const;
     /// The names of those that it is on; empty where the system chooses for each datagram.
     std::string interface() const;
     /// It needs a network, and no interface is on one: it is heard on this host alone.
@@ -72,6 +76,7 @@ private:
     bool set(int level, int option, int value);
     bool take_named_way();
     void choose_ways();
+    void add_advertised_ways();
     bool join(const Way& way);
     bool send(const Way& way, std::string_view datagram);
     void fail(const std::string& doing, int error);
