@@ -30,6 +30,7 @@ public:
     const std::set<std::string>& others() const { return names_; }
     std::size_t count() const { return others_.size(); }
     std::string interface() const { return sender_.interface(); }
+    bool can_use_several_networks() const { return sender_.can_use_several_networks(); }
     bool spans_networks() const { return receiver_.spans_networks(); }
     /// Returns this host's address on the network where another host was first heard. Returns an
     /// empty string if no other host was heard, or if the beacon does not span several networks.

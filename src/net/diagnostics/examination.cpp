@@ -12,6 +12,7 @@
 #include "net/addresses/interfaces.h"
 #include "net/diagnostics/beacon_check.h"
 #include "net/diagnostics/tcp_checks.h"
+#include "net/diagnostics/udp_check.h"
 #include "net/security/curve.h"
 #include "net/transport/tcp_transport.h"
 
@@ -223,7 +224,7 @@ Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport
 
 /// `found_network`: called once, if the beacon spans networks and another host is heard on one.
 void meet_others(const ExaminationOptions& options, BeaconCheck& beacon_check, TcpChecks& checks,
-                 const std::function<void()>& found_network) {
+                 std::optional<UdpCheck>& udp, const std::function<void()>& found_network) {
     const std::size_t expected = options.expect_others;
     const bool beacon = !options.member.beacon.empty();
     const base::Nanos start = io::read_monotonic();
@@ -241,6 +242,7 @@ void meet_others(const ExaminationOptions& options, BeaconCheck& beacon_check, T
         if (!knew_network && !beacon_check.heard_at().empty()) found_network();
         if (!hears && checks.are_over(now)) return;
         checks.advance(hears && expected > 0);
+        if (udp) udp->advance(checks, now);
         const bool enough = beacon ? beacon_check.heard_itself() && beacon_check.count() >= expected
                                    : checks.met() >= expected;
         if (expected > 0 && enough) hear_until = std::min(hear_until, now + go_on_for);
@@ -258,12 +260,17 @@ std::vector<Finding> examine_network(const ExaminationOptions& options) {
     BeaconCheck beacon_check(beacon_place(member), id);
     TcpChecks checks(transport.get(), id);
     if (transport) findings.push_back(tell_endpoint(member, *transport, beacon_check, checks));
-    meet_others(options, beacon_check, checks, [&] {
+    std::optional<UdpCheck> udp;
+    if (transport) udp.emplace(member, transport->endpoint());
+    meet_others(options, beacon_check, checks, udp, [&] {
         if (transport) findings.back() = tell_endpoint(member, *transport, beacon_check, checks);
     });
     if (transport) transport->close_all(std::chrono::milliseconds(0));
+    judge_further_networks(member, beacon_check, findings);
     judge_beacon(beacon_check, options, findings);
     judge_trials(checks, options, findings);
+    if (udp) judge_udp(*udp, checks, findings);
+    judge_member_paths(checks, findings);
     return findings;
 }
 

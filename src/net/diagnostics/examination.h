@@ -10,6 +10,7 @@ namespace quorate::net {
 
 class BeaconCheck;
 class TcpChecks;
+class UdpCheck;
 
 /// Looks at the keys and the address to listen on. Then it hears the beacon for a while, and
 /// meanwhile tries TCP with whom it hears, and with the seeds.
@@ -25,6 +26,14 @@ void judge_beacon(const BeaconCheck& beacon_check, const ExaminationOptions& opt
 /// Whether TCP gets out and in, also with long packets.
 void judge_trials(const TcpChecks& checks, const ExaminationOptions& options,
                   std::vector<Finding>& findings);
+
+/// Checks MemberOptions::also_advertise against this host's interfaces and the beacon.
+void judge_further_networks(const MemberOptions& member, const BeaconCheck& beacon_check,
+                            std::vector<Finding>& findings);
+/// Reports whether this member's UDP port is free, and reachable from other doctor runs.
+void judge_udp(const UdpCheck& udp, const TcpChecks& checks, std::vector<Finding>& findings);
+/// Reports the paths between the running members, and why some carry only TCP.
+void judge_member_paths(const TcpChecks& checks, std::vector<Finding>& findings);
 
 /// `host`: in digits, or an interface's name.
 bool is_of_this_host(const std::string& host);

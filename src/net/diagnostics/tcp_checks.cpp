@@ -139,6 +139,7 @@ void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::N
         const auto addresses = resolver_.look_up(*base::parse_endpoint(check.peer.endpoint));
         if (addresses.empty()) return;
         check.call.emplace(addresses, now);
+        check.addresses = addresses;
         check.refused_alive = lives;
     }
     if (check.call->is_over()) return;
@@ -253,6 +254,8 @@ void TcpChecks::take(const io::TransportEvent& event, base::Nanos now) {
     const auto* response = std::get_if<wire::Inspection>(&frame->body);
     if (response == nullptr || frame->header.receiver != id_) return;
     if (response->nonce >> check_index_shift >= checks_.size()) return;
+    if (std::holds_alternative<GroupStatus>(response->answer) && statuses_.size() < max_endpoints)
+        statuses_.insert_or_assign(frame->header.sender, *response);
     take_answer(static_cast<std::size_t>(response->nonce >> check_index_shift),
                 (response->nonce & long_question) != 0, arrived->bytes.size(), now);
 }

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -49,7 +50,8 @@ struct EndpointCheck {
     /// a query. Unset for a seed that has done neither and may be down.
     std::optional<base::Nanos> heard_at = {};
 
-    std::optional<TestConnection> call = {};  ///< unset until the host name has been resolved
+    std::optional<TestConnection> call = {};    ///< unset until the host name has been resolved
+    std::vector<SocketAddress> addresses = {};  ///< those that `call` dials
     base::Nanos refused_at = base::never;
     /// True if the peer was redialled because it proved to be running after a refused connection
     bool refused_alive = false;
@@ -69,6 +71,9 @@ struct EndpointCheck {
     /// peer's queries.
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
+
+    /// Returns whether the peer is another doctor run, and TCP works in both directions.
+    bool is_connected_doctor() const { return peer.examination && long_asked && !itself; }
 };
 
 class TcpChecks {
@@ -97,6 +102,8 @@ public:
     bool are_over(base::Nanos now) const;
 
     const std::deque<EndpointCheck>& all() const { return checks_; }
+    /// Returns the responses of the members that have reported their status.
+    const std::map<MemberId, wire::Inspection>& statuses() const { return statuses_; }
     /// Returns the number of peers that have connected to this host, or that have sent a ZMTP
     /// greeting and have no inbound test pending. An endpoint that leads back to this process does
     /// not count.
@@ -121,6 +128,7 @@ private:
     std::string endpoint_;
     Resolver resolver_;
     std::deque<EndpointCheck> checks_;
+    std::map<MemberId, wire::Inspection> statuses_;
     bool skipped_endpoints_ = false;
 };
 

@@ -117,6 +117,15 @@ TEST_F(DoctorBetweenHosts, probes_a_member_that_uses_encryption) {
     expect_undisturbed(*running);
 }
 
+TEST_F(DoctorBetweenHosts, reports_blocked_udp_between_two_doctors) {
+    firewall(anna, "udp dport 5600 drop");
+    const auto other = doctor(bert);
+    const Diagnosis diagnosis(*doctor(anna));
+    EXPECT_TRUE(diagnosis.says("udp", "warning", "no datagram arrived from " + endpoint(bert)));
+    EXPECT_EQ(diagnosis.status, 0);
+    EXPECT_TRUE(Diagnosis(*other).says("udp", "ok", "receives datagrams from " + endpoint(anna)));
+}
+
 TEST_F(DoctorBetweenHosts, reports_blocked_outbound_tcp) {
     const auto running = member(bert);
     for (const char* how : {"drop", "reject", "reject with icmpx admin-prohibited"}) {

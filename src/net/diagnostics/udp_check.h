@@ -1,0 +1,36 @@
+// Checks a member's UDP port for `quorate doctor`: whether it can be bound, and whether datagrams
+// from other doctor runs arrive there. Members cannot be tested this way, because they never reply
+// to a stranger's datagram.
+//
+// Not thread-safe. The constructor may block on DNS.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "net/diagnostics/tcp_checks.h"
+
+namespace quorate::net {
+
+class UdpCheck {
+public:
+    /// `endpoint` is the advertised one. It supplies the port if `member.listen` leaves that open.
+    UdpCheck(const MemberOptions& member, const std::string& endpoint);
+
+    /// Reads the datagrams that have arrived, and periodically sends one to each other doctor run.
+    void advance(const TcpChecks& checks, base::Nanos now);
+
+    std::uint16_t port() const { return port_; }
+    /// Returns why a member could not use the port, or an empty string if it could.
+    const std::string& problem() const { return problem_; }
+    bool has_heard(const std::string& endpoint) const { return heard_.contains(endpoint); }
+
+private:
+    std::uint16_t port_ = 0;
+    std::string problem_;
+    Fd socket_;
+    base::Nanos send_at_ = base::long_ago;
+    std::set<std::string> heard_;
+};
+
+}  // namespace quorate::net
