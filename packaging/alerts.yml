@@ -112,3 +112,32 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.machine }} will soon reject commands, because no snapshot succeeds."
+
+  - name: quorate-network
+    rules:
+      # A path is briefly down whenever the peer's process stalls.
+      - alert: QuoratePathDown
+        expr: max without (id, state) (quorate_path_state{state="down"}) == 1
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ $labels.peer }} at {{ $labels.endpoint }}."
+
+      # The delay allows for a rolling upgrade from a version without datagrams.
+      - alert: QuoratePathTcpOnly
+        expr: max without (id, state) (quorate_path_state{state="tcp_only"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} reaches {{ $labels.peer }} only by TCP: run quorate doctor."
+
+      # An idle path carries few datagrams, so a single sample is coarse.
+      - alert: QuoratePathLoss
+        expr: max without (id) (avg_over_time(quorate_path_loss_ratio[2m])) > 0.02
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} loses packets to {{ $labels.peer }} at {{ $labels.endpoint }}."

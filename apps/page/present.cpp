@@ -31,6 +31,16 @@ struct View {
         });
         return found == samples.end() ? nullptr : &*found;
     }
+    /// Returns one response from each responding member.
+    std::vector<const InspectedStatus*> responses() const {
+        std::vector<const InspectedStatus*> all;
+        std::set<MemberId> seen;
+        for (const StatusSample& each : samples) {
+            if (each.response && seen.insert(each.response->status.id).second)
+                all.push_back(each.response.get());
+        }
+        return all;
+    }
     /// Returns the error from querying `member`, or an empty string if it responded or was not
     /// queried.
     std::string why_no_answer(const MemberInfo& member) const {
@@ -130,16 +140,14 @@ void find_member_problems(const View& view, Findings& findings) {
     std::vector<std::string> outside;
     std::vector<std::string> full;
     std::map<std::string, std::vector<std::string>> beacons;
-    std::set<MemberId> seen;
-    for (const StatusSample& each : view.samples) {
-        if (!each.response || !seen.insert(each.response->status.id).second) continue;
-        const GroupStatus& its = each.response->status;
+    for (const InspectedStatus* each : view.responses()) {
+        const GroupStatus& its = each->status;
         if (view.is_formed() && its.state == State::outside) {
-            outside.push_back(as_text(each.response->name));
+            outside.push_back(as_text(each->name));
         }
-        if (its.disk_full) full.push_back(as_text(each.response->name));
+        if (its.disk_full) full.push_back(as_text(each->name));
         if (!its.beacon_problem.empty()) {
-            beacons[its.beacon_problem].push_back(as_text(each.response->name));
+            beacons[its.beacon_problem].push_back(as_text(each->name));
         }
     }
     if (!outside.empty()) {
@@ -302,6 +310,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         find_absent_members(view, gone_, missing, findings);
         find_risks(view, !programs || !programs->active.empty(), findings);
         find_member_problems(view, findings);
+        paths_.describe(view.responses(), now_ms, now, findings);
         if (const StatusSample* holder = best_of(samples, true)) {
             find_machine_problems(holder->response->machines, findings);
             now["machines"] = describe_machines(holder->response->machines);

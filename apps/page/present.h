@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "apps/common/event_output.h"
+#include "apps/page/network_paths.h"
 #include "apps/standby/program_status.h"
 #include "quorate/inspector.h"
 
@@ -53,6 +54,7 @@ private:
 
     std::vector<MemberInfo> members_;  ///< the group's members when a member last responded
     std::vector<Gone> gone_;           ///< departed members not yet replaced, oldest first
+    NetworkPaths paths_;
     bool coordinated_ = true;
     bool was_formed_ = false;
     bool has_switchovers_ = false;

@@ -7,6 +7,7 @@
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
 #include "apps/query/known_nodes.h"
+#include "apps/query/peer_paths.h"
 #include "apps/query/query_options.h"
 #include "apps/query/query_output.h"
 #include "apps/query/query_runner.h"
@@ -83,9 +84,13 @@ int status_command(const Arguments& arguments) {
                    [](Inspector& inspector, const auto& options) -> Result<> {
                        const auto answer = inspector.status();
                        if (!answer) return answer.error();
-                       std::cout << (options.json
-                                         ? json_line(describe_status(*answer))
-                                         : readable_status(*answer, Screen::of(STDOUT_FILENO)));
+                       if (options.json) {
+                           std::cout << json_line(describe_status(*answer));
+                       } else {
+                           const Screen screen = Screen::of(STDOUT_FILENO);
+                           std::cout << readable_status(*answer, screen)
+                                     << readable_peer_paths(*answer, options.inspector, screen);
+                       }
                        return Done{};
                    });
 }

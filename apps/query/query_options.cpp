@@ -334,7 +334,10 @@ Manual status_manual() {
         "Prints a running member's view of its group: the member's Raft state, the\n"
         "leader, the term, the commit index, whether the group has a quorum, and how many\n"
         "members may fail. For members under quorate run, it also prints the state of\n"
-        "each program. With --config, it prefers the member that the file configures.\n",
+        "each program. With --config, it prefers the member that the file configures.\n"
+        "\n"
+        "It lists the network paths to the member's peers, with their state, round-trip\n"
+        "time and loss. Without --json, it also queries the peers for their faulty paths.\n",
         "  # Discover a member of the group, and print its status:\n"
         "  quorate status --group plant.A\n");
 }

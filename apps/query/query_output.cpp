@@ -7,6 +7,7 @@
 
 #include "apps/common/encoding.h"
 #include "apps/common/machine_output.h"
+#include "apps/common/path_output.h"
 
 namespace quorate::apps {
 
@@ -191,6 +192,9 @@ Json describe_status(const InspectedStatus& inspected) {
     if (!inspected.status.beacon_problem.empty()) {
         json["beacon_problem"] = inspected.status.beacon_problem;
     }
+    json["paths"] = Json::array();
+    for (const PathStatus& path : inspected.paths) json["paths"].push_back(describe_path(path));
+    if (!inspected.datagram_problem.empty()) json["datagram_problem"] = inspected.datagram_problem;
     const GroupStatus& status = inspected.status;
     for (std::size_t i = 0; i < status.members.size(); ++i) {
         if (const auto program = standby::program_of(status.members[i], status))
@@ -239,6 +243,13 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
                  << judged(replica.current && replica.problem.empty(), readable_replica(replica))
                  << '\n';
         }
+    }
+    if (!inspected.datagram_problem.empty())
+        text << "datagrams    " << screen.paint(Colour::red, inspected.datagram_problem) << '\n';
+    for (const PathStatus& path : inspected.paths) {
+        const std::string line = "to " + readable_path(path);
+        text << "path         " << (is_faulty(path) ? screen.paint(Colour::red, line) : line)
+             << '\n';
     }
     return text.str();
 }
@@ -424,7 +435,7 @@ Json describe_data(const InspectedNode& node) {
 Json changes_between(const Json& before, const Json& now) {
     Json changes;
     for (const auto& [field, value] : now.items()) {
-        if (field == "commit_index" || field == "machines") continue;
+        if (field == "commit_index" || field == "machines" || field == "paths") continue;
         const auto known = before.find(field);
         if (known == before.end() || *known != value) changes[field] = value;
     }

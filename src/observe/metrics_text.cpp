@@ -235,6 +235,39 @@ void describe_peers(Describer& to) {
                 });
 }
 
+void describe_network_paths(Describer& to) {
+    const auto labels_of = [](const PathStatus& path) {
+        return FamilyBuilder::Labels{
+            {"peer", path.name}, {"id", path.id.hex()}, {"endpoint", path.endpoint}};
+    };
+    const auto add_states = [&](FamilyBuilder& family, const NamedMetrics& of) {
+        for (const PathStatus& path : of.metrics.paths) {
+            for (const PathState state :
+                 {PathState::unknown, PathState::up, PathState::tcp_only, PathState::down}) {
+                FamilyBuilder::Labels labels = labels_of(path);
+                labels.push_back({"state", std::string(to_string(state))});
+                family.add(of, path.state == state ? 1 : 0, labels);
+            }
+        }
+    };
+    const auto while_up = [&](const char* name, const char* help, auto value) {
+        to.labelled(
+            name, help, MetricType::Gauge, [&](FamilyBuilder& family, const NamedMetrics& of) {
+                for (const PathStatus& path : of.metrics.paths) {
+                    if (path.state == PathState::up) family.add(of, value(path), labels_of(path));
+                }
+            });
+    };
+    to.labelled("path_state", "1 for the current state of the path to a peer's endpoint.",
+                MetricType::Gauge, add_states);
+    while_up("path_round_trip_seconds", "Smoothed round-trip time of a path that is up.",
+             [](const PathStatus& path) { return in_seconds(path.round_trip); });
+    while_up("path_loss_ratio", "Share of the recent datagrams that a path that is up has lost.",
+             [](const PathStatus& path) { return path.loss; });
+    to.gauge("datagram_problem", "1 if this member has no UDP socket, and so uses only TCP.",
+             [](const GroupMetrics& m) { return !m.datagram_problem.empty(); });
+}
+
 }  // namespace
 
 std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all) {
@@ -243,6 +276,7 @@ std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all)
     describe_leadership(describer);
     describe_worker(describer);
     describe_peers(describer);
+    describe_network_paths(describer);
     describe_state_machines(describer);
     return std::move(describer).finish();
 }

@@ -31,8 +31,9 @@ def main(executable, root):
     for name in [name for name, _ in selectors] + alerts:
         assert f"`{name}`" in manual, f"observability.md does not list {name}"
 
-    # `quorate run` has no state machine. tests/python/test_replicated.py checks that these series are exported.
-    selectors = [each for each in selectors if not each[0].startswith(("quorate_machine_", "quorate_replica_"))]
+    # This member has no state machine and no peer. test_replicated.py and test_paths.py in tests/python check the rest.
+    absent = ("quorate_machine_", "quorate_replica_", "quorate_path_")
+    selectors = [each for each in selectors if not each[0].startswith(absent)]
     command = [executable, "run", "--group", "test.alerts", "--size", "1", "--beacon", "off", "--json",
                "--listen", "tcp://127.0.0.1:0", "--metrics", "127.0.0.1:0", "--", "sleep", "600"]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as member:

@@ -159,3 +159,29 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, group: A, machine: table}
             exp_annotations: {summary: "table will soon reject commands, because no snapshot succeeds."}
+
+  - name: Lasting path problems are reported, and brief ones are not
+    interval: 1m
+    input_series:
+      - {series: 'quorate_path_state{instance="anna", peer="bert", endpoint="B", state="down"}', values: 0 1 0 1x20}
+      - {series: 'quorate_path_state{instance="anna", peer="carl", endpoint="C", state="tcp_only"}', values: 1x20}
+      - {series: 'quorate_path_loss_ratio{instance="anna", peer="bert", endpoint="A"}', values: 0 0.5 0x6 0.05x15}
+    alert_rule_test:
+      - {alertname: QuoratePathDown, eval_time: 1m, exp_alerts: []}
+      - {alertname: QuoratePathTcpOnly, eval_time: 10m, exp_alerts: []}
+      - {alertname: QuoratePathLoss, eval_time: 2m, exp_alerts: []}
+      - alertname: QuoratePathDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: anna, peer: bert, endpoint: B}
+            exp_annotations: {summary: anna cannot reach bert at B.}
+      - alertname: QuoratePathTcpOnly
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: anna, peer: carl, endpoint: C}
+            exp_annotations: {summary: "anna reaches carl only by TCP: run quorate doctor."}
+      - alertname: QuoratePathLoss
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: anna, peer: bert, endpoint: A}
+            exp_annotations: {summary: anna loses packets to bert at A.}

@@ -220,7 +220,7 @@ def test_a_standby_group_shows_its_programs_first(browser: Browser, pair: Pair) 
     browser.shows("#headline", "All is well")
     browser.shows("#switchovers", "start")
     assert (browser.text("#active"), browser.text("#ready")) == (anna, bert)
-    assert browser.run(SHOWN_PANELS) == ["switchovers", "elections"]
+    until(lambda: browser.run(SHOWN_PANELS), lambda shown: shown == ["switchovers", "elections", "paths"])
     check_layout(browser, "pair-good")
 
     pair.break_program(anna)

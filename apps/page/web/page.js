@@ -5,6 +5,7 @@ import {el, moment, show} from "./elements.js";
 import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
 import {machines} from "./machines.js";
+import {paths} from "./paths.js";
 import {hasUserNodes, registry} from "./registry.js";
 import {switchovers} from "./standby.js";
 
@@ -56,7 +57,7 @@ function notLive() {
     : ["This page is not live", `The page's server (quorate page) is not responding.${since}`];
   const unknown = {leader: false, condition: "unknown", program: null};
   return {...data, live: false, health: "unknown", headline, problems: [{severity: "unknown", text}], leader: null,
-          standby: data.standby && {redundancy: "unknown"},
+          paths: [], standby: data.standby && {redundancy: "unknown"},
           members: (data.members || []).map((member) => ({...member, ...unknown}))};
 }
 
@@ -88,7 +89,7 @@ function panels(now) {
     part(id, view, ...facts);
   };
   const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
-  const {votes: allVotes = [], actions: allActions = [], machines: allMachines = []} = now;
+  const {votes: allVotes = [], actions: allActions = [], machines: allMachines = [], paths: allPaths = []} = now;
   const hasRoom = !isStandby && allMachines.length === 0;
   panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
   panel("machines", allMachines.length > 0, machines, allMachines);
@@ -97,6 +98,7 @@ function panels(now) {
   panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, today);
   panel("actions", hasRoom || allActions.length > 0, actions, allActions, now.coordinated, today);
   panel("registry", hasRoom || hasUserNodes(now.registry), registry, now.registry);
+  panel("paths", allPaths.length > 0, paths, allPaths, now.paths_left_out);
 }
 
 let rendered;

@@ -355,6 +355,7 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }
     links_.on_heartbeat();
+    path_watch_.on_heartbeat();
     context_.measurements.values().may_fail = seats_.may_fail();
     observation_.publish_metrics();
 }

@@ -34,6 +34,7 @@
 #include "group/status/inspections.h"
 #include "group/status/machine_publisher.h"
 #include "group/status/observation.h"
+#include "group/status/path_watch.h"
 #include "group/status/status_publisher.h"
 #include "group/voting/armed_actions.h"
 #include "group/voting/group_clock.h"
@@ -213,6 +214,8 @@ private:
     Inspections inspections_;
     Links links_{context_,       group_,    peers_,   sender_,     transport_,
                  introductions_, messages_, joining_, inspections_};
+    PathWatch path_watch_{context_, group_, sender_, transport_,
+                          [this](MemberId id) { return links_.measures(id); }};
 
     Moment last_turn_{};
     Nanos next_deadline_{};

@@ -99,8 +99,12 @@ void Inspections::take_up(const Waiting& next) {
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                          decltype(wire::Inspection::answer) answer) {
     wire::Inspection response{nonce, context_.options.name, std::move(answer)};
-    if (group_.machine && std::holds_alternative<GroupStatus>(response.answer)) {
-        describe_machines(*group_.machine, response.machines);
+    if (std::holds_alternative<GroupStatus>(response.answer)) {
+        if (group_.machine) describe_machines(*group_.machine, response.machines);
+        const GroupMetrics& metrics = context_.measurements.values();
+        response.paths = metrics.paths;
+        response.datagram_problem = metrics.datagram_problem;
+        free_at_ += share * (response.paths.size() * per_node);
     }
     sender_.send(to, reply_to, std::move(response));
     if (askers_.size() < max_askers || askers_.contains(reply_to)) {

@@ -11,6 +11,8 @@ quorate_test(integration_netns_beacon SOURCES beacon_netns_test.cpp LINK test_ne
 add_dependencies(integration_netns_beacon quorate_cli)
 quorate_test(integration_netns_doctor SOURCES doctor_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_doctor quorate_cli)
+quorate_test(integration_netns_path_status SOURCES path_status_netns_test.cpp LINK test_network LABELS netns.slow)
+add_dependencies(integration_netns_path_status quorate_cli)
 quorate_test(integration_netns_names SOURCES names_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_names quorate_cli)
 quorate_test(integration_netns_moving SOURCES moving_netns_test.cpp LINK test_network LABELS netns.slow)

@@ -64,6 +64,29 @@ TEST(PagePresent, ranks_a_split_brain_above_a_full_disk) {
               "bob has a full disk and cannot take part in decisions.");
 }
 
+TEST(PagePresent, lists_a_faulty_path_first_and_warns_only_if_the_fault_lasts) {
+    for (const PathState state : {PathState::down, PathState::tcp_only, PathState::up}) {
+        InspectedStatus leader = status_of(ada, ada, 1);
+        leader.paths.assign(100, {three[bob].id, "bob", "tcp://b:1", PathState::up, 1ms, 0.03});
+        InspectedStatus follower = status_of(bob, ada, 1);
+        follower.paths = {
+            {three[cleo].id, "cleo", "tcp://c:1", state, {}, state == PathState::up ? 0.2 : 0}};
+        Present present;
+        const auto page_at = [&](std::int64_t ms) {
+            return present.describe("plant.A", {sighting_of(leader), sighting_of(follower)}, {},
+                                    ms);
+        };
+        EXPECT_EQ(page_at(0)["paths"][0]["from"], "bob");
+        EXPECT_EQ(page_at(500)["paths_left_out"], 1);
+        EXPECT_EQ(page_at(1000)["health"], "good");
+        const Json page = page_at(2000);
+        ASSERT_EQ(page["problems"].size(), 1u);
+        EXPECT_TRUE(page["problems"][0]["text"].get<std::string>().ends_with(": bob to cleo."));
+        follower.paths.clear();
+        EXPECT_EQ(page_at(3000)["health"], "good");
+    }
+}
+
 InspectedPolls action_at(std::size_t member, ActionFate fate) {
     PollRecord action;
     action.poll = {0, 9};

@@ -1,6 +1,8 @@
 // Frames of each protocol level are read by every later version.
 #include <gtest/gtest.h>
 
+#include <cmath>
+
 #include "tests/protocol/kept_bytes.h"
 #include "tests/unit/wire/samples.h"
 
@@ -35,6 +37,26 @@ TEST(Protocol, DecodesTheMirrorQueriesAndMachineStatusOfLevel5) {
         {MirrorRequest{"pid", version, 4096, base::Nanos(55), 3},
          MirrorBlock{"pid", version, {}, 0, {}, 3},
          Inspection{55, "relay 7", status(), {MachineStatus{"table", 10, 96, 1000, {replica}}}}});
+}
+
+TEST(Protocol, DecodesTheFurtherEndpointsAndPathsOfLevel5) {
+    expect_frames_read_as_meant("5/path_frames.txt", bodies_with_paths());
+}
+
+TEST(Protocol, RejectsInvalidFurtherEndpointsAndPaths) {
+    const auto is_rejected = [](const Body& body) {
+        return std::holds_alternative<DecodeError>(decode(encode(frame_of(body)), group_name));
+    };
+    auto beacon = std::get<Beacon>(bodies_with_paths().front());
+    beacon.also_at.emplace_back("tcp://e:4");
+    EXPECT_TRUE(is_rejected(beacon));
+    beacon.also_at = {""};
+    EXPECT_TRUE(is_rejected(beacon));
+    auto response = std::get<Inspection>(bodies_with_paths().back());
+    for (const double loss : {-0.1, 1.1, std::nan("")}) {
+        response.paths[0].loss = loss;
+        EXPECT_TRUE(is_rejected(response)) << loss;
+    }
 }
 
 TEST(Protocol, FramesOfLevel4DecodeToTheirOriginalValues) {

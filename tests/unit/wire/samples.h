@@ -213,6 +213,12 @@ inline std::vector<Body> bodies_of_level_5() {
     return bodies;
 }
 
+inline std::vector<Body> bodies_with_paths() {
+    const PathStatus path{{5, 6}, "relay 8", "tcp://b:1", PathState::up, base::Nanos(77), 0.25};
+    return {Beacon{introduction(), standing(), key(), {"tcp://b:1", "tcp://c:2", "tcp://d:3"}},
+            Inspection{56, "relay 7", status(), {}, {path}, "UDP port 5600 is in use"}};
+}
+
 inline std::vector<Body> all_bodies() {
     std::vector<Body> bodies = {
         Hello{introduction(), standing(), spec(), 42, contacts()},
@@ -261,6 +267,7 @@ inline std::vector<Body> all_bodies() {
     bodies.push_back(Inspection{53, "relay 9", whole_status()});
     for (Body& body : bodies_of_level_4()) bodies.push_back(std::move(body));
     for (Body& body : bodies_of_level_5()) bodies.push_back(std::move(body));
+    for (Body& body : bodies_with_paths()) bodies.push_back(std::move(body));
     return bodies;
 }
 

@@ -1,0 +1,40 @@
+#include "apps/common/path_output.h"
+
+#include <cmath>
+#include <iomanip>
+#include <sstream>
+
+namespace quorate::apps {
+
+bool is_faulty(const PathStatus& path) {
+    // On an idle path, a single lost datagram already reads as a few percent.
+    constexpr double high_loss = 0.1;
+    return path.state == PathState::down || path.state == PathState::tcp_only ||
+           path.loss >= high_loss;
+}
+
+nlohmann::ordered_json describe_path(const PathStatus& path) {
+    nlohmann::ordered_json json{{"id", path.id.hex()},       {"name", path.name},
+                                {"endpoint", path.endpoint}, {"state", to_string(path.state)},
+                                {"round_trip_us", nullptr},  {"loss", nullptr}};
+    if (path.state == PathState::up) {
+        json["round_trip_us"] = path.round_trip / std::chrono::microseconds(1);
+        json["loss"] = std::round(path.loss * 1000) / 1000;
+    }
+    return json;
+}
+
+std::string readable_path(const PathStatus& path) {
+    std::ostringstream text;
+    text << path.name << " at " << path.endpoint << ": " << to_string(path.state);
+    if (path.state == PathState::tcp_only) {
+        text << " (UDP is blocked, a UDP port is taken, or the peer is older)";
+    } else if (path.state == PathState::up) {
+        text << std::fixed << std::setprecision(2) << ", round trip "
+             << std::chrono::duration<double, std::milli>(path.round_trip).count() << " ms, loss "
+             << std::setprecision(1) << 100 * path.loss << '%';
+    }
+    return text.str();
+}
+
+}  // namespace quorate::apps

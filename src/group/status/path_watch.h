@@ -1,0 +1,52 @@
+// Copies the transport's measurements of the network paths into the member's metrics, from where
+// status responses take them too, and logs changes that last.
+//
+// Used only by the loop's thread. Does not allocate while the roster stays the same.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "group/core/frame_sender.h"
+
+namespace quorate::group {
+
+class PathWatch {
+public:
+    /// `is_measured` returns whether the transport measures the paths to a roster member.
+    PathWatch(Context& context, const GroupState& group, const FrameSender& sender,
+              const io::Transport& transport, std::function<bool(MemberId)> is_measured)
+        : context_(context),
+          group_(group),
+          sender_(sender),
+          transport_(transport),
+          is_measured_(std::move(is_measured)) {}
+
+    /// Refreshes GroupMetrics::paths and GroupMetrics::datagram_problem, if that is due.
+    void on_heartbeat();
+
+private:
+    struct History {
+        PathState logged = PathState::up;  ///< a path that always works is never logged
+        PathState current = PathState::unknown;
+        Nanos since{};
+        Nanos listed_at{};
+    };
+
+    void list_paths(std::vector<PathStatus>& paths) const;
+    void log_changes(const std::vector<PathStatus>& paths);
+
+    Context& context_;
+    const GroupState& group_;
+    const FrameSender& sender_;
+    const io::Transport& transport_;
+    std::function<bool(MemberId)> is_measured_;
+    Nanos refresh_at_ = base::long_ago;
+    std::size_t roster_size_ = 0;
+    std::map<std::string, History> histories_;  ///< by endpoint
+};
+
+}  // namespace quorate::group
