@@ -17,6 +17,14 @@ constexpr Duration before_retry = 200ms;
 /// covers a repeated connection attempt and a repeated write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
+/// This field marks orders that a member has rewritten. It holds the number of the operator's
+/// change, so that a copy of old orders does not supersede later ones.
+constexpr const char* ordered_at_field = "ordered_at";
+
+std::size_t count_deployed(const GroupStatus& status) {
+    return status.members.size() - static_cast<std::size_t>(std::ranges::count(
+                                       status.members, Role::observer, &MemberInfo::role));
+}
 
 /// Infers why a leadership ended, for a leader that could not announce the reason.
 Ending ending_by(ElectionTrigger trigger) {
@@ -35,7 +43,9 @@ Ending ending_by(ElectionTrigger trigger) {
 }  // namespace
 
 SharedState::SharedState(Group& group, const GroupSpec& spec)
-    : group_(group), awaits_orders_(!spec.durable && spec.size > 1) {
+    : group_(group),
+      may_lose_orders_(!spec.durable && spec.size > 1),
+      awaits_orders_(may_lose_orders_) {
     (void)group_.subscribe(ending_topic);
 }
 
@@ -88,11 +98,20 @@ bool SharedState::read(KnownNode& node) {
     const Node found = group_.registry().find(node.path);
     node.version = found ? std::optional(found.version()) : std::nullopt;
     if (found && found.changed_at() == node.changed_at) return false;
-    // A lagging survivor may have carried an earlier version of the node over.
-    node.is_outdated =
-        found ? found.created_at() == node.created_at && found.changed_at() < node.changed_at
-              : !node.data.empty();
-    if (!found || node.is_outdated) return false;
+    if (!found) {
+        node.is_outdated = !node.data.empty();
+        return false;
+    }
+    // A lagging survivor may have carried over or rewritten an earlier version of the node.
+    const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
+                                                    ordered_at_field, found.changed_at());
+    const bool is_copy = ordered_at != found.changed_at();
+    node.is_outdated = found.created_at() == node.created_at
+                           ? std::pair(ordered_at, found.changed_at()) <
+                                 std::pair(node.ordered_at, node.changed_at)
+                           : is_copy && ordered_at < node.ordered_at;
+    if (node.is_outdated) return false;
+    node.ordered_at = ordered_at;
     node.created_at = found.created_at();
     node.changed_at = found.changed_at();
     node.data = found.data();
@@ -101,8 +120,7 @@ bool SharedState::read(KnownNode& node) {
 
 /// After a reset, a member that has just started may create the history before this member restores
 /// it. The remembered entries of earlier epochs then go in front of the new ones.
-void SharedState::read_history() {
-    if (!read(history_node_)) return;
+void SharedState::merge_history() {
     const standby::Switchovers stored = standby::decode_switchovers(history_node_.data);
     standby::Switchovers merged = std::exchange(history_, stored);
     const auto has_remembered_epoch = [&](const standby::Switchover& entry) {
@@ -120,10 +138,32 @@ void SharedState::read_history() {
     history_ = std::move(merged);
 }
 
-/// A member restores the orders before the history, so either node ends the wait. That member may
-/// be unable to join until the new leader has its lease, which can take `election_max`.
-void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status) {
-    if (control_node_.version || history_node_.version) {
+/// While this member was cut off, the others may have accepted an order. So it waits again if one
+/// of them is missing from its next incarnation.
+void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status) {
+    const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
+    if (status.lease || (status.quorum && status.leader && has_joined)) {
+        if (std::exchange(incarnation_, status.incarnation) != status.incarnation &&
+            count_deployed(status) < expected_members_) {
+            awaits_orders_ = true;
+            has_leader_since_.reset();
+        }
+        had_leader_at_ = now;
+        expected_members_ = std::min<std::size_t>(count_deployed(status), status.size);
+    } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
+               now < had_leader_at_ + status.timing->election_max / 2) {
+        // Silence ends the quorum only election_max after the leader, so a majority has died or
+        // left.
+        expected_members_ = 0;
+    }
+}
+
+/// A member restores the orders before the history, so either node ends the wait if no member is
+/// missing. That member may be unable to join until the new leader has its lease, which can take
+/// `election_max`. An activation shows that another member has already waited.
+void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
+    const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
+    if (was_activated || (has_new_data && count_deployed(status) >= status.size)) {
         awaits_orders_ = false;
     } else if (!status.quorum || !status.leader || !status.timing) {
         has_leader_since_.reset();
@@ -135,19 +175,28 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status) {
 }
 
 void SharedState::update(Duration now, const GroupStatus& status) {
-    if (read(control_node_)) control_ = standby::decode_control(control_node_.data);
-    read_history();
-    if (awaits_orders_) end_wait_for_orders(now, status);
+    const bool has_new_control = read(control_node_);
+    if (has_new_control) control_ = standby::decode_control(control_node_.data);
+    const bool has_new_history = read(history_node_);
+    if (has_new_history) merge_history();
+    if (may_lose_orders_) begin_wait_for_orders(now, status);
+    if (awaits_orders_) end_wait_for_orders(now, status, has_new_control || has_new_history);
     if (is_writing_ || now < next_write_at_ || !status.quorum || !status.leader) return;
     if (control_node_.is_outdated) {
-        write(control_node_, control_node_.data);
+        rewrite_control(control_node_.data);
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
-        write(control_node_, standby::encode(standby::Control{control_.maintenance}));
+        rewrite_control(standby::encode(standby::Control{control_.maintenance}));
     } else if (history_node_.is_outdated) {
         write(history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
         write_activation();
     }
+}
+
+void SharedState::rewrite_control(std::string_view data) {
+    Json json = standby::parse_object(data);
+    if (may_lose_orders_) json[ordered_at_field] = control_node_.ordered_at;
+    write(control_node_, standby::serialize(json));
 }
 
 void SharedState::write_activation() {

@@ -48,6 +48,7 @@ private:
         std::string data = {};  ///< kept if the node disappears
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
+        std::uint64_t ordered_at = 0;  ///< `changed_at` of the original, if the data is a copy
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         bool is_outdated = false;  ///< true if the registry lacks `data`, which must be restored
     };
@@ -57,8 +58,10 @@ private:
     };
 
     bool read(KnownNode& node);
-    void read_history();
-    void end_wait_for_orders(Duration now, const GroupStatus& status);
+    void merge_history();
+    void begin_wait_for_orders(Duration now, const GroupStatus& status);
+    void end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data);
+    void rewrite_control(std::string_view data);
     void write(const KnownNode& node, std::string data, std::function<void()> on_success = {});
     void write_activation();
     void remember(FencingToken token, const Ending& ending, bool overwrites);
@@ -70,7 +73,13 @@ private:
     standby::Control control_;
     standby::Switchovers history_;
     std::optional<std::uint64_t> withdrawn_revision_;
+    const bool may_lose_orders_;
     bool awaits_orders_;
+    // The group as of the last time that this member had a leader.
+    IncarnationId incarnation_;
+    Duration had_leader_at_{};
+    std::size_t expected_members_ =
+        0;  ///< 0 if the group cannot have continued without this member
     std::optional<Duration> has_leader_since_;
 
     std::optional<FencingToken> leadership_;  ///< the token of the latest known leader

@@ -88,10 +88,33 @@ TEST_F(RunOutage, ALateSurvivorRestoresAnOrderThatTheCarriedRegistryLacks) {
     start(third);
     network->part({{anna, third}, {bert}});
     EXPECT_EQ(members[anna]->await_event("group_reset")["carries_state"], true);
+    // anna first waits for bert, but must then assume that bert is dead.
+    ASSERT_FALSE(members[anna]->await_event("lease").is_null());
+    EXPECT_TRUE(program_event(*members[anna], "started", Duration(500)).is_null());
     ASSERT_FALSE(program_event(*members[anna], "active").is_null());
     network->heal();
     EXPECT_EQ(members[anna]->await_event("hand_over")["detail"], "maintenance");
     EXPECT_FALSE(program_event(*members[bert], "active").is_null());
+}
+
+TEST_F(RunOutage, WithdrawingAnOutdatedChoiceDoesNotEraseALaterOrder) {
+    ASSERT_EQ(Process(on(anna, "switchover --to bert --connect " + endpoint(anna))).await_exit(),
+              0);
+    ASSERT_FALSE(program_event(*members[bert], "active").is_null());
+    network->part({{anna}, {bert, third}});
+    ASSERT_FALSE(members[bert]->await_event("member_left").is_null());
+    order_maintenance("anna");
+    network->part({{anna}, {bert}, {third}});
+    members[third]->kill();
+    start(third);
+    network->part({{anna, third}, {bert}});
+    ASSERT_FALSE(program_event(*members[anna], "active").is_null());
+    ASSERT_TRUE(eventually([&] {
+        const std::string get = "registry get /quorate-run/control --connect " + endpoint(anna);
+        return Process(on(anna, get + R"( | grep -q '"chosen":""')")).await_exit() == 0;
+    }));
+    network->heal();
+    EXPECT_EQ(members[anna]->await_event("hand_over")["detail"], "maintenance");
 }
 
 }  // namespace
