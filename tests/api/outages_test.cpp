@@ -9,8 +9,10 @@ namespace {
 /// A group with a registry node and a state machine, which records resets and deletions.
 struct OutageGroup : TableGroup {
     explicit OutageGroup(std::uint32_t size, bool keeps_state = false,
-                         std::optional<Duration> refound_after = GroupSpec{}.refound_after)
+                         std::optional<Duration> refound_after = GroupSpec{}.refound_after,
+                         const Timing& timing = {})
         : TableGroup(size) {
+        spec.timing = timing;
         spec.refound_after = refound_after;
         adjust = [=](CoordinatorOptions& options) { options.keep_state_on_reset = keeps_state; };
         start_replicas();
@@ -146,6 +148,46 @@ TEST(CarriedState, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
     plant.cluster.run_for(2 * plant.spec.timing.election_max);
     EXPECT_NE(plant.cluster.leader(), nullptr);
     EXPECT_EQ(plant.limit(2), "old");
+}
+
+/// Hellos are rare with slow heartbeats, and in a large group. The parameter selects the latter.
+class RareHellos : public ::testing::TestWithParam<bool> {
+protected:
+    RareHellos() {
+        for (int i = 0; GetParam() && i < 18; ++i) {
+            plant.cluster.add(
+                {.component = "observer-" + std::to_string(i)}, [this](Coordinator& host) {
+                    (void)host.join_group("plant", "A", plant.spec, {.role = Role::observer});
+                });
+        }
+        plant.cluster.run_for(5s);
+    }
+    const Timing timing = GetParam() ? Timing{} : Timing{200ms, 400ms, 500ms, 1s};
+    OutageGroup plant{3, false, GroupSpec{}.refound_after, timing};
+};
+INSTANTIATE_TEST_SUITE_P(Groups, RareHellos, ::testing::Bool());
+
+TEST_P(RareHellos, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
+    plant.connect_only({0, 2});
+    plant.cluster.crash(plant.host(2));
+    plant.cluster.run_for(15s);
+    plant.reboot(2);
+    const Duration restarted_at = plant.cluster.now();
+    ASSERT_TRUE(plant.await([&] { return plant.limit(2) == "old"; }));
+    EXPECT_LE((plant.cluster.now() - restarted_at) / 1ms,
+              (timing.election_max + 3 * timing.heartbeat) / 1ms);
+}
+
+TEST_P(RareHellos, AQuorumResumesIfOnlyARestartedMemberReachesTheOtherVoterAtFirst) {
+    plant.write_on({1, 2});
+    plant.cluster.crash(plant.host(2));
+    plant.cluster.heal();
+    plant.cluster.partition({plant.host(0)}, {plant.host(1)});
+    plant.cluster.run_for(15s);
+    plant.reboot(2);
+    plant.cluster.run_for(1200ms);
+    plant.expect_everywhere("new", 11);
+    EXPECT_TRUE(plant.resets.empty());
 }
 
 TEST(Outage, AnIsolatedMemberKeepsItsStateAndItsAgreedAction) {

@@ -30,6 +30,7 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
     bool has_evidence = false;
     bool voter_is_returning = false;
     Nanos latest_start = base::long_ago;
+    MemberId newest;
     for (const auto& [id, peer] : peers.all()) {
         has_evidence |= peer.dead && configuration.is_voter(id);
         voter_is_returning |= configuration.is_voter(id) && id != context.self &&
@@ -45,6 +46,7 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         if (!theirs.incarnation) outsiders.add(peer.intro.role);
         if (theirs.uptime_ms != 0) {
             const Nanos uptime = std::chrono::milliseconds(theirs.uptime_ms);
+            if (peer.answered_at - uptime > latest_start) newest = id;
             latest_start = std::max(latest_start, peer.answered_at - uptime);
         }
         // If there is a seat for every member, a peer without one has only just started.
@@ -60,7 +62,8 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
             .outsiders_suffice = outsiders.usable() >= spec.founders(),
             .include_quorum = raft::is_quorum(configuration, is_reachable),
             .voter_is_returning = voter_is_returning,
-            .latest_start = latest_start};
+            .latest_start = latest_start,
+            .newest = newest};
 }
 
 }  // namespace quorate::group

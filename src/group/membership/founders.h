@@ -21,6 +21,7 @@ struct Founders {
     bool voter_is_returning = false;
     /// The time when the newest of them started, or long_ago if none reports an uptime.
     Nanos latest_start = base::long_ago;
+    MemberId newest = {};  ///< The peer that started at `latest_start`, if any.
 };
 
 /// Evaluates the peers' latest replies. This member must be in an incarnation.

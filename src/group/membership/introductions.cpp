@@ -15,6 +15,31 @@ constexpr Nanos resting_interval = std::chrono::seconds(1);
 /// group. Hellos are periodic, so a short list is enough for a member to learn of all peers
 /// eventually.
 constexpr std::size_t contacts_among_members = 2;
+
+/// Appends the voters that do not reply to this member.
+void add_silent_voters(const Context& context, const GroupState& group, const Peers& peers,
+                       std::vector<wire::Contact>& contacts) {
+    for (const MemberId& id : group.raft->configuration().everyone()) {
+        const Peer* peer = peers.find(id);
+        if (id == context.self || !group.raft->configuration().is_voter(id)) continue;
+        if (peer == nullptr || peer->intro.endpoint.empty()) continue;
+        if (!answers(context, peers, *peer))
+            contacts.push_back({id, peer->intro.endpoint, peer->key});
+    }
+}
+
+/// Appends those of `queried` that reply to this member.
+void add_reached_contacts(const Context& context, const Peers& peers,
+                          const std::vector<wire::Contact>& queried,
+                          std::vector<wire::Contact>& contacts) {
+    for (const wire::Contact& contact : queried) {
+        const Peer* peer = peers.find(contact.id);
+        if (peer != nullptr && answers(context, peers, *peer) &&
+            contacts.size() < contacts_in_a_frame) {
+            contacts.push_back({contact.id, peer->intro.endpoint, peer->key});
+        }
+    }
+}
 }  // namespace
 
 /// Fills in this member's status. Overwrites `standing` in place to reuse its string's memory.
@@ -172,6 +197,13 @@ wire::Hello Introductions::hello_for(HelloTarget& greeting) {
     greeting.nonce = hello.nonce;
     greeting.sent_at = context_.now();
     hello.contacts = contacts_for(greeting.answered ? greeting.owner : MemberId{});
+    // In a large group, a restarted peer lists few contacts. So name the ones that QuorumWatch
+    // needs.
+    const Peer* peer = peers_.find(greeting.owner);
+    if (group_.raft && !context_.options.spec.durable && !watch_.has_quorum() && peer != nullptr &&
+        peer->standing.uptime_ms != 0) {
+        add_silent_voters(context_, group_, peers_, hello.contacts);
+    }
     return hello;
 }
 
@@ -285,6 +317,9 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
             some_of(group_.roster(), is_settled() ? context_.options.crowd : contacts_in_a_frame);
     } else {
         reply.contacts = contacts_for(hello.contacts.empty() ? MemberId{} : from.sender);
+        if (hello.standing.incarnation && in_a_crowd(context_, peers_)) {
+            add_reached_contacts(context_, peers_, hello.contacts, reply.contacts);
+        }
     }
     sender_.send(from.sender, hello.self.endpoint, std::move(reply));
     // Send a Hello back immediately, so that two new peers discover each other in one exchange.

@@ -20,15 +20,25 @@ std::string in_ms(Nanos time) {
 
 /// Returns whether a member's start completed the founders at the time `since`, and that member
 /// reaches no further voter. The network is then assumed to have been working (decision 34).
-bool follows_start(const Context& context, const Peers& peers, const Founders& founders,
-                   Nanos since) {
-    const Timing& timing = context.timing();
-    // Replies that are rare, or list only some contacts, may not reveal a returning voter in time.
-    if (in_a_crowd(context, peers) || fresh_for(context, peers) > timing.election_max) return false;
+bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
+    if (!founders.newest) return false;
     // The reply's latency makes the start seem later than it was.
     return founders.latest_start - timing.heartbeat <= since &&
            since <= founders.latest_start + timing.election_max && !founders.voter_is_returning &&
            !founders.include_quorum;
+}
+
+/// Returns whether the last reply of `peer` is recent enough to show which voters it reaches: the
+/// reply at `since` preceded its Hellos to them. Also requests the next reply, because periodic
+/// Hellos are too rare in a large group or with slow heartbeats.
+bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos since) {
+    // A further Hello would invalidate the nonce of one that is under way.
+    const HelloTarget* const last = peers.find_greeting(peer.intro.endpoint);
+    if (last != nullptr && last->sent_at <= peer.answered_at) {
+        peers.greet_now(peer.intro.endpoint, context.now());
+    }
+    const Nanos heartbeat = context.timing().heartbeat;
+    return peer.answered_at >= std::max(since + heartbeat / 2, context.now() - 4 * heartbeat);
 }
 }  // namespace
 
@@ -249,8 +259,10 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
     Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
-    if (follows_start(context_, peers_, founders, seen_.founders_since))
+    if (follows_start(context_.timing(), founders, seen_.founders_since) &&
+        poll_contacts(context_, peers_, *peers_.find(founders.newest), seen_.founders_since)) {
         grace = context_.timing().election_max;
+    }
     if (founders.are_all) grace = {};
     if (seen_.has_quorum) grace = std::max(2 * election, refound_after / 2);
     return has_had_founders_for(grace) ? why : std::nullopt;
