@@ -19,10 +19,15 @@ public:
     }
     /// Removes the replies that an earlier value() covered.
     void drop_prefix(std::uint64_t earlier) { value_ -= earlier; }
+    /// Returns how many replies `other`, another replica's value(), lacks. The result wraps around
+    /// if that replica is ahead.
+    std::size_t lead_over(std::uint64_t other) const {
+        return static_cast<std::size_t>((value_ - other) & count_mask);
+    }
     /// Returns true if `other`, another replica's value(), is known to cover different replies.
     /// Returns false if that replica is ahead, or is over 64 replies behind.
     bool contradicts(std::uint64_t other) const {
-        const auto behind = static_cast<std::size_t>((value_ - other) & count_mask);
+        const std::size_t behind = lead_over(other);
         if (behind > recent_.size()) return false;
         for (std::size_t i = 1; i <= behind; ++i) other += recent_[(added_ - i) % recent_.size()];
         return other != value_;

@@ -126,6 +126,11 @@ protected:
         for (const std::size_t i : {1, 2}) plant[i].table.unknown_keys = {"pumps"};
         ASSERT_EQ(plant.submit(0, "pumps 11").data.view(), "11");
     }
+    void kill_submitter() {
+        plant.cluster.crash(plant.host(0));
+        plant.remove_replica(0);
+    }
+    std::uint64_t command_bytes() { return plant.group(1).metrics().machines.at(0).command_bytes; }
     void expect_recovery_by_an_update() {
         pass_checkpoints();
         EXPECT_TRUE(plant[1].has_error(ErrorCode::diverged, "replies differ"));
@@ -172,9 +177,79 @@ TEST_P(DepartingSubmitter, KeepsACommandThatTheOthersIgnore) {
 TEST_P(DepartingSubmitter, KeepsACommandThatTheOthersIgnoreThroughACrash) {
     submit_unknown_command();
     plant.cluster.run_for(200ms);
+    kill_submitter();
+    expect_recovery_by_an_update();
+}
+
+TEST_P(DepartingSubmitter, RecoversAnUnclaimedCommandAfterItsRestart) {
+    submit_unknown_command();
+    kill_submitter();
+    pass_checkpoints();
+    plant.start(0);
+    pass_checkpoints();
+    plant.add_replica(0);
+    plant.cluster.run_for(11min);
+    EXPECT_EQ(plant[0].table.sum("pumps"), 11);
+    EXPECT_TRUE(plant[1].has_error(ErrorCode::diverged, "keeps all commands"));
+    replace_all();
+    expect_pumps(11);
+}
+
+TEST_P(DepartingSubmitter, KeepsAnUnclaimedCommandWhileItIsUnreachable) {
+    submit_unknown_command();
+    plant.cluster.isolate(plant.host(0));
+    pass_checkpoints();
+    plant.cluster.heal();
+    replace_all();
+    expect_pumps(11);
+}
+
+TEST_P(DepartingSubmitter, KeepsACommandThatTheOnlyOtherReplicaIgnores) {
+    submit_unknown_command();
+    plant.remove_replica(2);
+    plant.stop(0);
+    pass_checkpoints();
+    plant.start(0);
+    replace_all();
+    expect_pumps(11);
+}
+
+TEST_P(DepartingSubmitter, DefersCompactionUntilItsRestartAfterAnOrdinaryCrash) {
+    ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
+    kill_submitter();
+    pass_checkpoints();
+    EXPECT_GT(command_bytes(), 0u);
+    EXPECT_TRUE(plant[1].replicated.is_current());
+    plant.start(0);
+    plant.add_replica(0);
+    expect_pumps(1);
+    EXPECT_TRUE(plant[1].errors.empty());
+}
+
+TEST_P(DepartingSubmitter, DefersCompactionForTenMinutesIfItNeverReturns) {
+    ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
+    kill_submitter();
+    plant.cluster.run_for(10min);
+    EXPECT_GT(command_bytes(), 0u);
+    expect_pumps(1);
+}
+
+TEST_F(ReplicatedRepair, DeferredCompactionRejectsNoCommandAndAddsNoSnapshots) {
+    start();
+    ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
     plant.cluster.crash(plant.host(0));
     plant.remove_replica(0);
-    expect_recovery_by_an_update();
+    pass_checkpoints();
+    std::string large = "pumps 1";
+    large.resize(1 << 20, ' ');
+    ASSERT_TRUE(plant.submit(1, large).ok());
+    int snapshots = 0;
+    plant[1].table.before_snapshot = [&] { ++snapshots; };
+    pass_checkpoints();
+    EXPECT_LE(snapshots, 5);
+    EXPECT_GT(plant.group(1).metrics().machines.at(0).command_bytes, large.size());
+    for (int i = 0; i < 70; ++i) ASSERT_TRUE(plant.submit(1, large).ok()) << i;
+    expect_pumps(72);
 }
 
 TEST_F(ReplicatedRepair, ReplicasThatIgnoreACommandDoNotOutvoteABusySubmitter) {

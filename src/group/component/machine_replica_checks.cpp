@@ -213,12 +213,26 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
                          chosen->failures == 0 && chosen->version == status_.version &&
                          chosen->checksum != own.report.checksum;
     if (chosen && dispute_ && !own.dispute && !differs) report_others(*chosen, checkpoint);
-    if (failed_.empty() && !differs && !is_disputed_) return;
+    const MemberId dissenter = find_dissenter(own, checkpoint);
+    const bool is_contested = dissenter && !find_unconfirmed_submitters(own, stored).empty();
+    // In a tie, the transient fault may be in the chosen replica, so that one replays too.
+    const bool is_alone =
+        is_contested && std::ranges::count(checkpoint.reports, own.report.checksum,
+                                           &consensus::SnapshotReport::checksum) < 2;
+    if (is_contested && !problem_) {
+        report(ErrorCode::diverged,
+               "this replica's state and replies differ from those of " +
+                   backend_.name_of(dissenter) +
+                   ", and a submitter is absent, so the group keeps all commands: "
+                   "run the same program on all members",
+               differs || is_alone);
+    }
+    if (failed_.empty() && !differs && !is_alone && !is_disputed_) return;
     const bool is_new = !failed_.empty() && failed_.back().index > replayed_through_;
     if (!is_new && backend_.monotonic() < replay_at_) return;
     replay_pause_ = std::clamp(2 * replay_pause_, min_replay_pause, max_replay_pause);
     replay_at_ = backend_.monotonic() + replay_pause_;
-    if (differs && !is_disputed_)
+    if (differs && !is_disputed_ && !is_contested)
         report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
     if (!failed_.empty()) {
         replayed_through_ = failed_.back().index;

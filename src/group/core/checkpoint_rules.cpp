@@ -17,6 +17,22 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
            digest->second.value() != other.own_replies;
 }
 
+/// Returns the number of waived commands of `submitter` before the checkpoint.
+std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitter) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    std::size_t count = 0;
+    for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
+        const auto record = consensus::CommandRecord::read(machine.commands.from(at).data());
+        if (control.waived.empty() || record.index > control.waived.back()) break;
+        if (at < control.checkpoint.offset && record.sender == submitter &&
+            std::ranges::binary_search(control.waived, record.index)) {
+            ++count;
+        }
+        at += record.size();
+    }
+    return count;
+}
+
 }  // namespace
 
 bool is_urgent(const consensus::UserMachine& machine) {
@@ -63,6 +79,40 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
         if (report == nullptr || !report->has_snapshot ||
             report->own_replies == digest->second.value()) {
             return claim.submitter;
+        }
+    }
+    return {};
+}
+
+std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
+                                                  const consensus::UserMachine& machine) {
+    // A version protects the commands by itself. After an exception, the replicas need a snapshot
+    // to become current.
+    if (own.report.version != 0 || own.report.all_replies == 0) return {};
+    const consensus::UserMachine::Control& control = *machine.control;
+    std::vector<MemberId> submitters;
+    for (const auto& [submitter, digest] : own.reply_digests) {
+        if (digest.value() == 0 || control.checkpoint.has_report_of(submitter)) continue;
+        const auto claim =
+            std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
+        const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
+        // find_unmet_claim() needs a second replica to evaluate a contradiction.
+        const bool is_undecided =
+            control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
+        const std::size_t unclaimed = digest.lead_over(claimed);
+        if (is_undecided || (unclaimed > 0 && unclaimed > count_waived(machine, submitter))) {
+            submitters.push_back(submitter);
+        }
+    }
+    return submitters;
+}
+
+MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoint& checkpoint) {
+    if (own.report.all_replies == 0) return {};
+    for (const consensus::SnapshotReport& other : checkpoint.reports) {
+        if (other.has_snapshot && other.version == own.report.version && other.all_replies != 0 &&
+            other.all_replies != own.report.all_replies && other.checksum != own.report.checksum) {
+            return other.replica;
         }
     }
     return {};

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "io/machine_exchange.h"
 
@@ -27,6 +28,15 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
 /// does not, or no member if there is none. The checkpoint must have been decided.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
+
+/// Returns the submitters, sorted, that may have acknowledged other replies than those of `own`
+/// although neither a report nor a claim shows it. The checkpoint must have been decided.
+std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
+                                                  const consensus::UserMachine& machine);
+
+/// Returns a replica of the same version whose state and replies both differ from `own` without an
+/// exception, or no member if there is none.
+MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoint& checkpoint);
 
 /// Returns whether `own`, which the checkpoint has chosen, may replace the stored data.
 bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine);

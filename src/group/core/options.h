@@ -45,6 +45,8 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
+    /// How long a state machine's commands are kept for a vanished submitter (log/command_hold.h).
+    base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 
 /// Returns compaction limits derived from kept_entries and kept_bytes. The log may grow to about

@@ -141,7 +141,9 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
     if (std::exchange(progress.stage, stage) != stage || progress.stage_since == base::never) {
         progress.stage_since = progress.proposed_at = context_.now();
     }
-    const auto step = next_step(replica, *machine, context_.now() - progress.stage_since);
+    progress.hold.update(context_, group_, peers_, replica.snapshot, *machine);
+    auto step = next_step(replica, *machine, context_.now() - progress.stage_since);
+    if (step == Step::upload && progress.hold.is_active()) step = Step::abandon;
     if (step == Step::upload) return upload(replica, *machine, progress);
     if (!step || !should_propose(*step, checkpoint.id, progress)) return;
     consensus::ControlMachine command{context_.self, replica.name, *step, checkpoint.id};
@@ -231,8 +233,16 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
-    // If snapshots keep failing, spend at most a tenth of the component's time on them.
     const Checkpoint& checkpoint = machine.control->checkpoint;
+    // During a hold, only new commands count towards the next checkpoint. At the hold's size limit,
+    // that checkpoint begins without a pause, so that no command is rejected.
+    std::uint64_t new_bytes = machine.commands.size();
+    if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
+        checkpoint.offset - machine.commands.begin() <= CommandHold::max_bytes) {
+        if (machine.commands.size() > CommandHold::max_bytes) return true;
+        new_bytes = machine.commands.end() - checkpoint.offset;
+    }
+    // If snapshots keep failing, spend at most a tenth of the component's time on them.
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
         checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
@@ -251,9 +261,7 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     };
     if (std::ranges::any_of(control.notes, is_too_old)) return true;
     const std::size_t snapshot_bytes = machine.control->snapshot.size();
-    if (machine.commands.size() >= std::max(replica.snapshot_after_bytes, snapshot_bytes / 2)) {
-        return true;
-    }
+    if (new_bytes >= std::max(replica.snapshot_after_bytes, snapshot_bytes / 2)) return true;
     const auto mebibytes = static_cast<std::int64_t>(snapshot_bytes >> 20);
     return machine.commands.size() > 0 && replica.snapshot_interval > Nanos::zero() &&
            waited >= replica.snapshot_interval * (1 + mebibytes);

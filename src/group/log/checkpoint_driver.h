@@ -18,6 +18,7 @@
 #include "group/core/context.h"
 #include "group/core/group_state.h"
 #include "group/core/peers.h"
+#include "group/log/command_hold.h"
 #include "io/machine_exchange.h"
 
 namespace quorate::group {
@@ -75,6 +76,7 @@ private:
         std::shared_ptr<io::ReplicaSignals> remover;
         RequestId removal = 0;
         Nanos removal_until = base::long_ago;
+        CommandHold hold;
     };
 
     /// Returns false if the replica's machine is missing because of a removal, or is being removed.

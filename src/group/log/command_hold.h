@@ -1,0 +1,39 @@
+// Defers a state machine's compaction while a vanished submitter may have acknowledged replies that
+// the remaining replicas do not reproduce (docs/internals/replicas.md, Unconfirmed commands).
+//
+// A hold only keeps this member from uploading its snapshot, so it needs no replicated state.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/core/peers.h"
+#include "io/machine_exchange.h"
+
+namespace quorate::group {
+
+class CommandHold {
+public:
+    /// The size of the stored commands beyond which a hold ends.
+    static constexpr std::uint64_t max_bytes = consensus::UserMachines::min_command_limit / 2;
+
+    /// Evaluates each checkpoint once, when it has chosen a snapshot. Call it in every iteration,
+    /// with this replica's latest snapshot.
+    void update(const Context& context, const GroupState& group, const Peers& peers,
+                const io::LocalSnapshot& own, const consensus::UserMachine& machine);
+    /// Returns whether the last evaluated checkpoint must keep the stored commands.
+    bool is_active() const { return is_active_; }
+
+private:
+    std::uint64_t snapshot_ = 0;
+    std::uint64_t checkpoint_ = 0;
+    std::size_t max_replicas_ = 0;      ///< attached at one time since `snapshot_` was stored
+    std::vector<MemberId> submitters_;  ///< of the unconfirmed commands; sorted
+    Nanos until_ = base::long_ago;
+    bool is_active_ = false;
+};
+
+}  // namespace quorate::group
