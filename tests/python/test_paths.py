@@ -39,7 +39,8 @@ def test_inspector_and_alerted_metrics_show_each_path(plant: Plant) -> None:
     rules = (pathlib.Path(__file__).parents[2] / "packaging/alerts.yml").read_text()
     selectors = re.findall(r"(quorate_path_\w+)(?:\{(.*?)\})?", rules)
     text = quorate.prometheus_text("feeder.A", metrics)
-    assert selectors and all(re.search(f'{name}.*endpoint="{endpoints[1]}".*{label}', text) for name, label in selectors)
+    assert selectors
+    assert all(re.search(f'{name}.*endpoint="{endpoints[1]}".*{label}', text) for name, label in selectors)
 
 
 def test_doctor_and_status_report_a_taken_udp_port(plant: Plant) -> None:
