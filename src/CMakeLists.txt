@@ -60,7 +60,7 @@ if(ZOOKEEPER_C_LIBRARY AND ZOOKEEPER_C_HEADERS)
 endif()
 
 # The test kit and the simulator that it runs on. Production programs do not link it.
-quorate_module(testing quorate_group)
+quorate_module(testing quorate_group quorate_channel)
 
 # The modules that make up the main library, each listed before the modules that depend on it.
 set(quorate_modules schemas base raft registry consensus codec storage wire channel net group zookeeper serving recipes)

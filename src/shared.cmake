@@ -27,7 +27,7 @@ function(quorate_shared_libraries library observe testing)
   # The test kit and the ensemble library also link hidden copies of the internal modules.
   add_library(${testing} SHARED)
   target_sources(${testing} PRIVATE $<TARGET_OBJECTS:quorate_testing>)
-  target_link_libraries(${testing} PUBLIC ${library} PRIVATE quorate_group Threads::Threads)
+  target_link_libraries(${testing} PUBLIC ${library} PRIVATE quorate_group quorate_channel Threads::Threads)
   target_link_options(${testing} PRIVATE -Wl,--exclude-libs,ALL)
   set_target_properties(${testing} PROPERTIES OUTPUT_NAME quorate_testing EXPORT_NAME testing)
   if(ensemble)

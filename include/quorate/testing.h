@@ -49,10 +49,13 @@ public:
 
 /// The behaviour of all links between hosts.
 struct NetworkConditions {
-    /// Each frame takes a random one-way delay in this range. At most 1 h.
+    /// Each frame or packet takes a random one-way delay in this range. At most 1 h.
     Duration min_delay = std::chrono::microseconds(100);
     Duration max_delay = std::chrono::microseconds(500);
-    std::uint32_t lose_one_in = 0;  ///< drops one of this many frames on average; 0 drops none
+    /// Drops one of this many frames on average, or packets if ClusterOptions::networks is set. 0 drops none.
+    std::uint32_t lose_one_in = 0;
+    /// If false, members use only TCP, as if a firewall blocked UDP. That requires ClusterOptions::networks.
+    bool datagrams = true;
 };
 
 struct ClusterOptions {
@@ -63,6 +66,10 @@ struct ClusterOptions {
     /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
     /// instead of hanging it. At most one year.
     Duration time_limit = std::chrono::hours(1);
+    /// Connects each host to this many networks (at most 4), which are simulated packet by packet, with
+    /// TCP's stalls and the repair by datagrams. Set it to predict the effect of loss and outages.
+    /// With 0, one network carries whole frames, and never repeats a dropped one. That runs faster.
+    std::size_t networks = 0;
 };
 
 /// The faults that Cluster::run_with_faults() chooses from.
@@ -177,7 +184,10 @@ public:
     void partition(const Hosts& one_side, const Hosts& other_side);
     /// Blocks the traffic from `senders` to `receivers`.
     void partition_one_way(const Hosts& senders, const Hosts& receivers);
-    /// Ends all partitions. As with TCP, frames that were blocked on an open connection then arrive.
+    /// Drops all packets on one of the ClusterOptions::networks, which are numbered from 0.
+    void cut_network(std::size_t network);
+    /// Ends all partitions, and restores all networks. As with TCP, frames that were blocked on an open
+    /// connection then arrive.
     void heal();
     void set_network(const NetworkConditions& conditions);
 

@@ -107,7 +107,8 @@ Duration seconds(py::handle from, const char* what) {
 testing::NetworkConditions network_of(py::handle from) {
     return {.min_delay = seconds(from.attr("min_delay"), "min_delay"),
             .max_delay = seconds(from.attr("max_delay"), "max_delay"),
-            .lose_one_in = read_as<std::uint32_t>(from.attr("lose_one_in"), "lose_one_in")};
+            .lose_one_in = read_as<std::uint32_t>(from.attr("lose_one_in"), "lose_one_in"),
+            .datagrams = read_as<bool>(from.attr("datagrams"), "datagrams")};
 }
 
 testing::FaultOptions faults_of(py::handle from) {
@@ -124,12 +125,14 @@ testing::FaultOptions faults_of(py::handle from) {
             .at_once = read_as<std::size_t>(from.attr("at_once"), "at_once")};
 }
 
-void create(py::handle self, py::handle seed, py::handle network, py::handle time_limit) {
+void create(py::handle self, py::handle seed, py::handle network, py::handle time_limit,
+            py::handle networks) {
     const Turn turn(Turn::needed, {});
     const auto made = std::make_shared<Simulated>(
         testing::ClusterOptions{.seed = read_as<std::optional<std::uint64_t>>(seed, "seed"),
                                 .network = network_of(network),
-                                .time_limit = seconds(time_limit, "time_limit")});
+                                .time_limit = seconds(time_limit, "time_limit"),
+                                .networks = read_as<std::size_t>(networks, "networks")});
     // The kit checks invariants after every step of every wait, so Ctrl-C always takes effect.
     made->kit.add_invariant("no signal", [] {
         in_python(check_signals);
@@ -244,6 +247,10 @@ void on_sides(py::handle self, py::handle first, py::handle second) {
     (cluster->kit.*Function)(cluster->all_at(first), cluster->all_at(second));
 }
 
+void cut_network(py::handle self, py::handle network) {
+    of(self)->kit.cut_network(read_as<std::size_t>(network, "network"));
+}
+
 void heal(py::handle self) {
     of(self)->kit.heal();
 }
@@ -336,6 +343,7 @@ void add_testing(py::module_& module) {
     define<on_host<&Cluster::isolate>>(kit, "isolate");
     define<on_sides<&Cluster::partition>>(kit, "partition");
     define<on_sides<&Cluster::partition_one_way>>(kit, "partition_one_way");
+    define<cluster::cut_network>(kit, "cut_network");
     define<cluster::heal>(kit, "heal");
     define<cluster::set_network>(kit, "set_network");
     define<on_host<&Cluster::pause>>(kit, "pause");

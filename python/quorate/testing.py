@@ -62,7 +62,8 @@ class NetworkConditions:
 
     min_delay: float = 0.0001
     max_delay: float = 0.0005
-    lose_one_in: int = 0  # drops one of this many frames on average; 0 drops none
+    lose_one_in: int = 0  # drops one of this many frames on average, or packets if `networks` is set; 0 drops none
+    datagrams: bool = True  # False blocks UDP, and requires the cluster's option `networks`
 
 
 @dataclass(slots=True)
@@ -273,14 +274,16 @@ class Cluster:
     """
 
     def __init__(self, seed: int | None = None, *, network: NetworkConditions | None = None,
-                 time_limit: float = 3600.0) -> None:
+                 time_limit: float = 3600.0, networks: int = 0) -> None:
         """Creates a cluster without hosts. Any wait beyond `time_limit` of virtual time raises Failure.
 
         Without `seed`, the seed is random and is printed to standard error. QUORATE_TEST_SEED overrides it.
+        `networks` connects each host to that many networks (at most 4), which are simulated packet by packet.
+        With 0, one network carries whole frames, and never repeats a dropped one.
         """
         if not isinstance(network, NetworkConditions | None):
             raise TypeError(f"network must be NetworkConditions, not {type(network).__name__}")
-        _kit.create(self, seed, network or NetworkConditions(), time_limit)
+        _kit.create(self, seed, network or NetworkConditions(), time_limit, networks)
         _exit.arm()
         self._pid = os.getpid()
         self._processes: dict[int, _Process] = {}
@@ -437,8 +440,12 @@ class Cluster:
         """Blocks the traffic from `senders` to `receivers`."""
         self._call(_kit.partition_one_way, self._numbers(senders), self._numbers(receivers))
 
+    def cut_network(self, network: int) -> None:
+        """Drops all packets on one of the cluster's `networks`, which are numbered from 0."""
+        self._call(_kit.cut_network, network)
+
     def heal(self) -> None:
-        """Ends all partitions. As with TCP, frames that were blocked on an open connection then arrive."""
+        """Ends all partitions and restores all networks. Frames that were blocked on an open connection then arrive."""
         self._call(_kit.heal)
 
     def set_network(self, conditions: NetworkConditions | None = None, **fields: Any) -> None:

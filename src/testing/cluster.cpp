@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/hidden.h"
+#include "channel/packet.h"
 #include "quorate/testing.h"
 #include "testing/faults.h"
 #include "testing/leaders.h"
@@ -58,6 +59,11 @@ public:
         : simulation_(choose_seed(options), options.time_limit,
                       environment("QUORATE_TEST_TRACE") == "1") {
         check_time("time_limit", options.time_limit, Duration(1));
+        if (options.networks > channel::max_paths) {
+            simulation_.fail("invalid number of networks " + std::to_string(options.networks) +
+                             ": expected at most " + std::to_string(channel::max_paths));
+        }
+        simulation_.network().use_packets(options.networks);
         kit::set_network(simulation_, options.network);
         // An abort prints no report, and a random seed would then be lost.
         if (!options.seed || environment("QUORATE_TEST_TRACE") == "1") {
@@ -272,6 +278,17 @@ void Cluster::partition(const Hosts& one_side, const Hosts& other_side) {
 
 void Cluster::partition_one_way(const Hosts& senders, const Hosts& receivers) {
     impl_->partition(senders, receivers, false);
+}
+
+void Cluster::cut_network(std::size_t network) {
+    kit::Simulation& simulation = impl_->simulation();
+    if (network >= simulation.network().lans()) {
+        simulation.fail("cannot cut network " + std::to_string(network) +
+                        ": expected a number below the cluster's option networks, which is " +
+                        std::to_string(simulation.network().lans()));
+    }
+    simulation.timeline().add({}, "cut network " + std::to_string(network));
+    simulation.network().cut_lan(network);
 }
 
 void Cluster::heal() {

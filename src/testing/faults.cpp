@@ -137,10 +137,11 @@ private:
         if (std::exchange(degraded_, true)) return {};
         const sim::Weather& weather = simulation_.network().weather;
         const testing::NetworkConditions before{weather.delay_min, weather.delay_max,
-                                                static_cast<std::uint32_t>(weather.loss_one_in)};
+                                                static_cast<std::uint32_t>(weather.loss_one_in),
+                                                weather.passes_datagrams};
         const auto loss = static_cast<std::uint32_t>(random_.one_in(2) ? 3 + random_.below(30) : 0);
-        set_network(simulation_,
-                    {before.min_delay, before.max_delay + random_.between(0ms, 100ms), loss});
+        set_network(simulation_, {before.min_delay, before.max_delay + random_.between(0ms, 100ms),
+                                  loss, before.datagrams});
         return {[this, before] {
             degraded_ = false;
             set_network(simulation_, before);
@@ -238,7 +239,15 @@ void set_network(Simulation& simulation, const testing::NetworkConditions& condi
         simulation.fail("invalid network delay of " + delay +
                         ": expected 0 <= min_delay <= max_delay <= 1 h");
     }
+    const bool has_packets = simulation.network().lans() > 0;
+    if (!conditions.datagrams && !has_packets) {
+        simulation.fail(
+            "cannot block datagrams in a cluster that simulates no packets: set its option "
+            "networks to 1");
+    }
     sim::Weather& weather = simulation.network().weather;
+    if (std::exchange(weather.passes_datagrams, conditions.datagrams) != conditions.datagrams)
+        simulation.timeline().add({}, conditions.datagrams ? "unblocked UDP" : "blocked UDP");
     const bool changes = weather.delay_min != conditions.min_delay ||
                          weather.delay_max != conditions.max_delay ||
                          weather.loss_one_in != conditions.lose_one_in;
@@ -246,10 +255,10 @@ void set_network(Simulation& simulation, const testing::NetworkConditions& condi
     weather.delay_min = conditions.min_delay;
     weather.delay_max = conditions.max_delay;
     weather.loss_one_in = weather.beacon_loss_one_in = conditions.lose_one_in;
-    const std::string loss =
-        conditions.lose_one_in == 0
-            ? "no loss"
-            : "1 of " + std::to_string(conditions.lose_one_in) + " frames lost";
+    const std::string loss = conditions.lose_one_in == 0
+                                 ? "no loss"
+                                 : "1 of " + std::to_string(conditions.lose_one_in) +
+                                       (has_packets ? " packets lost" : " frames lost");
     simulation.timeline().add({}, "network delay " + delay + ", " + loss);
 }
 

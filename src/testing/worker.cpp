@@ -8,6 +8,7 @@
 
 #include "codec/snapshot_image.h"
 #include "storage/recovery.h"
+#include "testing/sim/packet_transport.h"
 #include "testing/simulation.h"
 
 namespace quorate::kit {
@@ -71,7 +72,9 @@ Worker::Worker(Process& process, const group::LoopOptions& options,
       component_(component),
       life_(simulation_.add_worker(*this)),
       mailbox_(*this, component),
-      transport_(simulation_.network(), life_, simulation_.endpoint_of(process.host(), group_)),
+      transport_(sim::make_transport(simulation_.network(), life_,
+                                     simulation_.endpoint_of(process.host(), group_),
+                                     [this] { return process_.is_paused(); })),
       alarm_(simulation_.scheduler(), clock_, alarm_hooks()) {}
 
 Worker::~Worker() {
@@ -85,12 +88,13 @@ Result<> Worker::start(group::LoopOptions options) {
         if (!opened) return opened.error();
         stored = std::move(*opened);
     }
-    options.member.listen = options.member.advertise = transport_.endpoint();
+    options.member.listen = options.member.advertise = transport_->endpoint();
+    options.member.also_advertise = simulation_.network().further_endpoints(transport_->endpoint());
     options.member.seeds.clear();
     options.member.security = {};
-    simulation_.network().listen(life_, process_.host().node, transport_.endpoint(),
+    simulation_.network().listen(life_, process_.host().node, transport_->endpoint(),
                                  options_.link_messages, simulation_.number_of(group_));
-    loop_ = std::make_unique<group::GroupLoop>(std::move(options), clock_, transport_, mailbox_,
+    loop_ = std::make_unique<group::GroupLoop>(std::move(options), clock_, *transport_, mailbox_,
                                                alarm_, disk_.get(), std::move(stored));
     mailbox_.publish(loop_->status());
     wake();
@@ -204,6 +208,7 @@ void Worker::turn() {
     next_turn_ = base::never;
     if (process_.is_paused()) return;
     const auto in_protocol = simulation_.enter_protocol();
+    transport_->begin_turn(loop_->timing());
     mailbox_.woke_up();
     mailbox_.take(inputs_, loop_->has_backlog() ? 0 : io::max_inputs_per_turn);
     for (const io::TransportEvent& event : inputs_.arrived) simulation_.network().taken(event);
@@ -214,6 +219,7 @@ void Worker::turn() {
     if (loop_->finished()) {
         const std::uint64_t lost = loop_->untold_losses();
         if (disk_) disk_->flush();
+        transport_->finish();
         stop(false);
         mailbox_.finish(lost);
         return;

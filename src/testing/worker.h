@@ -71,7 +71,7 @@ private:
     const group::ComponentSide component_;
     const sim::Life life_;
     Mailbox mailbox_;
-    sim::SimTransport transport_;
+    const std::unique_ptr<sim::SimTransport> transport_;
     sim::SimAlarm alarm_;
     std::unique_ptr<sim::SimDisk> disk_;      ///< null for a volatile member
     std::unique_ptr<group::GroupLoop> loop_;  ///< null before start() and after stop()

@@ -154,6 +154,20 @@ def test_clocks_tasks_and_the_network_use_virtual_time(cluster):
     assert cluster.now() - start == pytest.approx(1.02, abs=0.002)
 
 
+def test_lease_survives_the_cut_of_one_network_but_not_of_both() -> None:
+    with quorate.testing.Cluster(seed=1, networks=2) as cluster:
+        for name in "abc":
+            cluster.add(component=name, program=lambda host: host.join_group("feeder", "A"))
+        cluster.run_until_leader()
+        cluster.run_for(1)
+        cluster.cut_network(0)
+        assert not cluster.run_until(lambda: cluster.leader() is None, 1)
+        cluster.cut_network(1)
+        assert cluster.run_until(lambda: cluster.leader() is None, 1)
+        cluster.set_network(datagrams=False)
+        assert "blocked UDP" in cluster.timeline()
+
+
 @pytest.mark.parametrize("disk, is_kept", [("kept", True), ("erased", False)])
 def test_restart_keeps_or_erases_the_disk(disk, is_kept):
     def program(host):

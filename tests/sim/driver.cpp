@@ -42,6 +42,14 @@ struct Durables {
     static const Tally& tally(const Verdict& verdict) { return verdict.counters; }
 };
 
+/// Groups on networks that carry packets.
+struct Packets {
+    using Tally = Counters;
+    static constexpr const char* name = "packets";
+    static Verdict run(std::uint64_t seed) { return run_packet_seed(seed, {}); }
+    static const Tally& tally(const Verdict& verdict) { return verdict.counters; }
+};
+
 /// Raft cores with disks.
 struct Cores {
     using Tally = core::Totals;
@@ -138,6 +146,10 @@ Counters run_default(const Range& range) {
 
 Counters run_durable(const Range& range) {
     return run_range<Durables>(range);
+}
+
+Counters run_packets(const Range& range) {
+    return run_range<Packets>(range);
 }
 
 core::Totals run_core(const Range& range) {

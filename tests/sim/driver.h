@@ -20,6 +20,7 @@ struct Range {
 Counters run_groups(const Range& range);
 Counters run_default(const Range& range);
 Counters run_durable(const Range& range);
+Counters run_packets(const Range& range);
 core::Totals run_core(const Range& range);
 
 }  // namespace quorate::sim

@@ -82,6 +82,11 @@ TEST(Seeds, TheFirstSeedsWithUserMachinesPass) {
     }
 }
 
+TEST(Seeds, TheFirstSeedsOnPacketNetworksPass) {
+    const Counters total = play_first(runs(6), run_packet_seed);
+    EXPECT_GT(total.crashes + total.cuts, 0u);
+}
+
 void play_file(const char* path, Verdict (*run)(std::uint64_t, const RunOptions&)) {
     std::ifstream file(path);
     ASSERT_TRUE(file) << path;

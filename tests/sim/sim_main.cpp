@@ -4,7 +4,8 @@
 //   quorate_sim [--world WORLD] --seed S [--trace]
 //       one seed; with its story
 // Worlds: groups are GroupLoops on a simulated network, default those of default groups, durable
-// those that keep all on simulated disks, core are Raft cores with such disks; all by default.
+// those that keep all on simulated disks, packets any of those over TCP and datagrams,
+// core are Raft cores with such disks; all by default.
 // --require-coverage: a branch of the core's world that was never reached is a failure.
 // --only-machines: skip the seeds of the range that run no user state machines.
 // Exit status: 0 every rule held, 1 a seed failed, 64 bad usage.
@@ -30,6 +31,7 @@ struct Arguments {
     bool groups = true;
     bool defaults = true;
     bool durable = true;
+    bool packets = true;
     bool core = true;
     bool require_coverage = false;
 };
@@ -37,7 +39,7 @@ struct Arguments {
 [[noreturn]] void usage(const std::string& problem) {
     std::fprintf(stderr,
                  "quorate_sim: %s\n"
-                 "usage: quorate_sim [--world groups|default|durable|core|all] [--seeds N] "
+                 "usage: quorate_sim [--world groups|default|durable|packets|core|all] [--seeds N] "
                  "[--first S] [--jobs J]\n"
                  "                   [--require-coverage] [--only-machines] | --seed S [--trace] "
                  "[--plain-messages]\n",
@@ -59,9 +61,11 @@ void choose_world(Arguments& arguments, const char* text) {
     arguments.groups = all || world == "groups";
     arguments.defaults = all || world == "default";
     arguments.durable = all || world == "durable";
+    arguments.packets = all || world == "packets";
     arguments.core = all || world == "core";
-    if (!arguments.groups && !arguments.defaults && !arguments.durable && !arguments.core) {
-        usage("--world is groups, default, durable, core or all");
+    if (!arguments.groups && !arguments.defaults && !arguments.durable && !arguments.packets &&
+        !arguments.core) {
+        usage("--world is groups, default, durable, packets, core or all");
     }
 }
 
@@ -158,6 +162,9 @@ int main(int argc, char** argv) {
     if (arguments.durable) {
         passed = run_groups(arguments, "durable groups", sim::run_durable, sim::run_durable_seed) &&
                  passed;
+    }
+    if (arguments.packets) {
+        passed = run_groups(arguments, "packets", sim::run_packets, sim::run_packet_seed) && passed;
     }
     if (arguments.core) passed = run_core(arguments) && passed;
     return passed ? 0 : 1;

@@ -42,6 +42,7 @@ void Network::vanish(Life life, bool silently) {
     gone.alive = false;
     gone.links.clear();
     if (listener(gone.endpoint) == life) listeners_.erase(gone.endpoint);
+    if (lans_ > 0) return close_sockets(life, silently);
     for (io::ConnectionId id = 1; id < connections_.size(); ++id) {
         Connection& connection = connections_[id];
         if (connection.from == life && connection.open) {
@@ -111,6 +112,10 @@ void Network::answer_probe(Life from, const std::string& endpoint, Nanos asked_a
                          !refusing_[here] && !random_.one_in(weather.loss_one_in);
     if (!reached) return reply_to_probe(from, endpoint, Answer::unknown, timeout);
     const bool accepted = listener(endpoint) != 0 && !refusing_[home->second];
+    // A refusal counts only if it comes from every network.
+    if (!accepted && !cut_lans_.empty()) {
+        return reply_to_probe(from, endpoint, Answer::unknown, timeout);
+    }
     const Answer answer = accepted ? Answer::connected : Answer::refused;
     reply_to_probe(from, endpoint, answer, std::min(timeout, scheduler_.now() + delay()));
 }
@@ -174,6 +179,7 @@ void Network::refuse(Node node, bool refuses) {
 }
 
 void Network::mend_all() {
+    cut_lans_.clear();
     for (Node from = 0; from < cuts_.size(); ++from) {
         for (Node to = 0; to < cuts_.size(); ++to) {
             while (is_cut(from, to)) mend(from, to);
@@ -182,6 +188,7 @@ void Network::mend_all() {
 }
 
 bool Network::break_a_connection() {
+    if (lans_ > 0) return break_a_tcp_connection();
     std::vector<io::ConnectionId> open;
     for (io::ConnectionId id = 1; id < connections_.size(); ++id) {
         if (connections_[id].open && processes_[connections_[id].to].alive) open.push_back(id);

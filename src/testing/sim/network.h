@@ -6,14 +6,19 @@
 // after it, and reach a new process at an old endpoint. A closed connection is told to the
 // receiving side, except over a cut. A probe finds a listening process even when that is stopped.
 //
+// After use_packets(), the weather and the cuts act on packets instead of frames, and the links are
+// those of PacketTransport. Machines then keep their addresses, and `per_byte` has no effect.
+//
 // Endpoints are spelt tcp://10.0.0.HOST:PORT. Single-threaded.
 #pragma once
 
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <unordered_map>
 #include <vector>
 
@@ -22,6 +27,8 @@
 #include "testing/sim/scheduler.h"
 
 namespace quorate::sim {
+
+class PacketTransport;
 
 /// How the network behaves; faults change it for a while.
 struct Weather {
@@ -36,6 +43,7 @@ struct Weather {
     std::uint64_t stale_one_in = 4;  ///< frames for a dead process that reach its successor instead
     Nanos reconnect = std::chrono::milliseconds(10);
     std::uint64_t beacon_loss_one_in = 0;
+    bool passes_datagrams = true;  ///< false blocks UDP between members, but not the beacon
 };
 
 class Network {
@@ -71,6 +79,32 @@ public:
     void probe(Life from, const std::string& endpoint);
     void announce(Life from, Payload datagram);
 
+    // ---- packets ----
+    /// Connects all machines to `lans` separate networks. Call it before any process starts.
+    void use_packets(std::size_t lans) { lans_ = lans; }
+    /// Returns 0 if the network carries frames.
+    std::size_t lans() const { return lans_; }
+    /// Returns the endpoints on the networks 10.1, 10.2 and so on.
+    std::vector<std::string> further_endpoints(const std::string& endpoint) const;
+    /// Calls `arrive` unless the packet is lost. Only delay spikes and duplicates reorder packets.
+    void carry(Node from, Node to, std::size_t lan, Scheduler::Action arrive);
+    void attach(Life life, PacketTransport* transport);
+    /// Returns null if the process has ended.
+    PacketTransport* transport(Life life) const { return processes_[life].transport; }
+    /// Returns false if the host of `life` resets connections to it.
+    bool accepts(Life life) const { return processes_[life].alive && !refusing_[node_of(life)]; }
+    Life listener(const std::string& endpoint) const;
+    std::optional<Node> home(const std::string& endpoint) const;
+    Node node_of(Life life) const { return processes_[life].node; }
+    const std::string& endpoint_of(Life life) const { return processes_[life].endpoint; }
+    std::size_t link_bound(Life life) const { return processes_[life].bound; }
+    io::ConnectionId next_connection() { return ++tcp_connections_; }
+    Scheduler& scheduler() const { return scheduler_; }
+    void post(Life to, io::TransportEvent event) { receive_(to, std::move(event)); }
+    /// These two see each frame enter and leave a PacketTransport's link.
+    std::function<void(Life from, const std::string& to, const Payload&, Order)> queued;
+    std::function<void(Life from, Life to, const io::FrameArrived&)> delivered;
+
     // ---- faults ----
     Weather weather;
     Tap tap;
@@ -82,7 +116,11 @@ public:
     void cut(Node from, Node to);
     void mend(Node from, Node to);
     void mend_all();
-    bool is_cut(Node from, Node to) const { return cuts_[from][to] > 0; }
+    void cut_lan(std::size_t lan) { cut_lans_.insert(lan); }
+    void mend_lan(std::size_t lan) { cut_lans_.erase(lan); }
+    bool is_cut(Node from, Node to) const {
+        return cuts_[from][to] > 0 || (lans_ > 0 && cut_lans_.size() == lans_ && from != to);
+    }
     /// Its firewall resets every connection, old and new, though the process there lives.
     void refuse(Node node, bool refuses);
     /// Off or suspended: nothing there answers.
@@ -92,6 +130,7 @@ public:
     /// Hands bytes to a process, as from a stranger's connection.
     void inject(Life to, Payload bytes);
 
+    /// Returns the number of frames, or packets, that were sent.
     std::uint64_t frames() const { return frames_; }
 
 private:
@@ -108,6 +147,7 @@ private:
         std::uint32_t beacon = 0;
         bool alive = true;
         std::unordered_map<std::string, Link> links;
+        PacketTransport* transport = nullptr;
     };
     struct Connection {
         Life from = 0;
@@ -125,7 +165,8 @@ private:
     bool passes(Node from, Node to) const {
         return !is_cut(from, to) && !refusing_[from] && !refusing_[to];
     }
-    Life listener(const std::string& endpoint) const;
+    void close_sockets(Life life, bool silently);
+    bool break_a_tcp_connection();
     void connect(Life from, const std::string& endpoint, Nanos delay);
     void try_to_connect(Life from, const std::string& endpoint);
     bool transmit(io::ConnectionId id, const std::string& endpoint, Payload frame, Order order);
@@ -149,22 +190,26 @@ private:
     std::set<std::string> strangers_;              ///< endpoints at which other hosts refuse
     std::vector<Connection> connections_;          ///< by id
     std::uint64_t frames_ = 0;
+    std::size_t lans_ = 0;
+    std::set<std::size_t> cut_lans_;
+    std::map<std::tuple<Node, Node, std::size_t>, Nanos> last_packets_;  ///< their arrival times
+    io::ConnectionId tcp_connections_ = 0;
 };
 
 /// io::Transport for one process.
-class SimTransport final : public io::Transport {
+class SimTransport : public io::Transport {
 public:
     SimTransport(Network& network, Life life, std::string endpoint)
         : network_(network), life_(life), endpoint_(std::move(endpoint)) {}
 
     bool send(const std::string& to, io::OutgoingFrame frame) override {
         const Payload whole = frame.whole();
-        const bool taken = network_.send(life_, to, whole, Network::Order::kept);
+        const bool taken = queue(to, whole, Network::Order::kept);
         if (taken && network_.took) network_.took(whole);
         return taken;
     }
     bool send_ahead(const std::string& to, io::OutgoingFrame frame) override {
-        return network_.send(life_, to, frame.whole(), Network::Order::ahead);
+        return queue(to, frame.whole(), Network::Order::ahead);
     }
     bool is_held_up(const std::string& to) const override { return network_.is_held_up(life_, to); }
     void close(const std::string& to) override { network_.close(life_, to); }
@@ -175,8 +220,18 @@ public:
     void announce(Payload datagram) override { network_.announce(life_, std::move(datagram)); }
     const std::string& endpoint() const override { return endpoint_; }
     void set_endpoint(std::string endpoint) { endpoint_ = std::move(endpoint); }
+    /// The driver calls this before it collects the inputs of a loop iteration.
+    virtual void begin_turn(const Timing& /*timing*/) {}
+    /// The driver calls this before Network::vanish() if the process ends cleanly.
+    virtual void finish() {}
+    Network& network() const { return network_; }
+    Life life() const { return life_; }
 
 private:
+    virtual bool queue(const std::string& to, const Payload& frame, Network::Order order) {
+        return network_.send(life_, to, frame, order);
+    }
+
     Network& network_;
     Life life_;
     std::string endpoint_;

@@ -101,7 +101,7 @@ void Network::deliver_stale(const Connection& connection, Payload frame) {
 
 void Network::taken(const io::TransportEvent& event) {
     const auto* frame = std::get_if<io::FrameArrived>(&event);
-    if (frame == nullptr || frame->connection == 0) return;
+    if (frame == nullptr || frame->connection == 0 || lans_ > 0) return;
     Connection& connection = connections_[frame->connection];
     if (connection.unread > 0) --connection.unread;
 }

@@ -11,6 +11,28 @@ void Outages::begin() {
     world_.scheduler().after(random_.between(5s, 15s), [this] { strike(); });
 }
 
+void Outages::disturb_lans() {
+    Network& network = world_.network();
+    Scheduler& scheduler = world_.scheduler();
+    if (network.lans() == 0 || scheduler.now() + 5s >= world_.profile().chaos) return;
+    const Nanos time = random_.between(1ms, random_.one_in(2) ? 200ms : 5s);
+    const auto lan = static_cast<std::size_t>(random_.below(network.lans() + 1));
+    if (lan < network.lans()) {
+        network.cut_lan(lan);
+        scheduler.after(time, [&network, lan] { network.mend_lan(lan); });
+    } else {
+        network.weather.passes_datagrams = false;
+        scheduler.after(time, [this, &network] {
+            network.weather.passes_datagrams = world_.profile().weather.passes_datagrams;
+        });
+    }
+    if (world_.story().on()) {
+        const std::string what = lan < network.lans() ? "network " + std::to_string(lan) : "UDP";
+        world_.story().tell(scheduler.now(), "*", what + " fails for " + seconds(time) + " s");
+    }
+    scheduler.after(random_.between(0s, 10s), [this] { disturb_lans(); });
+}
+
 /// Disconnects all hosts for longer than refound_after, and reconnects them in a random order.
 void Outages::strike() {
     const Profile& profile = world_.profile();

@@ -14,6 +14,8 @@ public:
     Outages(World& world, std::uint64_t seed) : world_(world), random_(seed ^ 0x0a7a6e5ULL) {}
 
     void begin();
+    /// Repeatedly cuts one of the packet networks or blocks UDP, if the world has such networks.
+    void disturb_lans();
     /// Checks the invariant after a loop iteration of `process`.
     void turned(const Process& process);
 

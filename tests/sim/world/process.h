@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "group/loop/group_loop.h"
-#include "testing/sim/network.h"
+#include "testing/sim/packet_transport.h"
 #include "testing/sim/sim_alarm.h"
 #include "testing/sim/sim_clock.h"
 #include "testing/sim/sim_disk.h"
@@ -22,7 +22,7 @@ struct Process {
           node(machine),
           endpoint(address),
           clock(its_clock),
-          transport(network, number, address),
+          transport(make_transport(network, number, address, alarm_hooks.stopped)),
           mailbox(mailbox_bound, std::move(watch)),
           alarm(scheduler, its_clock, std::move(alarm_hooks)) {}
 
@@ -30,7 +30,7 @@ struct Process {
     const Node node;
     std::string endpoint;
     SimClock& clock;
-    SimTransport transport;
+    std::unique_ptr<SimTransport> transport;
     SimMailbox mailbox;
     SimAlarm alarm;
     std::unique_ptr<SimDisk> disk;                  ///< a durable one's

@@ -276,6 +276,17 @@ Profile draw_default_profile(std::uint64_t seed) {
     return profile;
 }
 
+Profile draw_packet_profile(std::uint64_t seed) {
+    base::Random random(seed ^ 0x9ac4e75ULL);
+    const std::array kinds = {draw_profile, draw_profile, draw_outage_profile, draw_durable_profile,
+                              draw_default_profile};
+    Profile profile = kinds[random.below(kinds.size())](seed);
+    profile.lans = random.one_in(3) ? 1 : 2;
+    profile.weather.passes_datagrams = !random.one_in(8);
+    profile.renumbers = false;
+    return profile;
+}
+
 std::string Profile::describe() const {
     const auto ms = [](Duration time) { return std::to_string(time.count() / 1'000'000) + " ms"; };
     return "size " + std::to_string(spec.size) +
@@ -290,7 +301,9 @@ std::string Profile::describe() const {
            (member.trust_refusals ? "refusals trusted" : "refusals not trusted") + ", drift " +
            std::to_string(member.clock_drift) + ", delay up to " + ms(weather.delay_max) +
            ", a fault every " + ms(fault_gap) + ", log cut after " +
-           std::to_string(compaction.after_entries) + " entries";
+           std::to_string(compaction.after_entries) + " entries" +
+           (lans > 0 ? ", " + std::to_string(lans) + " networks" : "") +
+           (weather.passes_datagrams ? "" : ", UDP blocked");
 }
 
 }  // namespace quorate::sim

@@ -74,6 +74,7 @@ struct Profile {
     bool renumbers = false;     ///< machines get other addresses (renumbering.h)
     bool usual_clocks = false;  ///< they differ as those of real machines do, not as is stated
     Weather weather;
+    std::size_t lans = 0;  ///< if not 0, this many networks carry packets instead of frames
     Nanos wall_clock_spread{};
     Nanos chaos{};         ///< how long faults go on
     Nanos fault_gap{};     ///< between faults, on average
@@ -135,5 +136,7 @@ Profile draw_durable_profile(std::uint64_t seed);
 /// The same for a default group: without witnesses, and without what goes wrong about leaders
 /// alone.
 Profile draw_default_profile(std::uint64_t seed);
+/// Returns the profile of a volatile, durable or leaderless group on one or two packet networks.
+Profile draw_packet_profile(std::uint64_t seed);
 
 }  // namespace quorate::sim

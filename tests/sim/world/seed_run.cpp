@@ -3,6 +3,7 @@
 #include <exception>
 
 #include "base/check.h"
+#include "tests/sim/rules/link_order.h"
 #include "tests/sim/world/default_settling.h"
 #include "tests/sim/world/faults.h"
 #include "tests/sim/world/hostile.h"
@@ -78,6 +79,7 @@ public:
         renumbering_.begin();
         put_back_.begin();
         outages_.begin();
+        outages_.disturb_lans();
         world_.scheduler().run_until(profile_.chaos);
         workload_.calm_down();
         replication_.calm_down();
@@ -96,6 +98,7 @@ private:
     const Story story_;
     base::Random dice_;
     World world_;
+    LinkOrder link_order_{world_.network()};
     Workload workload_;
     Faults faults_;
     Hostile hostile_;
@@ -154,6 +157,13 @@ Verdict run_durable_seed(std::uint64_t seed, const RunOptions& options) {
 
 Verdict run_default_seed(std::uint64_t seed, const RunOptions& options) {
     return run_world<DefaultSettling>(draw_default_profile(seed), seed, options);
+}
+
+Verdict run_packet_seed(std::uint64_t seed, const RunOptions& options) {
+    const Profile profile = draw_packet_profile(seed);
+    return profile.spec.kind == Kind::default_kind
+               ? run_world<DefaultSettling>(profile, seed, options)
+               : run_world<Settling>(profile, seed, options);
 }
 
 }  // namespace quorate::sim

@@ -41,5 +41,7 @@ Verdict run_default_seed(std::uint64_t seed, const RunOptions& options);
 
 /// A coordinated group whose members are durable.
 Verdict run_durable_seed(std::uint64_t seed, const RunOptions& options);
+/// Any of those groups, on a network that carries packets.
+Verdict run_packet_seed(std::uint64_t seed, const RunOptions& options);
 
 }  // namespace quorate::sim

@@ -22,6 +22,7 @@ World::World(const Profile& profile, std::uint64_t seed, const Story& story, Cou
                [this](Life life, io::TransportEvent event) { receive(life, std::move(event)); }),
       referee_(profile, group_, scheduler_, story, counters) {
     network_.weather = profile.weather;
+    network_.use_packets(profile.lans);
     network_.handed_over = [this](Life from, const Payload& frame) {
         if (Process* process = find(from)) referee_.sends(*process, frame);
     };
@@ -82,6 +83,7 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
         options.raw_drift_ppm = static_cast<std::int64_t>(1e6 * 2 * error / (1 - error)) + 1;
     }
     options.member.listen = options.member.advertise = process.endpoint;
+    options.member.also_advertise = network_.further_endpoints(process.endpoint);
     options.member.role = profile_.role_of(node);
     if (profile_.preferences) options.member.priority = static_cast<std::uint8_t>(node % 3);
     options.member.timed_messages = node % 2 == 0;
@@ -149,7 +151,7 @@ void World::start(Node node, bool move) {
     io::LogStore::Stored stored;
     if (profile_.is_durable(node)) stored = open_disk(node, process);
     process.loop = std::make_unique<group::GroupLoop>(
-        std::move(options), process.clock, process.transport, process.mailbox, process.alarm,
+        std::move(options), process.clock, *process.transport, process.mailbox, process.alarm,
         process.disk.get(), std::move(stored));
     process.awake_since = process.clock.now().monotonic;
     lives_[life] = &process;
@@ -237,7 +239,7 @@ void World::renumber(Node node, std::uint32_t host, bool refused) {
     moved->refused_until = std::max(moved->refused_until, scheduler_.now() + 2s);
     network_.move(moved->life, moved->endpoint, refused);
     scheduler_.after(random_.between(0ms, 100ms), [this, life = moved->life] {
-        if (Process* noticing = find(life)) noticing->transport.set_endpoint(noticing->endpoint);
+        if (Process* noticing = find(life)) noticing->transport->set_endpoint(noticing->endpoint);
     });
 }
 
@@ -316,6 +318,7 @@ void World::plan_turn(Process& process, Nanos when) {
 }
 
 void World::turn(Process& process) {
+    process.transport->begin_turn(process.loop->timing());
     process.wake_at = base::never;
     io::Inputs inputs = std::exchange(process.inputs, {});
     for (const io::TransportEvent& event : inputs.arrived) network_.taken(event);
@@ -332,6 +335,7 @@ void World::turn(Process& process) {
         const Node node = process.node;
         const Life life = process.life;
         if (story_.on()) story_.tell(scheduler_.now(), process.label(), "ends");
+        process.transport->finish();
         network_.vanish(life, false);
         referee_.ended(process);
         lives_[life] = nullptr;

@@ -1,0 +1,254 @@
+#include "testing/sim/packet_link.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "testing/sim/packet_transport.h"
+
+namespace quorate::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+constexpr Nanos first_dial_pause = 10ms;
+constexpr Nanos longest_dial_pause = 250ms;
+constexpr Nanos longest_dial_time = 1s;
+constexpr Nanos longest_handshake_time = 5s;
+constexpr Nanos dead_connection_check = 500ms;
+constexpr std::size_t rounds_per_long_dial = 64;
+constexpr std::size_t rounds_until_suspension = 16;
+constexpr Nanos time_on_spare_network = 10s;
+constexpr std::size_t stream_header_bytes = 9;
+}  // namespace
+
+PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
+    : owner_(owner), network_(owner.network()), pause_(first_dial_pause) {
+    endpoints_ = network_.further_endpoints(endpoint);
+    endpoints_.insert(endpoints_.begin(), std::move(endpoint));
+}
+
+bool PacketLink::send(const Payload& frame, Network::Order order) {
+    if (order == Network::Order::ahead && channel_.send_ahead(frame, now())) return true;
+    const std::size_t waiting = is_open_ ? connection_->backlog() : unsent_.size();
+    if (waiting + channel_.queued_frames() >= network_.link_bound(owner_.life())) return false;
+    channel_.send(frame, now());
+    return true;
+}
+
+void PacketLink::monitor() {
+    wants_dial_ = !connection_;
+    if (peer_has_our_offer_) channel_.monitor(now());
+}
+
+Nanos PacketLink::serve() {
+    channel_.set_heartbeat(owner_.timing().heartbeat);
+    if (connection_) check_connection();
+    choose_network();
+    channel_.transmit(now());
+    const bool needs_dial = !connection_ && (wants_dial_ || channel_.is_up() || !unsent_.empty());
+    if (needs_dial && now() < dial_at_) return std::min(dial_at_, channel_.deadline());
+    if (needs_dial) dial();
+    if (!connection_) return channel_.deadline();
+    connection_->transmit();
+    return std::min(check_at_, channel_.deadline());
+}
+
+std::span<const io::MeasuredPath> PacketLink::paths() const {
+    const bool tcp_works = is_open_ && !connection_->is_retransmitting();
+    for (std::size_t i = 0; i < endpoints_.size(); ++i) {
+        const channel::Path path = peer_has_our_offer_ ? channel_.paths()[i] : channel::Path{};
+        measured_[i] = {endpoints_[i], path.state};
+        if (path.state == PathState::up) {
+            measured_[i] = {endpoints_[i], path.state, path.round_trip, path.loss};
+        } else if (tcp_works && !channel_.is_up()) {
+            measured_[i].state = i == lan_ ? PathState::tcp_only : PathState::unknown;
+        } else if (failed_dials_ >= endpoints_.size()) {
+            measured_[i].state = PathState::down;
+        }
+    }
+    return std::span(measured_).first(endpoints_.size());
+}
+
+// ---- the outgoing connection ----
+
+void PacketLink::dial() {
+    far_end_ = std::make_shared<Incoming>(Incoming{owner_.life(), network_.next_connection()});
+    connection_ = std::make_shared<TcpConnection>(
+        network_, owner_.node(), lan_,
+        [&network = network_, life = owner_.life()] {
+            if (PacketTransport* transport = network.transport(life)) transport->wake();
+        },
+        at_peer([](PacketLink& link, Incoming& from) {
+            link.owner_.post(io::ConnectionClosed{from.id});
+        }));
+    connection_->dial(endpoints_.front());
+    const std::size_t round = failed_dials_ / endpoints_.size() + 1;
+    const bool is_long =
+        opened_in_ ? round % rounds_per_long_dial == 0 : endpoints_.size() == 1 || round % 4 == 0;
+    const Nanos usual =
+        std::max<Nanos>({opened_in_.value_or(0ms), owner_.timing().election_min, 50ms});
+    dial_at_ = now();
+    wants_dial_ = path_was_up_ = false;
+    check_at_ = now() + (is_long ? longest_dial_time : std::min(usual, longest_dial_time));
+}
+
+void PacketLink::check_connection() {
+    using State = TcpConnection::State;
+    const State state = connection_->state();
+    if (!is_open_) {
+        if (state == State::open) return open();
+        if (state == State::greeting) check_at_ = dial_at_ + longest_handshake_time;
+        if (state > State::open || now() >= check_at_) try_next_network(state == State::refused);
+        return;
+    }
+    if (state == State::closed) return hang_up();
+    if (now() < check_at_) return;
+    check_at_ = now() + dead_connection_check;
+    if (connection_->is_dead()) hang_up();
+}
+
+/// Replaces a connection that would be slower than a new one, as StreamLinks::choose_path() does.
+void PacketLink::choose_network() {
+    const bool is_restored = std::exchange(is_restored_, false);
+    const auto all = channel_.paths();
+    const auto best = static_cast<std::size_t>(
+        std::ranges::find(all, PathState::up, &channel::Path::state) - all.begin());
+    if (best == all.size()) return;
+    path_was_up_ |= all[lan_].state == PathState::up;
+    if (is_open_ && !(channel_.is_up() && channel_.keeps_all())) return;
+    const bool is_connected = connection_ && connection_->state() != TcpConnection::State::dialling;
+    const bool is_settled = is_open_ && now() >= dial_at_ + time_on_spare_network;
+    const bool is_cut =
+        all[lan_].state == PathState::down && is_connected && (path_was_up_ || is_settled);
+    const bool has_backed_off = is_restored && (!is_connected || connection_->is_retransmitting());
+    const bool may_return = best < lan_ && is_settled && !channel_.waits_for_stream();
+    if (!is_cut && !has_backed_off && !may_return) return;
+    hang_up();
+    lan_ = best;
+    dial_at_ = now();
+}
+
+void PacketLink::open() {
+    is_open_ = true;
+    if (connection_->state() == TcpConnection::State::open) opened_in_ = now() - dial_at_;
+    failed_dials_ = refusals_ = 0;
+    pause_ = first_dial_pause;
+    send_offer();
+    std::vector<base::OutgoingFrame> unsent = std::exchange(unsent_, {});
+    channel_.connected(unsent, now());
+    if (peer_has_our_offer_) channel_.probe(now());
+}
+
+void PacketLink::hang_up() {
+    if (connection_) connection_->abort();
+    connection_.reset();
+    is_open_ = false;
+}
+
+void PacketLink::try_next_network(bool refused) {
+    hang_up();
+    refusals_ = refused ? refusals_ + 1 : 0;
+    if (refusals_ >= endpoints_.size() ||
+        failed_dials_ >= rounds_until_suspension * endpoints_.size())
+        channel_.suspend(now());
+    lan_ = (lan_ + 1) % endpoints_.size();
+    if (++failed_dials_ % endpoints_.size() == 0 && refused)
+        dial_at_ = now() + std::exchange(pause_, std::min(2 * pause_, longest_dial_pause));
+}
+
+void PacketLink::close() {
+    wants_dial_ = false;
+    if (!connection_ && unsent_.empty() && channel_.kept_bytes() == 0)
+        return channel_.suspend(now());
+    if (!connection_) dial();
+    if (!is_open_) open();
+    channel_.suspend(now());
+    std::exchange(connection_, nullptr)->close();
+    hang_up();
+}
+
+void PacketLink::vanish(bool silently) {
+    if (connection_) silently || !is_open_ ? connection_->abort(silently) : connection_->close();
+}
+
+void PacketLink::reset_by(Life receiver) {
+    if (connection_ && connection_->receiver() == receiver) connection_->reject();
+}
+
+// ---- what travels to the peer ----
+
+TcpConnection::Arrival PacketLink::at_peer(Handler handler) const {
+    return [&network = network_, from = far_end_, handler = std::move(handler)](Life receiver) {
+        PacketTransport* const transport = network.transport(receiver);
+        if (transport == nullptr) return;
+        transport->receive(from->sender, [from, handler](PacketLink& link) {
+            link.delivering_ = from->id;
+            handler(link, *from);
+        });
+    };
+}
+
+void PacketLink::send_offer() {
+    connection_->write(stream_header_bytes, at_peer([to = peer_](PacketLink& link, Incoming& from) {
+                           link.receive_offer(from, to);
+                       }));
+}
+
+void PacketLink::receive_offer(const Incoming& from, Life addressee) {
+    if (from.id < newest_incoming_) return;
+    newest_incoming_ = from.id;
+    if (std::exchange(peer_, from.sender) != from.sender) {
+        peer_has_our_offer_ = false;
+        channel_.start(endpoints_.size(), now());
+        if (is_open_) {
+            send_offer();
+            channel_.mark();
+        }
+    }
+    if (addressee != owner_.life()) return;
+    peer_has_our_offer_ = true;
+    channel_.probe(now());
+}
+
+void PacketLink::stream(base::OutgoingFrame frame) {
+    if (!is_open_) return unsent_.push_back(std::move(frame));
+    const auto receive = [bytes = frame.whole()](PacketLink& link, Incoming& from) {
+        // The frames of a replaced process bypass the channel, and so may arrive twice.
+        if (from.sender != link.peer_) return link.owner_.post(io::FrameArrived{bytes, from.id});
+        link.channel_.receive_frame(from.position, bytes, link.now());
+    };
+    connection_->write(stream_header_bytes + frame.size(), at_peer(receive));
+}
+
+void PacketLink::stream_marker(channel::Position position) {
+    if (!is_open_) return;
+    connection_->write(stream_header_bytes, at_peer([position](PacketLink& link, Incoming& from) {
+                           from.position = position;
+                           if (from.sender == link.peer_) link.channel_.receive_marker(position);
+                       }));
+}
+
+void PacketLink::send_packet(std::size_t path, std::string_view packet) {
+    if (!peer_has_our_offer_ || !network_.weather.passes_datagrams) return;
+    const auto arrive = [&network = network_, from = owner_.life(), to = peer_,
+                         bytes = channel::copy_of(packet)] {
+        PacketTransport* const transport = network.transport(to);
+        if (transport == nullptr || transport->drops_datagrams()) return;
+        transport->receive(from, [from, bytes](PacketLink& link) {
+            link.delivering_ = link.newest_incoming_;
+            if (from == link.peer_) link.channel_.receive_packet(bytes.view(), link.now());
+        });
+    };
+    network_.carry(owner_.node(), network_.node_of(peer_), path, arrive);
+}
+
+void PacketLink::deliver(Payload frame) {
+    owner_.deliver(peer_, {std::move(frame), delivering_});
+}
+
+void PacketLink::restored(Nanos silence) {
+    is_restored_ |= silence >= 100ms;
+    owner_.post(io::LinkRestored{});
+}
+
+}  // namespace quorate::sim

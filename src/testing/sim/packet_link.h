@@ -1,0 +1,84 @@
+// Connects a real channel::Channel to simulated TCP connections and datagrams. It dials, redials
+// and exchanges offers by the rules of src/net (docs/internals/datagrams.md).
+#pragma once
+
+#include "channel/channel.h"
+#include "testing/sim/tcp_connection.h"
+
+namespace quorate::sim {
+
+class PacketTransport;
+
+/// One process's state for one peer. A process's Life serves as its channel id and its key.
+class PacketLink final : channel::Carrier {
+public:
+    PacketLink(PacketTransport& owner, std::string endpoint);
+
+    bool send(const Payload& frame, Network::Order order);
+    bool is_held_up() const { return channel_.is_held_up(now()); }
+    void monitor();
+    /// Leaves the queued frames to TCP. The next send() or monitor() reopens the link.
+    void close();
+    /// Does what the host does with the sockets of a process that has ended.
+    void vanish(bool silently);
+    /// Makes the host of `receiver` reset the connection, if it leads to that process.
+    void reset_by(Life receiver);
+    bool is_open() const { return is_open_; }
+    /// Sends what is due, and returns when it must be called again.
+    Nanos serve();
+    std::span<const io::MeasuredPath> paths() const;
+
+private:
+    /// The receiver's state for one connection.
+    struct Incoming {
+        Life sender;
+        io::ConnectionId id;
+        channel::Position position = 0;
+    };
+    using Handler = std::function<void(PacketLink& receiver, Incoming&)>;
+
+    void stream(base::OutgoingFrame frame) override;
+    void stream_marker(channel::Position position) override;
+    void send_packet(std::size_t path, std::string_view packet) override;
+    void deliver(Payload frame) override;
+    void restored(Nanos silence) override;
+
+    Nanos now() const { return network_.scheduler().now(); }
+    void dial();
+    void check_connection();
+    void choose_network();
+    void open();
+    void hang_up();
+    void try_next_network(bool refused);
+    void send_offer();
+    void receive_offer(const Incoming& from, Life addressee);
+    /// Returns an action that runs `handler` in the peer's process.
+    TcpConnection::Arrival at_peer(Handler handler) const;
+
+    PacketTransport& owner_;
+    Network& network_;
+    std::vector<std::string> endpoints_;  ///< the peer's, by network
+    channel::Channel channel_{*this};
+    Life peer_ = 0;
+    bool peer_has_our_offer_ = false;
+    io::ConnectionId newest_incoming_ = 0;
+    io::ConnectionId delivering_ = 0;  ///< the connection to which deliver() attributes frames
+
+    std::shared_ptr<TcpConnection> connection_;
+    std::shared_ptr<Incoming> far_end_;
+    std::vector<base::OutgoingFrame> unsent_;
+    bool is_open_ = false;
+    bool wants_dial_ = false;
+    bool is_restored_ = false;
+    bool path_was_up_ = false;
+    std::size_t lan_ = 0;
+    std::size_t failed_dials_ = 0;
+    std::size_t refusals_ = 0;
+    Nanos dial_at_{};  ///< the time of the current dial, or else of the next one
+    Nanos check_at_{};
+    std::optional<Nanos> opened_in_;
+    Nanos pause_;
+    mutable std::array<io::MeasuredPath, channel::max_paths> measured_;
+};
+
+}  // namespace quorate::sim

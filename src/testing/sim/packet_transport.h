@@ -1,0 +1,58 @@
+// Implements io::Transport for a process on a Network that carries packets instead of frames.
+#pragma once
+
+#include <map>
+
+#include "testing/sim/packet_link.h"
+
+namespace quorate::sim {
+
+/// Returns the transport that fits `network`. While `is_stopped` returns true, the process neither
+/// reads nor sends, but its host still acknowledges and retransmits TCP segments.
+std::unique_ptr<SimTransport> make_transport(Network& network, Life life, std::string endpoint,
+                                             std::function<bool()> is_stopped);
+
+class PacketTransport final : public SimTransport {
+public:
+    using Input = std::function<void(PacketLink&)>;
+
+    PacketTransport(Network& network, Life life, std::string endpoint,
+                    std::function<bool()> is_stopped);
+    ~PacketTransport() override;
+
+    bool is_held_up(const std::string& to) const override;
+    void flush() override { serve(); }
+    void close(const std::string& to) override;
+    void close_others(const std::function<bool(const std::string&)>& keeps) override;
+    void monitor(const std::string& to) override;
+    std::span<const io::MeasuredPath> paths(const std::string& to) const override;
+    void begin_turn(const Timing& timing) override;
+    void finish() override;
+
+    // ---- for the Network and the links ----
+    Node node() const { return network().node_of(life()); }
+    const Timing& timing() const { return timing_; }
+    std::map<std::string, PacketLink>& links() { return links_; }
+    /// Serves all links after `delay`, unless they are served earlier.
+    void wake(Nanos delay = {});
+    /// Passes `input` the link for `sender`, as soon as the process runs.
+    void receive(Life sender, Input input);
+    /// Returns whether the socket buffer of a stopped process is full.
+    bool drops_datagrams() const { return unread_.size() >= 256; }
+    void deliver(Life sender, io::FrameArrived frame);
+    void post(io::TransportEvent event) { network().post(life(), std::move(event)); }
+
+private:
+    bool queue(const std::string& to, const Payload& frame, Network::Order order) override;
+    PacketLink& link(const std::string& to);
+    void serve();
+
+    const std::function<bool()> is_stopped_;
+    Timing timing_;
+    std::map<std::string, PacketLink> links_;
+    std::vector<std::pair<Life, Input>> unread_;
+    Nanos serve_at_ = base::never;
+    bool is_overdue_ = false;  ///< true if the process was stopped when it had work to do
+};
+
+}  // namespace quorate::sim

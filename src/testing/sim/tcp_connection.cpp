@@ -1,0 +1,227 @@
+#include "testing/sim/tcp_connection.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+constexpr std::uint64_t tcp_segment_bytes = 1448;
+constexpr std::uint64_t tcp_unsent_bytes = 128 << 10;
+constexpr Nanos tcp_least_timeout = 200ms;
+constexpr Nanos tcp_timer_tick = 4ms;
+constexpr int tcp_most_timeouts = 8;
+}  // namespace
+
+void TcpConnection::dial(const std::string& endpoint) {
+    const std::optional<Node> home = network_.home(endpoint);
+    if (!home) return;
+    to_ = *home;
+    network_.carry(from_, to_, lan_, [this, self = shared_from_this(), endpoint, start = now()] {
+        if (receiver_ == 0) receiver_ = network_.listener(endpoint);
+        if (!network_.accepts(receiver_)) return reject();
+        network_.carry(to_, from_, lan_, [this, self, start] {
+            if (state_ != State::dialling) return;
+            state_ = State::greeting;
+            round_trip_ = now() - start;
+            variation_ = round_trip_ / 2;
+            write(1, [](Life) {});
+            transmit();
+        });
+    });
+}
+
+void TcpConnection::write(std::size_t bytes, Arrival arrival) {
+    written_ += bytes;
+    writes_.push_back({written_, std::move(arrival)});
+}
+
+void TcpConnection::close() {
+    write(1, ended_);
+    transmit();
+}
+
+void TcpConnection::abort(bool silently) {
+    state_ = State::closed;
+    if (!silently && receiver_ != 0)
+        network_.carry(from_, to_, lan_, std::bind_front(ended_, receiver_));
+}
+
+void TcpConnection::reject() {
+    network_.carry(to_, from_, lan_, [this, self = shared_from_this()] {
+        if (!has_ended()) change_to(state_ == State::dialling ? State::refused : State::closed);
+    });
+}
+
+void TcpConnection::change_to(State state) {
+    state_ = state;
+    changed_();
+}
+
+bool TcpConnection::is_dead() const {
+    const Nanos silence = now() - last_sent_at_;
+    return is_retransmitting() && silence >= std::max(tcp_least_timeout, 2 * round_trip_) &&
+           timeout() - timeout() / (1 << timeouts_) + silence >= 2s;
+}
+
+std::size_t TcpConnection::backlog() const {
+    return static_cast<std::size_t>(
+        writes_.end() -
+        std::ranges::upper_bound(writes_, sent_ + tcp_unsent_bytes, {}, &Write::end));
+}
+
+// ---- segments ----
+
+std::int64_t TcpConnection::in_flight() const {
+    return std::ranges::count_if(
+        segments_, [](const Segment& each) { return !each.is_acknowledged && !each.is_lost; });
+}
+
+TcpConnection::Segment& TcpConnection::next_segment() {
+    sent_ = std::min(written_, sent_ + tcp_segment_bytes);
+    return segments_.emplace_back(Segment{.end = sent_});
+}
+
+void TcpConnection::transmit() {
+    if (state_ == State::dialling || has_ended()) return;
+    for (std::int64_t count = in_flight(); count < window_; used_ = std::max(used_, ++count)) {
+        const auto lost = std::ranges::find_if(segments_, &Segment::is_lost);
+        if (lost == segments_.end() && sent_ == written_) return;
+        if (segments_.empty()) used_ = 0;
+        send(lost != segments_.end() ? *lost : next_segment());
+        arm_timer(segments_.front().sent_at + timeout(), true);
+    }
+}
+
+void TcpConnection::send(Segment& segment) {
+    segment.sent_at = last_sent_at_ = now();
+    segment.sent_as = ++transmissions_;
+    segment.is_lost = false;
+    --credit_;
+    network_.carry(
+        from_, to_, lan_,
+        std::bind_front(&TcpConnection::receive, shared_from_this(), segment.end, segment.sent_as));
+}
+
+/// Runs on the receiver's host. An ACK covers all segments that have arrived so far.
+void TcpConnection::receive(std::uint64_t end, std::uint64_t transmission) {
+    if (!network_.accepts(receiver_)) return reject();
+    const auto arrived = std::ranges::find(segments_, end, &Segment::end);
+    if (arrived != segments_.end() && arrived->arrived_as == 0) arrived->arrived_as = ++arrivals_;
+    const auto gap = std::ranges::find(segments_, 0U, &Segment::arrived_as);
+    const std::uint64_t complete = gap == segments_.begin() ? 0 : std::prev(gap)->end;
+    for (; !writes_.empty() && writes_.front().end <= complete; writes_.pop_front())
+        writes_.front().arrival(receiver_);
+    network_.carry(
+        to_, from_, lan_,
+        std::bind_front(&TcpConnection::acknowledge, shared_from_this(), arrivals_, transmission));
+}
+
+void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmission) {
+    if (has_ended()) return;
+    std::int64_t delivered = 0;
+    bool any_lost = false;
+    for (Segment& segment : segments_) {
+        if (segment.is_acknowledged) continue;
+        segment.is_acknowledged = segment.arrived_as != 0 && segment.arrived_as <= arrivals;
+        if (segment.is_acknowledged) {
+            segment.is_lost = false;
+            if (segment.needed_probe && recovery_ == Recovery::none) begin_recovery(Recovery::fast);
+            if (++delivered > 1 || segment.sent_as > transmission) continue;
+            const Nanos error = now() - segment.sent_at - round_trip_;
+            variation_ += (std::chrono::abs(error) - variation_) / 4;
+            round_trip_ += error / 8;
+        } else if (segment.sent_as < transmission && !segment.is_lost) {
+            any_lost = segment.is_lost = true;
+        }
+    }
+    const bool advances = !segments_.empty() && segments_.front().is_acknowledged;
+    for (; !segments_.empty() && segments_.front().is_acknowledged; segments_.pop_front()) {
+        if (segments_.front().end < recovery_end_) continue;
+        if (std::exchange(recovery_, Recovery::none) == Recovery::fast) window_ = threshold_;
+    }
+    if (any_lost && recovery_ == Recovery::none) begin_recovery(Recovery::fast);
+    if (delivered > 0 || any_lost) adapt_window(delivered, advances && !any_lost);
+    if (advances) {
+        timeouts_ = 0;
+        has_probed_ = false;
+        arm_timer(now() + timeout(), true);
+        // The ZMTP handshake takes two round trips.
+        if (state_ == State::greeting)
+            ++greetings_ < 2 ? write(
+                                   1, [](Life) {})
+                             : change_to(State::open);
+    }
+    transmit();
+}
+
+// ---- the congestion window ----
+
+void TcpConnection::begin_recovery(Recovery kind) {
+    if (recovery_ == Recovery::none) threshold_ = std::max<std::int64_t>(window_ * 7 / 10, 2);
+    recovery_ = kind;
+    recovery_end_ = sent_;
+    credit_ = growth_ = 0;
+}
+
+void TcpConnection::adapt_window(std::int64_t delivered, bool may_grow) {
+    if (recovery_ == Recovery::fast) {
+        credit_ += delivered;
+        const std::int64_t allowed = std::max(credit_, delivered) + (may_grow ? 1 : 0);
+        window_ = std::clamp<std::int64_t>(in_flight() + allowed, 1, threshold_);
+    } else if (window_ < threshold_) {
+        if (window_ < 2 * used_) window_ = std::min(window_ + delivered, threshold_);
+    } else if (used_ >= window_) {
+        // On a LAN, CUBIC grows by one segment in two round trips, but checks only every 32 ms.
+        if (growth_ == 0) grows_at_ = now() + 32ms;
+        growth_ += delivered;
+        if (growth_ < 2 * window_ || now() < grows_at_) return;
+        growth_ = 0;
+        ++window_;
+    }
+}
+
+// ---- the timer ----
+
+Nanos TcpConnection::timeout() const {
+    return (round_trip_ + std::max(tcp_least_timeout, 4 * variation_)) * (1 << timeouts_);
+}
+
+void TcpConnection::arm_timer(Nanos timeout_at, bool may_probe) {
+    timer_probes_ = may_probe && recovery_ == Recovery::none;
+    // The receiver might delay the ACK of a single segment.
+    const Nanos probe_at =
+        now() + 2 * round_trip_ + (segments_.size() > 1 ? 2ms : tcp_least_timeout);
+    const Nanos due = timer_probes_ ? std::min(probe_at, timeout_at) : timeout_at;
+    timer_at_ = (std::max(due, now()) / tcp_timer_tick + 2) * tcp_timer_tick;
+    schedule_timer();
+}
+
+void TcpConnection::schedule_timer() {
+    if (segments_.empty() || timer_at_ >= scheduled_at_) return;
+    scheduled_at_ = timer_at_;
+    network_.scheduler().at(timer_at_, [this, self = shared_from_this()] {
+        if (scheduled_at_ != now()) return;
+        scheduled_at_ = base::never;
+        if (!has_ended() && !segments_.empty()) now() < timer_at_ ? schedule_timer() : expire();
+    });
+}
+
+void TcpConnection::expire() {
+    if (timer_probes_) {
+        if (!std::exchange(has_probed_, true)) {
+            segments_.back().needed_probe = sent_ == written_ && segments_.back().arrived_as == 0;
+            send(sent_ < written_ ? next_segment() : segments_.back());
+        }
+        return arm_timer(now() + timeout(), false);
+    }
+    if (++timeouts_ > tcp_most_timeouts) return change_to(State::closed);
+    begin_recovery(Recovery::timeout);
+    window_ = 1;
+    for (Segment& segment : segments_) segment.is_lost = !segment.is_acknowledged;
+    transmit();
+}
+
+}  // namespace quorate::sim

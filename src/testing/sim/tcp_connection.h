@@ -1,0 +1,121 @@
+// Simulates both ends of a one-way TCP connection, packet by packet, with Linux's loss recovery:
+// SACK, RACK and tail loss probes (RFC 8985), proportional rate reduction (RFC 6937), and
+// retransmission timeouts of at least 200 ms.
+//
+// The congestion window matters even for heartbeats. During a recovery it may allow only the
+// retransmission, and if that is lost too, the connection stalls until the timeout.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "testing/sim/network.h"
+
+namespace quorate::sim {
+
+/// Packets and timers keep the connection alive, so it outlives its process as a socket does.
+class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
+public:
+    enum class State : std::uint8_t { dialling, greeting, open, refused, closed };
+    using Arrival = std::function<void(Life receiver)>;
+
+    /// Calls `changed` when the connection opens or fails. Calls `ended` if the receiver sees the
+    /// end of the connection.
+    TcpConnection(Network& network, Node from, std::size_t lan, Scheduler::Action changed,
+                  Arrival ended)
+        : network_(network),
+          from_(from),
+          lan_(lan),
+          changed_(std::move(changed)),
+          ended_(std::move(ended)) {}
+
+    /// Sends one SYN. Links redial before TCP would repeat it.
+    void dial(const std::string& endpoint);
+    /// Queues data for transmit(). Calls `arrival` once it has arrived, after all earlier data.
+    void write(std::size_t bytes, Arrival arrival);
+    void transmit();
+    /// Ends the connection after the queued data.
+    void close();
+    /// Discards the queued data, and sends a reset unless `silently` is set.
+    void abort(bool silently = false);
+    /// Sends a reset from the receiver's host.
+    void reject();
+
+    State state() const { return state_; }
+    Life receiver() const { return receiver_; }
+    bool is_retransmitting() const { return timeouts_ > 0; }
+    /// Applies the criterion of net::is_dead_connection().
+    bool is_dead() const;
+    /// Returns the number of writes that a real socket would not have accepted yet.
+    std::size_t backlog() const;
+
+private:
+    enum class Recovery : std::uint8_t { none, fast, timeout };
+    struct Write {
+        std::uint64_t end;
+        Arrival arrival;
+    };
+    struct Segment {
+        std::uint64_t end = 0;
+        Nanos sent_at{};
+        std::uint64_t sent_as = 0;     ///< the number of its last transmission
+        std::uint64_t arrived_as = 0;  ///< its rank in the order of arrival; 0 until it arrives
+        bool is_acknowledged = false;
+        bool is_lost = false;
+        bool needed_probe = false;  ///< true if only a tail loss probe has brought it
+    };
+
+    Nanos now() const { return network_.scheduler().now(); }
+    bool has_ended() const { return state_ > State::open; }
+    void change_to(State state);
+    std::int64_t in_flight() const;
+    Segment& next_segment();
+    void send(Segment& segment);
+    void receive(std::uint64_t end, std::uint64_t transmission);
+    void acknowledge(std::uint64_t arrivals, std::uint64_t transmission);
+    void begin_recovery(Recovery kind);
+    void adapt_window(std::int64_t delivered, bool may_grow);
+    Nanos timeout() const;
+    void arm_timer(Nanos timeout_at, bool may_probe);
+    void schedule_timer();
+    void expire();
+
+    Network& network_;
+    const Node from_;
+    const std::size_t lan_;
+    const Scheduler::Action changed_;
+    const Arrival ended_;
+    Node to_ = 0;
+    Life receiver_ = 0;
+    State state_ = State::dialling;
+
+    std::deque<Write> writes_;      ///< not yet delivered
+    std::deque<Segment> segments_;  ///< from the first unacknowledged one
+    std::uint64_t written_ = 0;
+    std::uint64_t sent_ = 0;
+    std::uint64_t transmissions_ = 0;
+    std::uint64_t arrivals_ = 0;
+
+    // Windows count segments.
+    std::int64_t window_ = 10;
+    std::int64_t threshold_ = 1000;
+    std::int64_t growth_ = 0;  ///< acknowledgements towards the next increase
+    std::int64_t used_ = 0;    ///< the most segments in flight since the connection was idle
+    std::int64_t credit_ = 0;  ///< segments delivered minus segments sent in this recovery
+    Nanos grows_at_{};
+    Recovery recovery_ = Recovery::none;
+    std::uint64_t recovery_end_ = 0;
+
+    Nanos round_trip_{};
+    Nanos variation_{};
+    Nanos last_sent_at_{};
+    Nanos timer_at_ = base::never;
+    Nanos scheduled_at_ = base::never;
+    bool timer_probes_ = false;
+    bool has_probed_ = false;
+    int greetings_ = 0;
+    int timeouts_ = 0;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,105 @@
+// Tests the links between two processes on a network that carries packets.
+#include <gtest/gtest.h>
+
+#include "testing/sim/packet_transport.h"
+#include "tests/runs.h"
+#include "tests/sim/rules/link_order.h"
+
+namespace quorate::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Two processes that send each other numbered frames.
+struct LinkedPair {
+    explicit LinkedPair(std::uint64_t seed, std::size_t lans = 1)
+        : network(scheduler, seed, 2, [this](Life to, const io::TransportEvent& event) {
+              const auto* frame = std::get_if<io::FrameArrived>(&event);
+              if (frame == nullptr) return;
+              is_in_order &= std::stoi(frame->bytes.str()) == received[to - 1]++;
+          }) {
+        network.use_packets(lans);
+        for (const Node node : {0U, 1U}) {
+            const std::string endpoint = "tcp://10.0.0." + std::to_string(node + 1) + ":5000";
+            ends[node] = make_transport(network, node + 1, endpoint, [] { return false; });
+            network.listen(node + 1, node, endpoint, 100'000, 0);
+        }
+        monitor();
+        run_for(1s);
+    }
+    void monitor() {
+        for (const Node node : {0U, 1U}) ends[node]->monitor(ends[1 - node]->endpoint());
+        scheduler.after(200ms, [this] { monitor(); });
+    }
+    void send(Node from, std::uint64_t padding = 0) {
+        std::string frame = std::to_string(sent[from]++);
+        frame.append(static_cast<std::size_t>(padding), ' ');
+        ends[from]->send(ends[1 - from]->endpoint(), Payload(std::move(frame)));
+    }
+    void run_for(Nanos time) { scheduler.run_until(scheduler.now() + time); }
+
+    Scheduler scheduler;
+    Network network;
+    std::array<std::unique_ptr<SimTransport>, 2> ends;
+    std::array<int, 2> sent = {};
+    std::array<int, 2> received = {};
+    bool is_in_order = true;
+};
+
+TEST(PacketLinks, DeliverEveryFrameInOrderDespiteLossResetsAndShortOutages) {
+    for (std::uint64_t seed = 1; seed <= tests::runs(200); ++seed) {
+        base::Random random(seed);
+        LinkedPair pair(seed, seed % 2 == 0 ? 1 : 2);
+        pair.network.weather = {.spike_one_in = 20,
+                                .spike_max = 20ms,
+                                .loss_one_in = 5 + seed % 50,
+                                .duplicate_one_in = 20};
+        for (int step = 0; step < 300; ++step) {
+            const std::uint64_t size = random.below(random.one_in(20) ? 20'000 : 500);
+            pair.send(random.one_in(2) ? 0 : 1, size);
+            if (random.one_in(50)) pair.network.break_a_connection();
+            if (random.one_in(50)) pair.network.cut_lan(0);
+            if (random.one_in(20)) pair.network.mend_all();
+            if (random.one_in(2)) pair.run_for(random.between(0ms, 10ms));
+        }
+        pair.network.mend_all();
+        pair.network.weather = {};
+        pair.run_for(5s);
+        ASSERT_TRUE(pair.is_in_order) << "seed " << seed;
+        ASSERT_EQ(pair.received, (std::array{pair.sent[1], pair.sent[0]})) << "seed " << seed;
+    }
+}
+
+TEST(PacketLinks, WaitForTcpToBackOffIfUdpIsBlocked) {
+    for (const auto& [outage, arrival] :
+         {std::pair{10ms, 200ms}, {500ms, 800ms}, {1000ms, 1600ms}}) {
+        LinkedPair pair(1);
+        pair.network.weather.passes_datagrams = false;
+        pair.run_for(5s);
+        pair.network.cut_lan(0);
+        pair.scheduler.after(outage, [&] { pair.network.mend_all(); });
+        pair.send(0);
+        pair.run_for(arrival);
+        EXPECT_EQ(pair.received[1], 0);
+        pair.run_for(50ms);
+        EXPECT_EQ(pair.received[1], 1);
+    }
+}
+
+TEST(LinkOrderChecker, AcceptsLateFramesOnlyOnceAndFromAReplacedConnection) {
+    const auto deliver = [](std::initializer_list<std::pair<const char*, unsigned>> frames) {
+        LinkedPair pair(1);
+        LinkOrder order(pair.network);
+        pair.send(0);
+        pair.send(0);
+        for (const auto& [text, connection] : frames)
+            pair.network.delivered(1, 2, {Payload(std::string(text)), connection});
+    };
+    EXPECT_NO_THROW(deliver({{"1", 2}, {"0", 1}}));
+    EXPECT_THROW(deliver({{"1", 2}, {"0", 2}}), RuleBroken);
+    EXPECT_THROW(deliver({{"0", 2}, {"0", 1}}), RuleBroken);
+    EXPECT_THROW(deliver({{"7", 2}}), RuleBroken);
+}
+
+}  // namespace
+}  // namespace quorate::sim
