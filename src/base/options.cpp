@@ -1,3 +1,4 @@
+#include <algorithm>
 
 #include "base/endpoint.h"
 #include "base/text.h"
@@ -11,6 +12,39 @@ namespace {
 /// As the kernel keeps an interface's name (IFNAMSIZ, without the zero).
 constexpr std::size_t longest_interface = 15;
 
+bool has_wildcard_host(const std::string& endpoint) {
+    const std::string host = base::parse_endpoint(endpoint)->host;
+    return host == "*" || host.find_first_not_of("0.:") == std::string::npos;
+}
+
+std::optional<Error> find_problem_in_networks(const MemberOptions& options) {
+    const auto invalid = [](const std::string& text) {
+        return Error{ErrorCode::bad_argument, "MemberOptions::" + text};
+    };
+    if (options.dscp > 63)
+        return invalid("dscp (" + std::to_string(options.dscp) + ") must be from 0 to 63");
+    const std::vector<std::string>& further = options.also_advertise;
+    if (further.empty()) return std::nullopt;
+    if (further.size() > 3) {
+        return invalid("also_advertise has " + std::to_string(further.size()) +
+                       " endpoints, but the limit is 3");
+    }
+    for (const std::string& endpoint : further) {
+        const std::string named = "also_advertise (" + endpoint + ")";
+        if (!base::is_dialable(endpoint) || has_wildcard_host(endpoint)) {
+            return invalid(named + " must be tcp://HOST:PORT, with a host that is no wildcard " +
+                           "and a port from 1 to 65535");
+        }
+        if (endpoint == options.advertise || std::ranges::count(further, endpoint) > 1)
+            return invalid(named + " is advertised twice: name an endpoint on another network");
+    }
+    if (!has_wildcard_host(options.listen) || base::parse_endpoint(options.listen)->port == 0) {
+        return invalid("also_advertise needs a fixed port on all networks: change " +
+                       ("MemberOptions::listen (" + options.listen) + ") to tcp://0.0.0.0:PORT");
+    }
+    return std::nullopt;
+}
+
 std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
     if (!base::parse_endpoint(options.listen)) {
         return Error{ErrorCode::bad_argument,
@@ -22,6 +56,7 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
                      "MemberOptions::advertise (" + options.advertise +
                          ") must be tcp://HOST:PORT, with a port from 1 to 65535"};
     }
+    if (auto problem = find_problem_in_networks(options)) return problem;
     for (const std::string& seed : options.seeds) {
         if (base::is_dialable(seed)) continue;
         return Error{ErrorCode::bad_argument,

@@ -8,6 +8,9 @@ namespace quorate::channel {
 namespace {
 
 constexpr std::size_t least_window = 4 * max_packet_bytes;
+/// A loss halves the window down to this size instead if the link is congested, not just noisy.
+constexpr std::size_t least_congested_window = 2 * max_packet_bytes;
+constexpr Nanos congested_delay = std::chrono::milliseconds(10);
 /// Also the largest backlog that waits for datagrams instead of moving to TCP.
 constexpr std::size_t largest_window = 32 << 10;
 /// On a network without loss, TCP sends a larger batch with less processor time.
@@ -63,6 +66,7 @@ void Channel::connected(std::span<base::OutgoingFrame> unsent, Nanos now) {
 }
 
 void Channel::suspend(Nanos now) {
+    deadline_ = next_batch_at_ = now;
     transmit(now);
     is_suspended_ = true;
     stop_keeping(now);
@@ -90,7 +94,7 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
 
 bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!is_held_up(now) || !is_up() || frame.size() == 0 || frame.size() > segment_bytes_ ||
-        in_flight_bytes_ >= largest_window + least_window) {
+        in_flight_bytes_ >= window_ + 2 * least_window) {
         return false;
     }
     send_segment({.size = frame.size(), .ahead = frame.whole()}, now);
@@ -101,12 +105,18 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
 
 void Channel::transmit(Nanos now) {
     if (now < deadline_) return;
+    if (now < next_batch_at_) {
+        deadline_ = next_batch_at_;
+        return;
+    }
+    const std::uint64_t sent_before = sent_;
     if (keeps_frames_) choose_route(now);
     send_segments(now);
     if (now >= std::min(probe_at_, ack_at_)) {
         Packet empty;
         send_packet(empty, now);
     }
+    if (sent_ != sent_before) next_batch_at_ = now + batching_pause();
     const bool awaits_delivery =
         keeps_frames_ && queue_.acknowledged() < queue_.end() &&
         (confirmed_ < awaited_ || in_flight_.empty() || queue_.is_all_streamed());
@@ -191,9 +201,9 @@ void Channel::send_packet(Packet& packet, Nanos now) {
     // A lone response needs no acknowledgement: if it is lost, the peer probes, and the reply to
     // that probe requests one. An idle heartbeat therefore takes only two datagrams.
     const bool is_response = peer_waits_ && !is_lossy(now);
-    const bool needs_ack = is_probe || !in_flight_.empty() ||
-                           (!packet.data.empty() && !is_response) ||
-                           sent_ - confirmed_ >= Paths::doubtful_after || !paths_.any_is_up();
+    const bool needs_ack =
+        is_probe || !in_flight_.empty() || (!packet.data.empty() && !is_response) ||
+        sent_ - std::max(confirmed_, awaited_) >= Paths::doubtful_after || !paths_.any_is_up();
     if (needs_ack) {
         const bool is_urgent = is_probe || is_lossy(now) || in_flight_bytes_ > window_ / 2 ||
                                in_flight_.size() > replay_window / 2;
@@ -218,8 +228,16 @@ Nanos Channel::probe_interval(Nanos now) const {
     if (!keeps_frames_) return std::max({paths_.timeout(), ack_delay_, silence / 2});
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time();
-    const Nanos timeout = paths_.timeout() + (is_lossy(now) ? Nanos{} : ack_delay_);
+    const Nanos timeout =
+        paths_.timeout() + batching_pause() + (is_lossy(now) ? Nanos{} : ack_delay_);
     return std::max({timeout, std::min(silence / 4, ack_delay_), silence / 64});
+}
+
+/// Returns how long to collect frames and acknowledgements, so that a congested link carries fewer
+/// and fuller packets. It is zero on any other link.
+Nanos Channel::batching_pause() const {
+    const Nanos delay = paths_.queueing_delay();
+    return delay < congested_delay ? Nanos{} : std::min(delay / 3, 3 * ack_delay_);
 }
 
 /// Returns how long datagrams may fail to deliver a frame before TCP repeats it.
@@ -304,6 +322,7 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
 /// Removes the segments that `packet` acknowledges or shows to be lost, and adapts the congestion
 /// window as TCP Reno does. Returns whether any segment was lost.
 bool Channel::settle_segments(const Packet& packet) {
+    const bool is_congested = batching_pause() > Nanos{};
     bool any_lost = false;
     while (!in_flight_.empty() && in_flight_.front().number <= packet.newest) {
         Segment& segment = in_flight_.front();
@@ -313,10 +332,12 @@ bool Channel::settle_segments(const Packet& packet) {
                                  ? (packet.received >> distance & 1) != 0
                                  : segment.position + segment.size <= packet.delivered;
         if (arrived) {
-            window_ = std::min(window_ + bytes * max_packet_bytes / window_, largest_window);
+            if (!is_congested)
+                window_ = std::min(window_ + bytes * max_packet_bytes / window_, largest_window);
         } else {
             if (segment.number > window_halved_at_) {
-                window_ = std::max(window_ / 2, least_window);
+                window_ =
+                    std::max(window_ / 2, is_congested ? least_congested_window : least_window);
                 window_halved_at_ = sent_;
             }
             any_lost = true;

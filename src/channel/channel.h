@@ -98,6 +98,7 @@ private:
     bool settle_segments(const Packet& packet);
     Nanos probe_interval(Nanos now) const;
     Nanos stall_time() const;
+    Nanos batching_pause() const;
     bool is_lossy(Nanos now) const { return now < lossy_until_; }
 
     Carrier& carrier_;
@@ -127,6 +128,7 @@ private:
     Nanos stalled_since_ = base::never;  ///< since when the peer has delivered no awaited frame
     Nanos probe_at_ = base::never;
     Nanos sent_at_ = base::long_ago;
+    Nanos next_batch_at_ = base::long_ago;
 
     Reassembly reassembly_;
     std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)

@@ -31,12 +31,15 @@ void apply_report(Path& path, const PathReport& report, Nanos now) {
     if (path.round_trip == Nanos{}) {
         path.round_trip = std::min<Nanos>(sample, std::chrono::seconds(1));
         path.variation = path.round_trip / 2;
+        path.least_round_trip = path.round_trip;
         return;
     }
     // A stalled process causes one huge sample, which must not delay the next repairs.
     sample = std::min(sample, 2 * path.timeout());
     path.variation += (std::chrono::abs(sample - path.round_trip) - path.variation) / 4;
     path.round_trip += (sample - path.round_trip) / 8;
+    // The minimum rises slowly, because the route may have become longer.
+    path.least_round_trip = std::min(sample, path.least_round_trip + std::chrono::microseconds(2));
 }
 
 }  // namespace
@@ -64,6 +67,15 @@ Nanos Paths::timeout() const {
             shortest = std::min(shortest, path.timeout());
     }
     return shortest == base::never ? least_timeout_margin : shortest;
+}
+
+Nanos Paths::queueing_delay() const {
+    Nanos shortest = base::never;
+    for (const Path& path : all()) {
+        if (path.state == PathState::up)
+            shortest = std::min(shortest, path.round_trip - path.least_round_trip);
+    }
+    return shortest == base::never ? Nanos{} : shortest;
 }
 
 void Paths::send(Packet& packet, Carrier& carrier, Nanos now) {

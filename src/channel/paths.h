@@ -16,6 +16,7 @@ struct Path {
     PathState state = PathState::unknown;  ///< never tcp_only
     Nanos round_trip{};                    ///< smoothed as in RFC 6298
     Nanos variation{};
+    Nanos least_round_trip{};  ///< approximates the round trip with empty queues
     double loss = 0;
     std::uint32_t sent = 0;       ///< the sequence number of the last packet
     std::uint32_t confirmed = 0;  ///< the highest sequence number that the peer has reported
@@ -40,6 +41,8 @@ public:
     bool any_is_unconfirmed() const;
     /// Returns the timeout of the fastest path, preferring paths that are up.
     Nanos timeout() const;
+    /// Returns the time that packets spend in the network's queues, on the best path that is up.
+    Nanos queueing_delay() const;
 
     /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
     /// that is down gets only an occasional copy.

@@ -201,8 +201,9 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
         unacknowledged.pop_front();
     }
     // A block that stays unacknowledged was probably lost with its connection. Free only one slot
-    // of the window, in case the link is merely slow.
-    const bool timed_out = subscriber.sent_at + context_.timing().election_min < context_.now();
+    // of the window, in case the link is merely slow, and none if it is known to be.
+    const bool timed_out = subscriber.sent_at + context_.timing().election_min < context_.now() &&
+                           !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
     std::optional<Block> copy;
@@ -217,6 +218,8 @@ void Mirrors::offer(const OpenMirror& mirror, MemberId to, Subscriber& subscribe
         subscriber.unacknowledged.size() >= block_window(newest->size) || peers_.is_dead(to)) {
         return;
     }
+    // On a slow link, a further block would only be outdated on arrival, and delay other frames.
+    if (!subscriber.unacknowledged.empty() && sender_.is_held_up(to)) return;
     if (!copy) {
         // The component may publish a larger block at any time, so allow for the whole capacity.
         auto bytes = base::shared_array_for_overwrite<std::byte>(channel.capacity);

@@ -54,6 +54,10 @@ net::TcpOptions network_options(const LoopOptions& loop, Shared& shared) {
     options.security = member.security;
     options.listen = member.listen;
     options.advertise = member.advertise;
+    options.channels = true;
+    options.also_advertise = member.also_advertise;
+    options.beacon_port = base::parse_host_port(member.beacon).value_or(base::HostPort{}).port;
+    options.dscp = member.dscp;
     options.surroundings = net::surroundings_of(member);
     options.link_messages = member.link_messages;
     options.link_bytes = member.link_bytes;
@@ -171,6 +175,7 @@ private:
         }
         loop_->turn(inputs_);
         transport_->set_redial_after(redial_after_by(loop_->timing()));
+        transport_->set_heartbeat(loop_->timing().heartbeat);
         const std::size_t decided = mailbox_.flush();
         if (disk_) write_delay_.record_outcomes(decided, read_monotonic(), disk_->sync_took());
         if (idle) base::let_go_of_idle_blocks(read_monotonic());

@@ -94,4 +94,11 @@ std::optional<SocketAddress> remote_address(int socket) {
     return ask_for_address(getpeername, socket);
 }
 
+void set_dscp(int socket, std::uint8_t dscp) {
+    const int traffic_class = dscp << 2;
+    // An IPv6 socket uses the first option for IPv4 peers. An IPv4 socket rejects the second.
+    setsockopt(socket, IPPROTO_IP, IP_TOS, &traffic_class, sizeof traffic_class);
+    setsockopt(socket, IPPROTO_IPV6, IPV6_TCLASS, &traffic_class, sizeof traffic_class);
+}
+
 }  // namespace quorate::net

@@ -54,6 +54,9 @@ bool is_multicast(const SocketAddress& address);
 std::optional<SocketAddress> local_address(int socket);
 std::optional<SocketAddress> remote_address(int socket);
 
+/// Marks the packets of an IPv4 or IPv6 socket with a differentiated services code point.
+void set_dscp(int socket, std::uint8_t dscp);
+
 using Fd = io::Descriptor;
 
 }  // namespace quorate::net

@@ -286,6 +286,7 @@ zmtp::Mechanism::Step CurveDialler::take(std::string_view command, std::string& 
     if (!command.starts_with(ready_command)) return Step::broken;
     const auto properties = key_->unseal(ready_purpose, command.substr(ready_command.size()));
     if (!properties || !zmtp::are_properties_of(*properties, false)) return Step::broken;
+    listener_has_channels = zmtp::announce_channels(*properties);
     const auto chosen = zmtp::property(*properties, cipher_property);
     if (!chosen) return Step::whole;
     cipher_ = FrameCipher::to_seal(FrameCipher::choose(*chosen, ciphers_), key_->shared());
@@ -391,7 +392,7 @@ zmtp::Mechanism::Step CurveListener::take_initiate(std::string_view command, std
         answer = unauthorized_error;
         return Step::refused;
     }
-    std::string own_properties = zmtp::properties_of(false);
+    std::string own_properties = zmtp::properties_of(false, listener_has_channels);
     const auto theirs = zmtp::property(properties, cipher_property);
     const std::string_view chosen = FrameCipher::choose(theirs.value_or(""), ciphers_);
     cipher_ = FrameCipher::to_open(chosen, key_->shared());

@@ -10,11 +10,14 @@ public:
     explicit NullMechanism(bool dials) : dials_(dials) {}
 
     std::string_view name() const override { return "NULL"; }
-    std::string begin() override { return std::string(ready) + zmtp::properties_of(dials_); }
+    std::string begin() override {
+        return std::string(ready) + zmtp::properties_of(dials_, listener_has_channels);
+    }
     Step take(std::string_view command, std::string& /*answer*/) override {
         if (command.starts_with("\5ERROR")) return Step::refused;
         if (!command.starts_with(ready)) return Step::incomplete;  // skip other commands
         command.remove_prefix(ready.size());
+        if (dials_) listener_has_channels = zmtp::announce_channels(command);
         return zmtp::are_properties_of(command, !dials_) ? Step::whole : Step::broken;
     }
 

@@ -36,6 +36,13 @@ bool is_dead_connection(int socket) {
     return !answered && info.tcpi_last_data_sent >= answer_takes && tried_for >= tried_for_ms;
 }
 
+bool is_retransmitting(int socket) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           info.tcpi_retransmits > 0;
+}
+
 void abort_connection(int socket) {
     const linger nothing{.l_onoff = 1, .l_linger = 0};
     setsockopt(socket, SOL_SOCKET, SO_LINGER, &nothing, sizeof nothing);

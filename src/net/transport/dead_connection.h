@@ -9,6 +9,8 @@ namespace quorate::net {
 
 /// Returns true if the connection is established but its retransmissions or probes go unanswered.
 bool is_dead_connection(int socket);
+/// Returns whether a retransmission timeout has expired since the last acknowledgement.
+bool is_retransmitting(int socket);
 
 /// Shuts the connection down, and makes closing it discard unsent data. That data could otherwise
 /// arrive much later, after frames that were sent over the next connection.

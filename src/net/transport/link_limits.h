@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 namespace quorate::net {
 
@@ -17,6 +18,7 @@ struct LinkLimits {
     /// The lower bound on the connect timeout when redialling an endpoint that was connected
     /// before.
     std::chrono::nanoseconds redial_after = std::chrono::seconds(1);
+    std::uint8_t dscp = 0;
 };
 
 /// The maximum number of temporary connections per second that StreamLinks::knock() opens. Beacon

@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/recycling.h"
 #include "base/time.h"
@@ -47,6 +48,11 @@ public:
         waiting_bytes_ += frame.size();
         waiting_.push_back(std::move(frame));
     }
+    /// Empties the queue, and returns its frames. Call it only before a connection's first write().
+    base::RecyclingDeque<io::OutgoingFrame> take_queue() {
+        waiting_bytes_ = 0;
+        return std::exchange(waiting_, {});
+    }
     /// Returns the number of queued frames that the kernel has not fully accepted.
     std::size_t waiting() const { return waiting_.size(); }
     std::size_t waiting_bytes() const { return waiting_bytes_; }
@@ -59,8 +65,8 @@ public:
     /// Closes any current connection and starts to connect to `to`, giving up after `timeout`.
     /// Returns false if no socket could be created.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
-              base::Nanos timeout = longest_dial,
-              const std::optional<AssignedAddress>& source = {});
+              base::Nanos timeout = longest_dial, const std::optional<AssignedAddress>& source = {},
+              std::uint8_t dscp = 0);
     /// Works like dial(), but uses an existing socket, such as a reverse connection
     /// (reverse_connection.h).
     void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
@@ -71,6 +77,7 @@ public:
     bool is_connected() const { return !is_disconnected() && state_ != State::dialling; }
     bool is_disconnected() const { return state_ == State::disconnected; }
     bool is_open() const { return state_ == State::open; }
+    bool peer_has_channels() { return is_open() && handshake_->mechanism().listener_has_channels; }
     void hang_up();
 
     int socket() const { return socket_.get(); }

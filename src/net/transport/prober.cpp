@@ -23,7 +23,8 @@ bool connected_to_itself(int fd) {
 
 }  // namespace
 
-void Prober::probe(const std::string& endpoint, base::Nanos now) {
+void Prober::probe(const std::string& endpoint, base::Nanos now,
+                   std::span<const std::string> further) {
     const auto where = base::parse_endpoint(endpoint);
     if (!where || where->port == 0 || probes_.size() >= max_probes) {
         answered_.push_back({endpoint, Answer::unknown});
@@ -32,6 +33,7 @@ void Prober::probe(const std::string& endpoint, base::Nanos now) {
     Probe probe;
     probe.endpoint = endpoint;
     probe.where = *where;
+    for (const std::string& each : further) probe.further.push_back(*base::parse_endpoint(each));
     probe.deadline = now + patience;
     dial(probe);
     if (probe.answer) {  // at once, as refusals on the own host are
@@ -43,13 +45,20 @@ void Prober::probe(const std::string& endpoint, base::Nanos now) {
 
 void Prober::dial(Probe& probe) {
     const auto addresses = resolver_.look_up(probe.where);
+    if (addresses.empty()) return;
     for (const SocketAddress& address : addresses) dial(probe, address);
-    if (!addresses.empty()) conclude(probe);
+    for (const HostPort& where : probe.further) {
+        const auto more = resolver_.look_up(where);
+        probe.doubtful |= more.empty();
+        for (const SocketAddress& address : more) dial(probe, address);
+    }
+    conclude(probe);
 }
 
-void Prober::dial(Probe& probe, const SocketAddress& address) {
+void Prober::dial(Probe& probe, const SocketAddress& address) const {
     Fd tried(
         [&] { return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    if (tried && dscp_ != 0) set_dscp(tried.get(), dscp_);
     const bool done = tried && connect(tried.get(), address.get(), address.length) == 0;
     if (!done && tried && (errno == EINPROGRESS || errno == EINTR)) {
         probe.dials.push_back(std::move(tried));
@@ -64,7 +73,7 @@ void Prober::take(Probe& probe, int error, int socket) {
         probe.answer = Answer::connected;
     } else if (error == 0 || error == ECONNREFUSED) {
         probe.refused = true;
-    } else if (!leads_nowhere(error)) {
+    } else if (!leads_nowhere(error) || !probe.further.empty()) {
         probe.doubtful = true;
     }
 }

@@ -10,6 +10,7 @@
 #include <poll.h>
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,11 @@ namespace quorate::net {
 class Prober {
 public:
     /// `resolver` must outlive the prober.
-    explicit Prober(Resolver& resolver) : resolver_(resolver) {}
+    explicit Prober(Resolver& resolver, std::uint8_t dscp = 0) : resolver_(resolver), dscp_(dscp) {}
 
-    void probe(const std::string& endpoint, base::Nanos now);
+    /// The answer is `refused` only if the peer's `further` endpoints refuse too.
+    void probe(const std::string& endpoint, base::Nanos now,
+               std::span<const std::string> further = {});
     /// Adds what to wait for.
     void add_to(std::vector<pollfd>& fds) const;
     /// When collect() has something to say at the latest (CLOCK_MONOTONIC); base::never: not at
@@ -42,6 +45,7 @@ private:
     struct Probe {
         std::string endpoint;
         HostPort where;
+        std::vector<HostPort> further;
         base::Nanos deadline{};
         std::vector<Fd> dials;  ///< that are under way; none while the name is being resolved
         bool refused = false;   ///< by one address at least
@@ -49,12 +53,13 @@ private:
         std::optional<Answer> answer;
     };
     void dial(Probe& probe);
-    static void dial(Probe& probe, const SocketAddress& address);
+    void dial(Probe& probe, const SocketAddress& address) const;
     static void advance(Probe& probe, const pollfd* polled);
     static void take(Probe& probe, int error, int socket);
     static void conclude(Probe& probe);
 
     Resolver& resolver_;
+    const std::uint8_t dscp_;
     std::vector<Probe> probes_;
     std::vector<io::ProbeAnswered> answered_;
 };

@@ -66,6 +66,7 @@ public:
 
     io::Mutex mutex;
     Fd listener;
+    DatagramPort datagrams;
     Security security;  ///< all present groups share these keys; their tokens may differ
     std::vector<Place> places;
 };
@@ -77,6 +78,7 @@ PortShare::~PortShare() {
     const std::lock_guard lock(port_->mutex);
     *port_->find(group_) = {group_};
     if (port_->any() != nullptr) return;
+    port_->datagrams = {};
     port_->listener = {};
     port_->places.clear();
 }
@@ -84,6 +86,11 @@ PortShare::~PortShare() {
 // No lock is needed: the listener does not change while any PortShare exists.
 int PortShare::listener() const {
     return port_->listener.get();
+}
+
+Result<DatagramPort::Slot> PortShare::take_datagram_slot() {
+    const std::lock_guard lock(port_->mutex);
+    return port_->datagrams.take_slot(listener());
 }
 
 PortShare::Owner PortShare::owner(const std::string& named) const {

@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "net/datagram/datagram_socket.h"
 #include "net/transport/incoming_stream.h"
 #include "quorate/result.h"
 #include "quorate/security.h"
@@ -50,6 +51,9 @@ public:
     int listener() const;
     /// Returns a descriptor that is readable while connections are queued for take_passed().
     int wakeup() const { return wakeup_.get(); }
+
+    /// Returns a UDP socket on this port for this group, as DatagramPort::take_slot() does.
+    Result<DatagramPort::Slot> take_datagram_slot();
 
     enum class Owner : std::uint8_t { own, other, none };
     /// Returns whether a connection whose frames name the group `named` belongs to this group, to

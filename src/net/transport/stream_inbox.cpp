@@ -8,6 +8,7 @@
 
 #include "io/monotonic_clock.h"
 #include "net/addresses/listening.h"
+#include "net/datagram/control_frames.h"
 #include "net/security/null_mechanism.h"
 #include "wire/bundle.h"
 
@@ -56,6 +57,7 @@ void set_options(int socket) {
 
 /// Returns the group that `frame` names, or an empty string if it names none.
 std::string group_named_by(std::string_view frame) {
+    if (is_control_frame(frame)) return std::string(group_of_control_frame(frame));
     const auto offer = ReverseConnectionOffer::in(frame);
     return offer ? offer->group : wire::group_of(frame).value_or("");
 }
@@ -78,6 +80,11 @@ Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, c
     if (curve != nullptr) keys_ = curve->ring().keys();
     scratch_.resize(scratch_bytes);
     return Done{};
+}
+
+// Accepted connections inherit the value, and send only handshakes and ACKs.
+void StreamInbox::use_dscp(std::uint8_t dscp) {
+    if (dscp != 0) set_dscp(listener(), dscp);
 }
 
 bool StreamInbox::is_reached_at(const SocketAddress& own) const {
@@ -408,6 +415,7 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
         proof = curve.get();
         mechanism = std::move(curve);
     }
+    mechanism->listener_has_channels = has_channels_;
     const auto from = proof != nullptr ? remote_address(socket.get()) : std::nullopt;
     connections_.push_back(
         {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back), proof,

@@ -26,6 +26,13 @@ public:
     /// `share` is null if the port is not shared with other groups. Fails as listen_on() does.
     Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
                   std::unique_ptr<PortShare> share = {});
+    /// Announces channels to diallers. The caller must then handle their control frames.
+    void announce_channels() { has_channels_ = true; }
+    void use_dscp(std::uint8_t dscp);
+    /// Returns a UDP socket on the listening port, as DatagramPort::take_slot() does.
+    Result<DatagramPort::Slot> take_datagram_slot() {
+        return share_ ? share_->take_datagram_slot() : DatagramPort().take_slot(listener());
+    }
     /// Appends the descriptors that the caller must poll.
     void add_to(std::vector<pollfd>& fds, base::Nanos now);
     /// Returns true if collect() has more frames to deliver even if no descriptor becomes readable.
@@ -103,6 +110,7 @@ private:
     std::size_t first_place_ = 0;   ///< the index of this inbox's first descriptor in the poll list
     io::ConnectionId next_ = 0;  ///< the connection that collect() reads first; 0 for no preference
     bool has_more_ = false;
+    bool has_channels_ = false;
     base::Nanos accept_at_ = base::long_ago;
     base::Nanos stall_check_at_ = base::long_ago;
     io::ConnectionId last_id_ = 0;

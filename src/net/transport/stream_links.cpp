@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "io/monotonic_clock.h"
+#include "net/datagram/peer_channels.h"
 #include "net/transport/dead_connection.h"
 
 namespace quorate::net {
@@ -24,6 +25,11 @@ constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
+/// After this many rounds of failed dials, datagrams stop too. Otherwise heartbeats would keep a
+/// leader in office that cannot replicate long entries.
+constexpr std::size_t rounds_without_tcp = 16;
+/// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
+constexpr std::uint64_t most_in_transit = 64 << 20;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
 constexpr std::size_t openings_at_once = 8;
@@ -61,18 +67,33 @@ bool StreamLinks::send(const std::string& endpoint, io::OutgoingFrame frame) {
 }
 
 bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
-    const std::size_t waiting = link.stream.waiting();
+    channel::Channel* const channel = link.peer != nullptr ? &link.peer->channel() : nullptr;
+    const std::size_t waiting = link.stream.waiting() + (channel ? channel->queued_frames() : 0);
     const bool full = waiting >= limits_.link_messages ||
                       link.stream.waiting_bytes() + frame.size() > limits_.link_bytes;
     if (full && waiting > 0) return false;
-    link.stream.push(std::move(frame));
+    if (channel == nullptr) {
+        link.stream.push(std::move(frame));
+        return true;
+    }
+    // The peer reads frames, but does not acknowledge them.
+    if (channel->kept_bytes() > most_in_transit + limits_.frame_bytes + link.stream.waiting_bytes())
+        return false;
+    channel->send(std::move(frame), channels_->now());
     return true;
 }
 
 bool StreamLinks::is_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
-    if (found == links_.end() || !found->second.stream.is_open()) return false;
-    const OutgoingStream& stream = found->second.stream;
+    if (found == links_.end()) return false;
+    const Link& link = found->second;
+    return is_backlogged(link) ||
+           (link.peer != nullptr && link.peer->channel().is_held_up(channels_->now()));
+}
+
+bool StreamLinks::is_backlogged(const Link& link) const {
+    const OutgoingStream& stream = link.stream;
+    if (!stream.is_open()) return false;
     // If the last write stopped early, a queue of more than short_wait_bytes means congestion.
     // Otherwise the link is congested only if its queue will not fit into the next write.
     return stream.waiting_bytes() >
@@ -80,10 +101,14 @@ bool StreamLinks::is_held_up(const std::string& endpoint) const {
 }
 
 bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
-    if (!is_held_up(endpoint) && send(endpoint, frame)) return true;
     const auto found = links_.find(endpoint);
-    if (found == links_.end() || !found->second.stream.is_open()) return false;
+    if (found == links_.end() || frame.size() > limits_.frame_bytes)
+        return send(endpoint, std::move(frame));
     Link& link = found->second;
+    if (link.peer != nullptr && link.peer->channel().send_ahead(frame, channels_->now()))
+        return true;
+    if (!is_backlogged(link) && push(link, frame)) return true;
+    if (!link.stream.is_open()) return false;
     if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
     // Until the second connection is open, also queue the frame on the first, so that it still
     // arrives if the second connection fails.
@@ -92,6 +117,7 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
 }
 
 void StreamLinks::flush() {
+    if (channels_ != nullptr) channels_->transmit(io::read_monotonic());
     for (auto& [endpoint, link] : links_) {
         const std::size_t bytes = link.stream.waiting_bytes();
         if (bytes > 0 && bytes <= short_wait_bytes) link.stream.write(write_budget_per_link());
@@ -150,6 +176,7 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
     }
     const auto hint = key_hints_.find(endpoint);
     if (hint != key_hints_.end()) link.search.hint(hint->second);
+    follow_further_endpoints(link, now);
     return &links_.emplace(endpoint, std::move(link)).first->second;
 }
 
@@ -159,11 +186,20 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
 void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
     link.follow_name_at = now + follow_again_after;
     std::vector<SocketAddress> addresses = resolver_.look_up(link.where);
-    if (addresses.empty()) return;
     for (SocketAddress& address : addresses) address = with_port(address, link.where.port);
-    if (addresses.size() > 1 && (news || addresses != link.addresses)) {
+    const std::size_t of_name = addresses.size();
+    std::vector<std::size_t> paths(of_name, 0);
+    for (std::size_t i = 0; i < link.further.size(); ++i) {
+        const HostPort where = *base::parse_endpoint(link.further[i]);
+        for (const SocketAddress& address : resolver_.look_up(where))
+            addresses.push_back(with_port(address, where.port));
+        paths.resize(addresses.size(), i + 1);
+    }
+    if (addresses.empty()) return;
+    link.paths = std::move(paths);
+    if (of_name > 1 && (news || addresses != link.addresses)) {
         io::SeveralAddresses several{link.endpoint, {}};
-        for (const SocketAddress& address : addresses) {
+        for (const SocketAddress& address : std::span(addresses).first(of_name)) {
             several.each.push_back(HostPort{address.host(), link.where.port}.endpoint());
         }
         news_.emplace_back(std::move(several));
@@ -175,6 +211,7 @@ void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
     const bool known = present != addresses.end();
     link.at = known ? static_cast<std::size_t>(present - addresses.begin()) : 0;
     link.addresses = std::move(addresses);
+    share_addresses(link);
     if (known) return;
     link.search.start_again();
     link.stream.hang_up();
@@ -192,10 +229,12 @@ void StreamLinks::names_resolved() {
 /// Returns the timeout for the next dial. An endpoint that was connected before gets a short
 /// timeout: TCP retransmits a SYN only after a second, so a fresh dial reconnects sooner when the
 /// network recovers. One in every `rounds_a_long_dial` passes over the link's addresses uses the
-/// full timeout, in case the network has become slower. A new endpoint always gets the full
-/// timeout.
+/// full timeout, in case the network has become slower. A new endpoint gets the full timeout,
+/// unless another network remains to be tried.
 base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
+    if (known == opened_in_.end() && !link.further.empty() && link.rounds % 4 != 3)
+        return limits_.redial_after;
     const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
     if (is_long) return OutgoingStream::longest_dial;
     return std::clamp(known->second, limits_.redial_after, OutgoingStream::longest_dial);
@@ -205,8 +244,9 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     auto mechanism = make_mechanism(link, now);
     if (mechanism == nullptr) return;  // there is no key to try now
     link.dialled_at = now;
+    link.wants_dial = link.path_was_up = false;
     if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now,
-                          dial_timeout_for(link), source_)) {
+                          dial_timeout_for(link), source_, limits_.dscp)) {
         link.dial_at = now + longest_pause;
     }
 }
@@ -225,7 +265,9 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
             link.open_since = now;
             if (opened_in_.size() >= limits_.links) opened_in_.clear();
             opened_in_[link.endpoint] = now - link.dialled_at;
+            link.timed_out = false;
             link.search.fits();
+            attach_channel(link);
             link.stream.write(write_budget_per_link());
             return;
         case StreamEvent::lost: {
@@ -253,9 +295,13 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
 void StreamLinks::try_next_address(Link& link, base::Nanos now) {
     link.at = (link.at + 1) % link.addresses.size();
     link.dial_at = now;
+    link.timed_out |= now >= link.dialled_at + limits_.redial_after;
     if (++link.tried < link.addresses.size()) return;
     link.tried = 0;
     ++link.rounds;
+    const bool is_refused = !std::exchange(link.timed_out, false);
+    if (link.peer != nullptr && (is_refused || link.rounds >= rounds_without_tcp))
+        link.peer->channel().suspend(now);
     // Back off only if the dial failed quickly. A dial that timed out has already caused a delay.
     if (now < link.dialled_at + limits_.redial_after) link.dial_at += lengthen(link.pause);
     if (link.give_up_at != base::never) link.give_up_at = now;  // abandon a closing link
@@ -268,6 +314,7 @@ std::size_t StreamLinks::write_budget_per_link() const {
 }
 
 void StreamLinks::begin_close(Link&& link, base::Nanos until, base::Nanos now) {
+    detach_channel(link);
     if (link.ahead) begin_close(std::move(*std::exchange(link.ahead, nullptr)), until, now);
     link.stream.write_before_close(write_budget_per_link());
     link.give_up_at = until;
@@ -347,9 +394,14 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
 
 void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now) {
     if (link.by_name && now >= link.follow_name_at) follow_name(link, now, false);
+    if (link.peer != nullptr) choose_path(link, now);
     OutgoingStream& stream = link.stream;
     stream.write(write_budget_per_link());
-    if (stream.is_disconnected() && stream.waiting() > 0 && !link.addresses.empty()) {
+    const auto needs_connection = [&] {
+        return stream.waiting() > 0 || link.wants_dial ||
+               (link.peer != nullptr && link.peer->channel().is_up());
+    };
+    if (stream.is_disconnected() && needs_connection() && !link.addresses.empty()) {
         if (now >= link.dial_at) dial(link, now);
         if (stream.is_disconnected()) deadline_ = std::min(deadline_, link.dial_at);
     }
@@ -370,13 +422,14 @@ void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     });
     if (now >= dead_check_at_) redial_dead_connections(now);
     if (curve_ != nullptr) disconnect_revoked(now);
-    deadline_ = base::never;
+    deadline_ = channels_ != nullptr ? channels_->transmit(now) : base::never;
     for_each([&](Link& link) { prepare(link, fds, now); });
 }
 
 std::size_t StreamLinks::advance(std::span<const pollfd> polled, base::Nanos now) {
     std::size_t ready = 0;
     std::size_t openings = 0;
+    if (channels_ != nullptr) channels_->set_time(now);
     for_each([&](Link& link) {
         if (link.stream.is_disconnected()) return;
         const short revents = link.place < polled.size() ? polled[link.place].revents : 0;
@@ -389,7 +442,7 @@ std::size_t StreamLinks::advance(std::span<const pollfd> polled, base::Nanos now
 }
 
 void StreamLinks::redial(Link& link, base::Nanos now) {
-    abort_connection(link.stream.socket());
+    if (!link.stream.is_disconnected()) abort_connection(link.stream.socket());
     link.stream.hang_up();
     link.dial_at = now;
 }

@@ -3,8 +3,11 @@
 // connection for heartbeats. Frames queued during a loop iteration are written together at the end
 // of the iteration, or earlier by flush().
 //
-// A host name may resolve to several addresses. The link dials them in turn until one responds, and
-// does so again when the connection is lost.
+// A peer may have further endpoints, and a host name may resolve to several addresses. The link
+// dials them in turn until one responds, and does so again when the connection is lost.
+//
+// If both members have channels (channel/channel.h), frames pass through the peer's channel, which
+// sends most of them as datagrams and queues the others on the link.
 //
 // With CURVE, the link tries the authorized keys in turn until one matches the peer (key_search.h).
 // Frames are never sent to a peer whose key is not authorized.
@@ -14,6 +17,7 @@
 
 #include <poll.h>
 
+#include <array>
 #include <chrono>
 #include <functional>
 #include <span>
@@ -22,6 +26,7 @@
 #include <utility>
 #include <vector>
 
+#include "channel/packet.h"
 #include "io/transport.h"
 #include "net/addresses/resolver.h"
 #include "net/security/curve.h"
@@ -31,6 +36,9 @@
 #include "net/transport/reverse_connection.h"
 
 namespace quorate::net {
+
+class PeerChannel;
+class PeerChannels;
 
 class StreamLinks {
 public:
@@ -92,6 +100,15 @@ public:
     /// the offered connection.
     void take_way_back(ReverseConnection offered);
 
+    // ---- channels and paths ----
+    /// Enables channels. Call it before the first frame. `channels` must outlive all later calls.
+    void use_channels(PeerChannels& channels) { channels_ = &channels; }
+    /// Updates the links' addresses after PeerChannels::take_book_change().
+    void update_further_endpoints(base::Nanos now);
+    /// These two implement the functions of io::Transport.
+    void monitor(const std::string& endpoint);
+    std::span<const io::MeasuredPath> paths(const std::string& endpoint);
+
     // ---- CURVE keys ----
     /// Records an unverified hint that the peer at `endpoint` holds `key`.
     void learn_key(const std::string& endpoint, const PublicKey& key);
@@ -126,6 +143,17 @@ private:
         std::size_t place = 0;                 ///< the index of the link's socket in the poll list
         /// The second link, for heartbeats while this one is congested
         std::unique_ptr<Link> ahead = {};
+
+        PeerChannel* peer = nullptr;       ///< set while the link is attached to a channel
+        std::vector<std::string> further;  ///< the peer's endpoints on further networks
+        /// For each address: 0 if it belongs to `endpoint`, or 1 plus the index in `further`
+        std::vector<std::size_t> paths;
+        bool path_was_up = false;  ///< datagrams have worked on this path since the last dial
+        bool timed_out = false;    ///< a dial of the current round was not refused but timed out
+        bool wants_dial = false;   ///< dial once, even without queued frames
+        std::size_t path_of(std::size_t address) const {
+            return paths.empty() ? 0 : paths[address];
+        }
     };
 
     Link* find_or_open(const std::string& endpoint, base::Nanos now);
@@ -140,6 +168,7 @@ private:
     void prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now);
     static void redial(Link& link, base::Nanos now);
     void redial_dead_connections(base::Nanos now);
+    bool is_backlogged(const Link& link) const;
     bool push(Link& link, io::OutgoingFrame frame) const;
     template <class Each>
     void for_each(Each each) {
@@ -149,6 +178,12 @@ private:
         }
         for (Link& link : closing_) each(link);
     }
+    // Defined in stream_links_paths.cpp:
+    void attach_channel(Link& link);
+    static void detach_channel(Link& link);
+    static void share_addresses(const Link& link);
+    void follow_further_endpoints(Link& link, base::Nanos now);
+    static void choose_path(Link& link, base::Nanos now);
     // Defined in stream_links_keys.cpp:
     std::unique_ptr<zmtp::Mechanism> make_mechanism(Link& link, base::Nanos now);
     void disconnect_revoked(base::Nanos now);
@@ -157,6 +192,8 @@ private:
 
     LinkLimits limits_;
     Resolver& resolver_;
+    PeerChannels* channels_ = nullptr;
+    std::array<io::MeasuredPath, channel::max_paths> reported_;  ///< the result of paths()
     std::optional<AssignedAddress> source_;
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed

@@ -1,6 +1,7 @@
 #include "net/transport/tcp_transport.h"
 
 #include <poll.h>
+#include <sodium.h>
 
 #include <algorithm>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "io/spare.h"
 #include "net/addresses/address_watch.h"
 #include "net/addresses/resolver.h"
+#include "net/datagram/peer_channels.h"
 #include "net/security/curve.h"
 #include "net/transport/poller.h"
 #include "net/transport/prober.h"
@@ -42,14 +44,16 @@ class TcpTransport::Impl {
 public:
     Impl(const TcpOptions& options, std::unique_ptr<Curve> curve, BeaconLine beacon)
         : curve_(std::move(curve)),
-          prober_(resolver_),
+          prober_(resolver_, options.dscp),
           links_({.link_messages = options.link_messages,
                   .link_bytes = options.link_bytes,
                   .frame_bytes = options.frame_bytes,
-                  .redial_after = options.redial_after},
+                  .redial_after = options.redial_after,
+                  .dscp = options.dscp},
                  resolver_, curve_.get()),
           beacon_(std::move(beacon)) {}
 
+    Result<> open_channels(const TcpOptions& options);
     bool wait(base::Nanos timeout, std::span<const int> others);
     void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames);
 
@@ -60,6 +64,8 @@ public:
     Prober prober_;
     StreamLinks links_;
     StreamInbox inbox_;
+    std::unique_ptr<PeerChannels> channels_;  ///< null without TcpOptions::channels
+    std::string datagram_problem_;
     BeaconLine beacon_;
     std::string advertised_;
     std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
@@ -69,19 +75,47 @@ public:
 private:
     /// Places in fds_; behind them come the sockets of others, then probes, links and what comes
     /// in.
-    enum Place : std::size_t { names, datagrams, first_other };
+    enum Place : std::size_t { names, datagrams, packets, first_other };
     void gather(std::span<const int> others, base::Nanos now);
     void follow_address();
     bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
 
     std::vector<pollfd> fds_;
+    std::vector<io::TransportEvent> from_streams_;  ///< scratch space for collect()
     io::ConnectionId newest_polled_ = 0;
 };
+
+Result<> TcpTransport::Impl::open_channels(const TcpOptions& options) {
+    if (sodium_init() < 0) return Error{ErrorCode::internal, "cannot initialize libsodium"};
+    std::vector<std::string> further;
+    for (const std::string& given : options.also_advertise) {
+        auto endpoint = choose_advertised(inbox_.bound_endpoint(), given, options.surroundings);
+        if (!endpoint) return endpoint.error();
+        further.push_back(std::move(*endpoint));
+    }
+    const std::uint16_t port = base::parse_endpoint(inbox_.bound_endpoint())->port;
+    DatagramPort::Slot slot;
+    if (port == options.beacon_port) {
+        datagram_problem_ = "cannot use UDP port " + std::to_string(port) + ": the beacon uses it";
+    } else if (auto taken = inbox_.take_datagram_slot()) {
+        slot = std::move(*taken);
+    } else {
+        datagram_problem_ = taken.error().message;
+    }
+    channels_ = std::make_unique<PeerChannels>(
+        PeerChannels::Options{options.group, advertised_, std::move(further), options.dscp},
+        std::move(slot), curve_.get());
+    channels_->set_time(io::read_monotonic());
+    links_.use_channels(*channels_);
+    inbox_.announce_channels();
+    return Done{};
+}
 
 void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
     fds_.clear();
     fds_.push_back({resolver_.wake_fd(), POLLIN, 0});
     fds_.push_back({beacon_.fd(), POLLIN, 0});
+    fds_.push_back({channels_ ? channels_->fd() : -1, POLLIN, 0});
     for (const int other : others) fds_.push_back({other, POLLIN, 0});
     prober_.add_to(fds_);
     links_.add_to(fds_, now);
@@ -115,6 +149,7 @@ void TcpTransport::Impl::follow_address() {
         own_->follow(now, [this](const SocketAddress& at) { return inbox_.is_reached_at(at); });
     if (!change) return;
     advertised_ = own_->get();
+    if (channels_) channels_->move_to(advertised_);
     links_.dial_from(change->source);
     for (const SocketAddress& each : change->abandoned) links_.redial_connections_from(each, now);
 }
@@ -125,7 +160,12 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
     if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
     if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
     links_.take_events(out);
-    inbox_.collect(fds_, max_frames, out);
+    inbox_.collect(fds_, max_frames, channels_ ? from_streams_ : out);
+    if (channels_) {
+        channels_->collect(found(packets), from_streams_, out);
+        from_streams_.clear();
+        if (channels_->take_book_change()) links_.update_further_endpoints(channels_->now());
+    }
     for (ReverseConnection& offered : inbox_.take_offers())
         links_.take_way_back(std::move(offered));
     if (watched_keys_) {
@@ -169,6 +209,10 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     if (!advertised) return advertised.error();
     impl->advertised_ = std::move(*advertised);
     impl->links_.dial_from(find_assigned(impl->advertised_));
+    impl->inbox_.use_dscp(options.dscp);
+    if (options.channels) {
+        if (auto opened = impl->open_channels(options); !opened) return opened.error();
+    }
     const std::string& told =
         options.advertise.empty() ? impl->inbox_.bound_endpoint() : options.advertise;
     const auto where = base::parse_endpoint(told);
@@ -209,7 +253,25 @@ void TcpTransport::close_others(const std::function<bool(const std::string&)>& k
 }
 
 void TcpTransport::probe(const std::string& endpoint) {
-    impl_->prober_.probe(endpoint, io::read_monotonic());
+    std::span<const std::string> further;
+    if (impl_->channels_) further = impl_->channels_->further_endpoints_of(endpoint);
+    impl_->prober_.probe(endpoint, io::read_monotonic(), further);
+}
+
+void TcpTransport::monitor(const std::string& endpoint) {
+    impl_->links_.monitor(endpoint);
+}
+
+std::span<const io::MeasuredPath> TcpTransport::paths(const std::string& endpoint) const {
+    return impl_->links_.paths(endpoint);
+}
+
+std::string_view TcpTransport::datagram_problem() const {
+    return impl_->datagram_problem_;
+}
+
+void TcpTransport::set_heartbeat(base::Nanos heartbeat) {
+    if (impl_->channels_) impl_->channels_->set_heartbeat(heartbeat);
 }
 
 void TcpTransport::announce(Payload datagram) {
@@ -270,7 +332,9 @@ std::string TcpTransport::beacon_problem() const {
 }
 
 io::UnseenDrops TcpTransport::dropped() const {
-    return impl_->inbox_.dropped();
+    io::UnseenDrops dropped = impl_->inbox_.dropped();
+    if (impl_->channels_) dropped.garbage += impl_->channels_->invalid();
+    return dropped;
 }
 
 }  // namespace quorate::net

@@ -51,6 +51,11 @@ struct TcpOptions {
     std::string group = {};
     /// By which endpoint() follows what a wildcard stands for (own_endpoint.h); null: it stays.
     SharedAddressWatch* addresses = nullptr;
+    /// Sends short frames as datagrams to peers that do the same (channel/channel.h).
+    bool channels = false;
+    std::vector<std::string> also_advertise = {};  ///< needs `channels`
+    std::uint16_t beacon_port = 0;  ///< channels must leave this UDP port to the beacon
+    std::uint8_t dscp = 0;
 };
 
 class TcpTransport final : public io::Transport {
@@ -72,6 +77,9 @@ public:
     void probe(const std::string& endpoint) override;
     void announce(Payload datagram) override;
     const std::string& endpoint() const override;
+    void monitor(const std::string& endpoint) override;
+    std::span<const io::MeasuredPath> paths(const std::string& endpoint) const override;
+    std::string_view datagram_problem() const override;
     base::PublicKey key() const override;
     bool lets_in(const base::PublicKey& key) const override;
     void learn_key(const std::string& endpoint, const base::PublicKey& key) override;
@@ -94,6 +102,8 @@ public:
     base::Nanos slept() const;
     /// Replaces TcpOptions::redial_after, for the dials from now on.
     void set_redial_after(base::Nanos time);
+    /// Scales the channels' timers to the group's heartbeat interval.
+    void set_heartbeat(base::Nanos heartbeat);
     /// Appends what the last wait() found, at most `max_frames` frames (what remains makes the next
     /// wait() return at once, so a flood doesn't keep the caller from its timers). Never blocks.
     void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames = 1024);

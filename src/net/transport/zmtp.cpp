@@ -13,6 +13,8 @@ constexpr std::size_t mechanism_at = 12;
 constexpr std::size_t mechanism_bytes = 20;
 
 constexpr std::string_view kind_of_socket = "Socket-Type";
+/// The value is the version of the formats of control frames and datagrams.
+constexpr std::string_view channels_property = "X-Channels";
 
 constexpr unsigned char more_bit = 1;
 constexpr unsigned char long_bit = 2;
@@ -89,10 +91,15 @@ std::optional<std::string_view> property(std::string_view properties, std::strin
     return std::nullopt;
 }
 
-std::string properties_of(bool dials) {
+std::string properties_of(bool dials, bool has_channels) {
     std::string properties;
     put_property(properties, kind_of_socket, type_of(dials));
+    if (has_channels) put_property(properties, channels_property, "1");
     return properties;
+}
+
+bool announce_channels(std::string_view properties) {
+    return property(properties, channels_property) == "1";
 }
 
 /// Checks only the socket type, and ignores any other properties.

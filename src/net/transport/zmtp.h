@@ -34,7 +34,9 @@ std::size_t write_header(char* into, std::size_t size);
 void put_command(std::string& bytes, std::string_view command);
 
 /// Returns the handshake properties of the dialler or the listener: its socket type, PUSH or PULL.
-std::string properties_of(bool dials);
+/// With `has_channels`, they announce that the listener accepts control frames.
+std::string properties_of(bool dials, bool has_channels = false);
+bool announce_channels(std::string_view properties);
 /// Returns whether `properties` has the socket type of a dialler (if `dials`) or of a listener.
 bool are_properties_of(std::string_view properties, bool dials);
 void put_property(std::string& properties, std::string_view name, std::string_view value);
@@ -78,6 +80,10 @@ public:
     /// left to do. The bytes are unauthenticated, and must not be used, until unseal() accepts
     /// them. The caller may move them to another buffer between calls.
     virtual void unseal_arrived(std::span<char> /*arrived*/) {}
+
+    /// True if the listener accepts control frames (net/datagram/control_frames.h). The listener's
+    /// owner sets it before the handshake, from which the dialler learns it.
+    bool listener_has_channels = false;
 };
 
 /// Runs the ZMTP handshake: parses the peer's greeting and commands, however the bytes are split

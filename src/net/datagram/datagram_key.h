@@ -1,0 +1,44 @@
+// Wraps a channel's packets for the network. A datagram is an 8-byte key id, the packet and, if
+// members have keys, an authentication tag. ChaCha20-Poly1305 then encrypts the packet except for
+// its nonce, and authenticates the whole datagram.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "channel/packet.h"
+
+namespace quorate::net {
+
+inline constexpr std::size_t key_id_bytes = 8;
+inline constexpr std::size_t datagram_overhead = key_id_bytes + 16;
+inline constexpr std::size_t max_datagram_bytes = channel::max_packet_bytes + datagram_overhead;
+
+/// Returns the channel that a key id belongs to.
+constexpr std::uint64_t channel_of(std::uint64_t key_id) {
+    return key_id >> 16;
+}
+
+/// Protects one direction of a channel. The receiver generates it, and sends it in one offer.
+struct DatagramKey {
+    /// From the lowest byte: the index of the receiver's socket on a shared port, a count of the
+    /// channel's keys, and the receiver's random 48-bit channel id.
+    std::uint64_t id = 0;
+    std::optional<std::array<unsigned char, 32>> secret;  ///< none if members have no keys
+
+    DatagramKey() = default;
+    DatagramKey(const DatagramKey&) = default;
+    DatagramKey& operator=(const DatagramKey&) = default;
+    ~DatagramKey();
+
+    /// Writes the datagram for `packet` into `buffer`, and returns it.
+    std::string_view seal(std::string_view packet,
+                          std::span<char, max_datagram_bytes> buffer) const;
+    /// Decrypts in place. Returns the packet, or nullopt if the datagram is forged or truncated.
+    std::optional<std::string_view> open(std::span<char> datagram) const;
+};
+
+}  // namespace quorate::net

@@ -1,0 +1,64 @@
+// Opens, reads and writes the UDP socket on a member's port. Not thread-safe. No call blocks.
+#pragma once
+
+#include <sys/socket.h>
+
+#include <array>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/time.h"
+#include "net/addresses/address.h"
+#include "net/datagram/datagram_key.h"
+#include "quorate/result.h"
+
+namespace quorate::net {
+
+/// The UDP sockets on one port, one for each group that shares it. The kernel passes a datagram to
+/// the socket whose index is the datagram's first byte, so no worker waits for another.
+class DatagramPort {
+public:
+    struct Slot {
+        std::shared_ptr<const Fd> socket;
+        std::uint8_t index = 0;
+    };
+    /// Returns an unused socket with the address of the TCP socket `listener`, or cannot_bind.
+    Result<Slot> take_slot(int listener);
+
+private:
+    /// An unused socket stays open, because closing it would renumber the others.
+    std::vector<std::shared_ptr<const Fd>> sockets_;
+};
+
+class DatagramSocket {
+public:
+    static constexpr std::size_t batch = 16;
+
+    /// With an empty `slot`, the object sends and receives nothing.
+    DatagramSocket(DatagramPort::Slot slot, std::uint8_t dscp);
+    DatagramSocket(const DatagramSocket&) = delete;
+    DatagramSocket& operator=(const DatagramSocket&) = delete;
+
+    int fd() const { return slot_.socket ? slot_.socket->get() : -1; }
+    std::uint8_t index() const { return slot_.index; }
+    /// Ignores errors, which the channel treats as loss. `is_reachable` keeps the kernel's ARP
+    /// entry valid, as TCP's acknowledgements do, so that a few lost ARP probes cannot cut the
+    /// path.
+    void send(const SocketAddress& to, std::string_view datagram, bool is_reachable,
+              base::Nanos now);
+    /// Returns up to `batch` datagrams, which are valid until the next call.
+    std::span<const std::span<char>> receive();
+
+private:
+    const DatagramPort::Slot slot_;
+    const std::uint8_t dscp_;
+    Fd overflow_;
+    base::Nanos replace_overflow_at_ = base::long_ago;
+    std::array<std::array<char, max_datagram_bytes>, batch> buffers_ = {};
+    std::array<iovec, batch> vectors_ = {};
+    std::array<mmsghdr, batch> headers_ = {};
+    std::array<std::span<char>, batch> received_;
+};
+
+}  // namespace quorate::net

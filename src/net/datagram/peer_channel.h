@@ -1,0 +1,106 @@
+// Connects the channel::Channel for one peer to its TCP link, its keys and the UDP socket.
+//
+// Invariant: datagrams flow only if the process that accepted this member's connection and the
+// process that sent the last offer have proven the same public key.
+#pragma once
+
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "channel/channel.h"
+#include "io/transport.h"
+#include "net/datagram/control_frames.h"
+#include "net/datagram/datagram_socket.h"
+#include "net/transport/outgoing_stream.h"
+
+namespace quorate::net {
+
+/// The state that all channels of a member share.
+struct ChannelHost {
+    DatagramSocket socket;
+    std::string group;
+    std::string endpoint;
+    std::vector<std::string> further_endpoints;
+    bool has_keys = false;
+    AddressBook book = {};
+    base::Nanos now{};                                  ///< read once for each batch of calls
+    std::vector<io::TransportEvent>* events = nullptr;  ///< set while input is processed
+
+    /// Returns an offer that holds only this member's endpoints and address book.
+    ChannelOffer address_offer() const;
+};
+
+class PeerChannel final : private channel::Carrier {
+public:
+    /// `id` is this side's channel id. `host` must outlive the object.
+    PeerChannel(ChannelHost& host, std::string endpoint, std::uint64_t id)
+        : host_(host), endpoint_(std::move(endpoint)), id_(id) {}
+    PeerChannel(const PeerChannel&) = delete;
+    PeerChannel& operator=(const PeerChannel&) = delete;
+
+    channel::Channel& channel() { return channel_; }
+    std::uint64_t id() const { return id_; }
+    /// Returns the peer's channel id, or 0 before its first offer.
+    std::uint64_t peer_id() const { return peer_id_; }
+    const base::PublicKey& peer_key() const { return peer_key_; }
+
+    // ---- the outgoing link ----
+    /// Takes over the queue of `stream`, which has just completed a handshake with the holder of
+    /// `key`. Until detach(), all frames for `stream` must go through channel().
+    void attach(OutgoingStream& stream, const base::PublicKey& key);
+    void detach();
+    bool is_attached() const { return stream_ != nullptr; }
+    void set_address(std::size_t path, const SocketAddress& to) { addresses_.at(path) = to; }
+    /// Queues an offer with a fresh key, if the link is open.
+    void renew_offer();
+    void monitor();
+    /// Returns whether an outage that makes TCP back off has ended since the last call.
+    bool take_restored() { return std::exchange(is_restored_, false); }
+    /// Returns whether the peer has recently sent anything over TCP.
+    bool hears_stream() const;
+
+    // ---- input ----
+    /// Returns false if an offer that arrived as `frame` is outdated or from another member.
+    bool may_accept(const io::FrameArrived& frame) const;
+    void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
+    void heard_stream() { heard_stream_at_ = host_.now; }
+    /// Returns false if the datagram names a current key but is forged or invalid.
+    bool receive(std::uint64_t key_id, std::span<char> datagram);
+    /// Discards the peer's offer and all keys.
+    void revoke();
+
+private:
+    void stream(base::OutgoingFrame frame) override;
+    void stream_marker(channel::Position position) override;
+    void send_packet(std::size_t path, std::string_view packet) override;
+    void deliver(Payload frame) override;
+    void restored(base::Nanos silence) override;
+    void send_offer();
+    bool is_open() const { return stream_ != nullptr && stream_->is_open(); }
+
+    ChannelHost& host_;
+    const std::string endpoint_;
+    const std::uint64_t id_;
+    channel::Channel channel_{*this};
+
+    OutgoingStream* stream_ = nullptr;
+    base::PublicKey link_key_;
+    std::array<SocketAddress, channel::max_paths> addresses_ = {};
+    /// The key in use and the keys offered since, oldest first.
+    std::vector<DatagramKey> receive_keys_;
+    std::uint8_t keys_offered_ = 0;
+    base::Nanos streamed_at_ = base::long_ago;
+    bool is_restored_ = false;
+
+    std::uint64_t peer_id_ = 0;
+    base::PublicKey peer_key_;
+    std::optional<DatagramKey> send_key_;
+    io::ConnectionId connection_ = 0;  ///< the connection that brought the last offer
+    base::Nanos heard_stream_at_ = base::long_ago;
+};
+
+/// Empties the queue of `stream`, and returns its frames except for the control frames.
+std::vector<io::OutgoingFrame> take_data_frames(OutgoingStream& stream);
+
+}  // namespace quorate::net

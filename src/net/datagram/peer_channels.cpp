@@ -1,0 +1,185 @@
+#include "net/datagram/peer_channels.h"
+
+#include <sodium.h>
+
+#include <algorithm>
+
+#include "base/little_endian.h"
+
+namespace quorate::net {
+
+namespace {
+/// The read budget of one loop iteration. It keeps a flood from delaying timers.
+constexpr std::size_t batches_per_turn = 4;
+constexpr std::size_t batches_before_close = 64;
+}  // namespace
+
+PeerChannels::PeerChannels(Options options, DatagramPort::Slot slot, const Curve* curve)
+    : host_{{std::move(slot), options.dscp},
+            std::move(options.group),
+            std::move(options.endpoint),
+            std::move(options.further_endpoints),
+            curve != nullptr},
+      curve_(curve) {}
+
+void PeerChannels::set_heartbeat(base::Nanos heartbeat) {
+    if (std::exchange(heartbeat_, heartbeat) == heartbeat) return;
+    for (const auto& [id, peer] : by_id_) peer->channel().set_heartbeat(heartbeat);
+}
+
+void PeerChannels::move_to(const std::string& endpoint) {
+    if (std::exchange(host_.endpoint, endpoint) == endpoint) return;
+    for (const auto& [id, peer] : by_id_) {
+        peer->revoke();
+        peer->renew_offer();
+    }
+}
+
+PeerChannel& PeerChannels::channel_for(const std::string& endpoint) {
+    std::shared_ptr<PeerChannel>& peer = by_endpoint_[endpoint];
+    if (peer) return *peer;
+    std::uint64_t id = 0;
+    while (id == 0 || by_id_.contains(id)) {
+        randombytes_buf(&id, sizeof id);
+        id = channel_of(id);
+    }
+    peer = std::make_shared<PeerChannel>(host_, endpoint, id);
+    peer->channel().set_heartbeat(heartbeat_);
+    by_id_[id] = peer.get();
+    return *peer;
+}
+
+std::optional<Payload> PeerChannels::address_frame() const {
+    if (host_.further_endpoints.empty()) return std::nullopt;
+    return encode_offer(host_.group, host_.address_offer());
+}
+
+std::span<const std::string> PeerChannels::further_endpoints_of(const std::string& endpoint) const {
+    const auto found = host_.book.find(endpoint);
+    return found == host_.book.end() ? std::span<const std::string>() : found->second;
+}
+
+base::Nanos PeerChannels::transmit(base::Nanos now) {
+    host_.now = now;
+    apply_revocations();
+    base::Nanos deadline = base::never;
+    for (auto at = by_endpoint_.begin(); at != by_endpoint_.end();) {
+        PeerChannel& peer = *at->second;
+        if (!peer.is_attached() && at->second.use_count() == 1) {
+            by_id_.erase(peer.id());
+            at = by_endpoint_.erase(at);
+            continue;
+        }
+        peer.channel().transmit(now);
+        deadline = std::min(deadline, peer.channel().deadline());
+        ++at;
+    }
+    return deadline;
+}
+
+void PeerChannels::apply_revocations() {
+    if (curve_ == nullptr || curve_->ring().generation() == generation_) return;
+    generation_ = curve_->ring().generation();
+    const auto keys = curve_->ring().keys();
+    for (const auto& [id, peer] : by_id_) {
+        if (peer->peer_id() != 0 && !keys->contains(peer->peer_key())) peer->revoke();
+    }
+}
+
+void PeerChannels::collect(bool is_readable, std::span<io::TransportEvent> from_streams,
+                           std::vector<io::TransportEvent>& out) {
+    host_.events = &out;
+    apply_revocations();
+    if (is_readable) read_datagrams(batches_per_turn);
+    bool is_drained = false;
+    for (io::TransportEvent& event : from_streams) {
+        auto* const frame = std::get_if<io::FrameArrived>(&event);
+        if (frame != nullptr && consume(*frame)) continue;
+        const auto* const closed = std::get_if<io::ConnectionClosed>(&event);
+        // A dead peer's last frames must precede the close, or they would count as signs of life.
+        if (closed != nullptr && bindings_.erase(closed->connection) > 0 &&
+            !std::exchange(is_drained, true)) {
+            read_datagrams(batches_before_close);
+        }
+        out.push_back(std::move(event));
+    }
+    host_.events = nullptr;
+}
+
+void PeerChannels::read_datagrams(std::size_t batches) {
+    for (; batches > 0; --batches) {
+        const auto datagrams = host_.socket.receive();
+        for (const std::span<char> datagram : datagrams) {
+            if (datagram.size() < key_id_bytes) continue;
+            // An unknown id is normal: peers send to a former process until they notice its end.
+            const std::uint64_t key_id = base::load_le64(datagram.data());
+            const auto peer = by_id_.find(channel_of(key_id));
+            if (peer != by_id_.end() && !peer->second->receive(key_id, datagram)) ++invalid_;
+        }
+        if (datagrams.size() < DatagramSocket::batch) return;
+    }
+}
+
+/// Returns false if the frame belongs to no channel, and so goes to the member unchanged.
+bool PeerChannels::consume(io::FrameArrived& frame) {
+    const std::string_view bytes = frame.bytes.view();
+    const bool is_control = is_control_frame(bytes);
+    if (!frame.same_deployment) return is_control;
+    const auto found = bindings_.find(frame.connection);
+    const bool is_bound =
+        found != bindings_.end() && found->second.peer_id == found->second.peer->peer_id();
+    if (is_bound) found->second.peer->heard_stream();
+    if (!is_control) {
+        if (!is_bound || !found->second.position) return false;
+        found->second.peer->channel().receive_frame(*found->second.position, std::move(frame.bytes),
+                                                    host_.now);
+    } else if (const auto position = decode_marker(bytes)) {
+        if (!is_bound) return true;
+        found->second.position = position;
+        found->second.peer->channel().receive_marker(*position);
+    } else if (const auto offer = decode_offer(bytes)) {
+        if (group_of_control_frame(bytes) == host_.group) take_offer(*offer, frame);
+    } else {
+        ++invalid_;
+    }
+    return true;
+}
+
+void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived& frame) {
+    bindings_.erase(frame.connection);
+    // The key may have been revoked since the inbox checked it.
+    if (curve_ != nullptr && !curve_->ring().keys()->contains(frame.key)) return;
+    if (offer.from == host_.endpoint) return;
+    PeerChannel& peer = channel_for(offer.from);
+    if (!peer.may_accept(frame)) return;
+    learn(offer);
+    // A link to another name of this member, such as a seed, gets no channel of its own.
+    if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
+        offer.key.secret.has_value() != host_.has_keys) {
+        return;
+    }
+    peer.accept(offer, frame);
+    bindings_[frame.connection] = {by_endpoint_[offer.from], peer.peer_id()};
+}
+
+/// Copies the offer's address book. A connected member's own statement overrules all others.
+void PeerChannels::learn(const ChannelOffer& offer) {
+    const auto is_connected = [this](const std::string& endpoint) {
+        const auto peer = by_endpoint_.find(endpoint);
+        return peer != by_endpoint_.end() && peer->second->peer_id() != 0;
+    };
+    AddressBook& book = host_.book;
+    if (book.size() >= max_address_book)
+        std::erase_if(book, [&](const auto& entry) { return !is_connected(entry.first); });
+    for (const auto& [first, further] : offer.book) {
+        if (first == host_.endpoint || (first != offer.from && is_connected(first)) ||
+            std::ranges::equal(further, further_endpoints_of(first))) {
+            continue;
+        }
+        book.erase(first);
+        if (!further.empty() && book.size() < max_address_book) book[first] = further;
+        book_has_changed_ = true;
+    }
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,74 @@
+// Owns a member's channels, one for each peer endpoint, and routes incoming frames and datagrams
+// to them. It also collects the further endpoints of peers. Not thread-safe. No call blocks.
+#pragma once
+
+#include <memory>
+#include <unordered_map>
+
+#include "net/datagram/peer_channel.h"
+#include "net/security/curve.h"
+
+namespace quorate::net {
+
+class PeerChannels {
+public:
+    struct Options {
+        std::string group;
+        std::string endpoint;
+        std::vector<std::string> further_endpoints;
+        std::uint8_t dscp = 0;
+    };
+    /// `curve` is null for plaintext, and otherwise must outlive this object.
+    PeerChannels(Options options, DatagramPort::Slot slot, const Curve* curve);
+
+    int fd() const { return host_.socket.fd(); }
+    base::Nanos now() const { return host_.now; }
+    void set_time(base::Nanos now) { host_.now = now; }
+    void set_heartbeat(base::Nanos heartbeat);
+    /// Announces that this member's first endpoint has changed.
+    void move_to(const std::string& endpoint);
+
+    /// Returns the channel for `endpoint`. It lives while a link is attached or an incoming
+    /// connection is bound to it.
+    PeerChannel& channel_for(const std::string& endpoint);
+    /// Returns a frame that announces this member's further endpoints, or nullopt if it has none.
+    std::optional<Payload> address_frame() const;
+    std::span<const std::string> further_endpoints_of(const std::string& endpoint) const;
+    /// Returns whether any peer's further endpoints have changed since the last call.
+    bool take_book_change() { return std::exchange(book_has_changed_, false); }
+
+    /// Sends what is due on all channels. Returns when it must be called again.
+    base::Nanos transmit(base::Nanos now);
+    /// Reads the socket if `is_readable`, and passes the inbox's events, `from_streams`, through
+    /// the channels. Appends the resulting events to `out`.
+    void collect(bool is_readable, std::span<io::TransportEvent> from_streams,
+                 std::vector<io::TransportEvent>& out);
+    /// Returns the number of forged or invalid datagrams and control frames.
+    std::uint64_t invalid() const { return invalid_; }
+
+private:
+    /// An incoming connection whose frames have positions in a channel.
+    struct Binding {
+        std::shared_ptr<PeerChannel> peer;
+        std::uint64_t peer_id = 0;  ///< the binding is outdated once peer->peer_id() differs
+        std::optional<channel::Position> position = {};
+    };
+
+    void read_datagrams(std::size_t batches);
+    bool consume(io::FrameArrived& frame);
+    void take_offer(const ChannelOffer& offer, const io::FrameArrived& frame);
+    void learn(const ChannelOffer& offer);
+    void apply_revocations();
+
+    ChannelHost host_;
+    const Curve* const curve_;
+    std::uint64_t generation_ = 0;  ///< of the key ring, when revocations were last applied
+    base::Nanos heartbeat_ = Timing{}.heartbeat;
+    std::unordered_map<std::string, std::shared_ptr<PeerChannel>> by_endpoint_;
+    std::unordered_map<std::uint64_t, PeerChannel*> by_id_;
+    std::unordered_map<io::ConnectionId, Binding> bindings_;
+    bool book_has_changed_ = false;
+    std::uint64_t invalid_ = 0;
+};
+
+}  // namespace quorate::net

@@ -1,0 +1,141 @@
+// The part of StreamLinks that attaches links to channels, keeps each connection on a working
+// network, and reports the paths.
+#include <algorithm>
+
+#include "net/datagram/peer_channels.h"
+#include "net/transport/dead_connection.h"
+#include "net/transport/stream_links.h"
+
+namespace quorate::net {
+
+namespace {
+/// How long a connection stays on a spare network at least, so that a flapping one causes few
+/// dials.
+constexpr base::Nanos least_time_on_spare = std::chrono::seconds(10);
+constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
+}  // namespace
+
+/// Prepares the queue of a link whose handshake has just succeeded.
+void StreamLinks::attach_channel(Link& link) {
+    if (channels_ == nullptr) return;
+    const auto main = links_.find(link.endpoint);
+    if (link.stream.peer_has_channels() && main != links_.end() && &main->second == &link) {
+        link.peer = &channels_->channel_for(link.endpoint);
+        share_addresses(link);
+        return link.peer->attach(link.stream, link.search.trying().value_or(PublicKey{}));
+    }
+    detach_channel(link);
+    std::vector<io::OutgoingFrame> frames = take_data_frames(link.stream);
+    // The reply to a knock may need the spare network.
+    if (link.only_key && link.stream.peer_has_channels()) {
+        if (auto addresses = channels_->address_frame()) link.stream.push(std::move(*addresses));
+    }
+    for (io::OutgoingFrame& frame : frames) link.stream.push(std::move(frame));
+}
+
+void StreamLinks::detach_channel(Link& link) {
+    if (link.peer != nullptr) std::exchange(link.peer, nullptr)->detach();
+}
+
+/// Gives the channel one address for each path: the one in use, or else the first.
+void StreamLinks::share_addresses(const Link& link) {
+    if (link.peer == nullptr) return;
+    for (std::size_t i = link.addresses.size(); i-- > 0;)
+        link.peer->set_address(link.path_of(i), link.addresses[i]);
+    link.peer->set_address(link.path_of(link.at), link.addresses[link.at]);
+}
+
+void StreamLinks::update_further_endpoints(base::Nanos now) {
+    for (auto& [endpoint, link] : links_) follow_further_endpoints(link, now);
+}
+
+void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
+    if (channels_ == nullptr) return;
+    const auto further = channels_->further_endpoints_of(link.endpoint);
+    if (std::ranges::equal(further, link.further)) return;
+    link.further.assign(further.begin(), further.end());
+    link.by_name |= std::ranges::any_of(further, [](const std::string& endpoint) {
+        return !fixed_address(*base::parse_endpoint(endpoint));
+    });
+    follow_name(link, now, false);
+    // A dial that began with a single address has a long timeout.
+    if (!link.stream.is_connected()) {
+        link.search.start_again();
+        link.stream.hang_up();
+        link.dial_at = now;
+    }
+}
+
+/// Replaces a connection that would be slower than a new one. The channel repeats its frames.
+void StreamLinks::choose_path(Link& link, base::Nanos now) {
+    const channel::Channel& channel = link.peer->channel();
+    const bool is_restored = link.peer->take_restored();
+    const auto paths = channel.paths();
+    if (paths.size() < 2 && !is_restored) return;
+    const auto state_of = [&](std::size_t address) {
+        const std::size_t path = link.path_of(address);
+        return path < paths.size() ? paths[path].state : PathState::unknown;
+    };
+    std::size_t best = 0;
+    while (best < link.addresses.size() && state_of(best) != PathState::up) ++best;
+    if (best == link.addresses.size()) return;
+    if (link.path_of(best) == link.path_of(link.at)) best = link.at;
+
+    const bool is_open = link.stream.is_open();
+    const bool loses_nothing = !is_open || (channel.is_up() && channel.keeps_all());
+    // If TCP has connected on a path without datagrams, the other path may be blocking TCP.
+    const bool is_settled = now >= link.open_since + least_time_on_spare;
+    link.path_was_up |= state_of(link.at) == PathState::up;
+    const bool is_cut = state_of(link.at) == PathState::down && link.stream.is_connected() &&
+                        loses_nothing && (link.path_was_up || (is_open && is_settled));
+    const bool has_backed_off =
+        is_restored && loses_nothing &&
+        (!link.stream.is_connected() || is_retransmitting(link.stream.socket()));
+    const bool may_return =
+        best < link.at && is_open && loses_nothing && !channel.waits_for_stream() && is_settled;
+    if (!is_cut && !has_backed_off && !may_return) return;
+    link.at = best;
+    link.search.start_again();
+    link.ahead.reset();
+    redial(link, now);
+}
+
+void StreamLinks::monitor(const std::string& endpoint) {
+    if (channels_ == nullptr) return;
+    const auto found = links_.find(endpoint);
+    Link* link = found != links_.end() ? &found->second : find_or_open(endpoint, channels_->now());
+    if (link == nullptr) return;
+    link->wants_dial = link->stream.is_disconnected();
+    if (link->peer != nullptr) link->peer->monitor();
+}
+
+std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint) {
+    const auto found = links_.find(endpoint);
+    if (found == links_.end()) return {};
+    const Link& link = found->second;
+    const auto measured =
+        link.peer != nullptr ? link.peer->channel().paths() : std::span<const channel::Path>();
+    const bool has_datagrams = link.peer != nullptr && link.peer->channel().is_up();
+    const bool is_open = link.stream.is_open();
+    // Datagrams begin a few round trips after the connection.
+    const bool is_starting =
+        is_open ? link.peer != nullptr && channels_->now() < link.open_since + time_to_measure
+                : !link.heard && link.rounds == 0;
+    const bool has_tcp = is_open && (link.peer == nullptr || link.peer->hears_stream());
+    const auto all = std::span(reported_).first(1 + link.further.size());
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        io::MeasuredPath& path = all[i];
+        path = {i == 0 ? link.endpoint : link.further[i - 1]};
+        if (has_datagrams && i < measured.size()) {
+            path.state = measured[i].state;
+            if (path.state != PathState::up) continue;
+            path.round_trip = measured[i].round_trip;
+            path.loss = measured[i].loss;
+        } else if (!is_starting && (!has_tcp || i == link.path_of(link.at))) {
+            path.state = has_tcp ? PathState::tcp_only : PathState::down;
+        }
+    }
+    return all;
+}
+
+}  // namespace quorate::net
