@@ -46,6 +46,7 @@ void LanGroup::start(std::size_t host, const std::vector<std::size_t>& seeds) {
                                        "profile=" + std::string(settings_.profile),
                                        "keys=" + key_folder_,
                                        "dscp=" + std::to_string(settings_.dscp),
+                                       "commit_ms=" + std::to_string(settings_.commit_ms),
                                        "mirror_ms=" + std::to_string(settings_.mirror_ms),
                                        "mirror_bytes=" + std::to_string(settings_.mirror_bytes),
                                        "message_ms=" + std::to_string(settings_.message_ms),

@@ -1,5 +1,5 @@
 // A group of three member processes on LANs of their own, for the `network` benchmark and for
-// tests. Under load, each member makes 20 commits and requests 4 votes per second.
+// tests.
 //
 //   LanGroup group({.lans = 2});
 //   group.form();
@@ -26,6 +26,7 @@ struct LanSettings {
     bool keys = false;
     bool real_time = false;  ///< runs the members under SCHED_FIFO
     int dscp = 0;
+    int commit_ms = 50;  ///< between the commits of each member; every fifth comes with a vote
     int mirror_ms = 1;
     int mirror_bytes = 256;
     int message_ms = 0;  ///< between the short unordered messages of each member

@@ -52,11 +52,17 @@ Fault parse_fault(const std::string& name, const Profile& profile) {
         fault.settings.lans = 2;
         fault.settings.message_ms = 10;
         fault.drops = {Lans::whole_lan(0)};
-    } else if (name == "slow-links") {
+    } else if (name == "slow-links" || name == "saturated-links") {
+        if (name == "slow-links") {
+            // The usual mirror and the usual requests each exceed the rate of the leader's link.
+            fault.settings.mirror_ms = 0;
+            fault.settings.commit_ms = 200;
+        }
         fault.settings.bulk_ms = 5000;
         fault.settings.bulk_bytes = 50'000;
         fault.slow_links = LanGroup::hosts;
     } else if (name == "slow-follower") {
+        fault.settings.commit_ms = 200;
         fault.settings.mirror_ms = 10;
         fault.settings.mirror_bytes = 64 << 10;
         fault.slow_links = 1;
@@ -64,7 +70,7 @@ Fault parse_fault(const std::string& name, const Profile& profile) {
         throw std::invalid_argument(
             "unknown fault \"" + name +
             "\": expected loss-PERCENT (0 to 99), blackout-MS (1 to 60000), rt-one-down, "
-            "lan-failure, slow-links or slow-follower");
+            "lan-failure, slow-links, saturated-links or slow-follower");
     }
     return fault;
 }

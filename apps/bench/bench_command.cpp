@@ -27,8 +27,8 @@ OptionGroups bench_options() {
         "json", po::bool_switch(), "print one JSON object per line");
     auto add = options.add("Options of the network benchmark").add_options();
     add("fault", po::value<std::vector<std::string>>(),
-        "loss-PERCENT, blackout-MS, rt-one-down, lan-failure, slow-links or slow-follower; may be "
-        "repeated (default: nine standard faults)");
+        "loss-PERCENT, blackout-MS, rt-one-down, lan-failure, slow-links, saturated-links or "
+        "slow-follower; may be repeated (default: nine standard faults)");
     add("keys", po::value<std::string>()->default_value("both"), "encryption: on, off or both");
     add("tcp-only", po::bool_switch(), "block UDP, to measure without datagrams");
     add("seconds", po::value<int>()->default_value(20), "length of each run, 1 to 3600");

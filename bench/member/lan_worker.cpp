@@ -21,7 +21,8 @@ class LanWorker {
 public:
     LanWorker(Group& group, LanArguments& given)
         : group_(group),
-          phase_ms_(number_at(given["host"], 0) * commit_ms / 3),
+          commit_ms_(number_at(given["commit_ms"], 0)),
+          phase_ms_(number_at(given["host"], 0) * commit_ms_ / 3),
           mirror_ms_(number_at(given["mirror_ms"], 0)),
           message_ms_(number_at(given["message_ms"], 0)),
           bulk_ms_(number_at(given["bulk_ms"], 0)),
@@ -60,8 +61,8 @@ public:
             std::memcpy(&published, block_.data(), sizeof published);
             record("age", monotonic_ns() - published);
         }
-        if (is_due(commit_ms)) track(commit(now));
-        if (is_due(vote_ms)) track(vote());
+        if (is_due(commit_ms_)) track(commit(now));
+        if (is_due(5 * commit_ms_)) track(vote());
         if (is_due(message_ms_)) track(send(short_));
         if (is_due(bulk_ms_) && has_lease_) track(send(bulk_));
     }
@@ -94,9 +95,6 @@ public:
     }
 
 private:
-    static constexpr std::int64_t commit_ms = 50;
-    static constexpr std::int64_t vote_ms = 250;
-
     void record(const char* name, std::int64_t value = monotonic_ns()) { series_[name].add(value); }
 
     void track(const Request& request) {
@@ -132,6 +130,7 @@ private:
     }
 
     Group& group_;
+    const std::int64_t commit_ms_;
     /// Spreads the members' commits evenly, so that even a short blackout delays one of them.
     const std::int64_t phase_ms_;
     const std::int64_t mirror_ms_;
