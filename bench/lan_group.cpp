@@ -102,20 +102,19 @@ void LanGroup::stop_load() {
     command_all("stop");
 }
 
-std::int64_t LanGroup::drain(Duration timeout) {
-    Plant::await("all requests to finish", [&] {
-        return std::ranges::all_of(members_, [&](const auto& each) {
-            return Samples::parse(query(each.first, "status")).at(outstanding_requests) == 0;
-        });
-    });
-    const std::int64_t expected = std::ssize(series("sent")) * std::ssize(members_);
+LanGroup::Backlog LanGroup::drain(Duration timeout) {
     const std::int64_t deadline = monotonic_ns() + timeout.count();
-    std::int64_t missing = 0;
-    Plant::await("the last messages", [&] {
-        missing = expected - std::ssize(series("received"));
-        return missing <= 0 || monotonic_ns() >= deadline;
+    Backlog left;
+    Plant::await("the last requests and messages", [&] {
+        left = {};
+        for (const auto& [host, process] : members_) {
+            left.requests += Samples::parse(query(host, "status")).at(outstanding_requests);
+        }
+        left.messages = std::ssize(series("sent")) * std::ssize(members_);
+        left.messages -= std::ssize(series("received"));
+        return (left.requests == 0 && left.messages <= 0) || monotonic_ns() >= deadline;
     });
-    return missing;
+    return left;
 }
 
 Samples LanGroup::series(const std::string& name) {

@@ -42,6 +42,10 @@ public:
         std::int64_t begin = 0;
         std::int64_t end = 0;
     };
+    struct Backlog {
+        std::int64_t requests = 0;  ///< without a result
+        std::int64_t messages = 0;  ///< missing deliveries of unordered messages
+    };
 
     explicit LanGroup(const LanSettings& settings);
     ~LanGroup();
@@ -61,9 +65,8 @@ public:
 
     void start_load();
     void stop_load();
-    /// Waits until every request has finished, and then up to `timeout` for unordered messages.
-    /// Returns the number of deliveries that are still missing.
-    std::int64_t drain(Duration timeout);
+    /// Waits up to `timeout` (under 30 s) for all requests and messages, and returns what is left.
+    Backlog drain(Duration timeout);
     Interval load_interval() const { return load_; }
     /// Returns the values that all running members have recorded in a series.
     Samples series(const std::string& name);

@@ -95,7 +95,7 @@ void add_quantile(std::vector<Quantity>& to, const char* name, const Samples& fr
 }
 
 std::vector<Quantity> summarize(LanGroup& group) {
-    const std::int64_t lost_messages = group.drain(5s);
+    const LanGroup::Backlog left = group.drain(6s);
     const Interval load = group.load_interval();
     const std::vector<Interval> gaps = group.lease_gaps();
     double lease_percent = 100;
@@ -110,8 +110,9 @@ std::vector<Quantity> summarize(LanGroup& group) {
                                  {"leases_lost", static_cast<double>(gaps.size())},
                                  {"elections", count("elected")},
                                  {"member_left_events", count("departed")},
-                                 {"failed_requests", count("failed")}};
-    if (count("sent") > 0) result.push_back({"messages_lost", static_cast<double>(lost_messages)});
+                                 {"failed_requests", count("failed")},
+                                 {"unfinished_requests", static_cast<double>(left.requests)}};
+    if (count("sent") > 0) result.push_back({"messages_lost", static_cast<double>(left.messages)});
     const Samples ages = group.series("age");
     add_quantile(result, "mirror_age_p99_ms", ages, 0.99);
     add_quantile(result, "mirror_age_max_ms", ages, 1);

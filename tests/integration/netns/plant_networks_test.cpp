@@ -91,7 +91,9 @@ protected:
     /// Stops the load, and checks that no component has noticed a fault.
     void expect_undisturbed() {
         group_->stop_load();
-        EXPECT_EQ(group_->drain(20s), 0) << "lost messages";
+        const LanGroup::Backlog left = group_->drain(20s);
+        EXPECT_EQ(left.requests, 0);
+        EXPECT_EQ(left.messages, 0);
         EXPECT_FALSE(group_->times("received").empty());
         EXPECT_EQ(group_->lease_gaps().size(), 0U);
         for (const char* series : {"failed", "elected", "departed"}) {
