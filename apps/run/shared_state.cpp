@@ -26,6 +26,11 @@ std::size_t count_deployed(const GroupStatus& status) {
                                        status.members, Role::observer, &MemberInfo::role));
 }
 
+bool is_live_peer(const GroupStatus& status, MemberId id) {
+    const auto member = std::ranges::find(status.members, id, &MemberInfo::id);
+    return id != status.id && member != status.members.end() && member->alive;
+}
+
 /// Infers why a leadership ended, for a leader that could not announce the reason.
 Ending ending_by(ElectionTrigger trigger) {
     switch (trigger) {
@@ -138,39 +143,47 @@ void SharedState::merge_history() {
     history_ = std::move(merged);
 }
 
-/// While this member was cut off, the others may have accepted an order. So it waits again if one
-/// of them is missing from its next incarnation.
+/// While this member was cut off, the others may have accepted an order. So it waits again if its
+/// next incarnation is incomplete.
 void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status) {
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
     if (status.lease || (status.quorum && status.leader && has_joined)) {
         if (std::exchange(incarnation_, status.incarnation) != status.incarnation &&
-            count_deployed(status) < expected_members_) {
+            may_miss_orders_ && count_deployed(status) < status.size) {
             awaits_orders_ = true;
             has_leader_since_.reset();
         }
         had_leader_at_ = now;
-        expected_members_ = std::min<std::size_t>(count_deployed(status), status.size);
+        leader_ = status.leader;
+        may_miss_orders_ = true;
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
-               now < had_leader_at_ + status.timing->election_max / 2) {
-        // Silence ends the quorum only election_max after the leader, so a majority has died or
-        // left.
-        expected_members_ = 0;
+               now < had_leader_at_ + status.timing->election_max / 2 &&
+               !is_live_peer(status, leader_)) {
+        // A silent leader still counts as alive this early, as does one that cannot hear this
+        // member. So a majority has died or left.
+        may_miss_orders_ = false;
     }
 }
 
-/// A member restores the orders before the history, so either node ends the wait if no member is
-/// missing. That member may be unable to join until the new leader has its lease, which can take
+/// A member restores the orders before the history, so the arrival of either node ends the wait if
+/// no member is missing. If the node arrived first, the last member gets `election_max` to correct
+/// it. A member may be unable to join until the new leader has its lease, which can also take
 /// `election_max`. An activation shows that another member has already waited.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
-    if (was_activated || (has_new_data && count_deployed(status) >= status.size)) {
+    const bool is_complete = count_deployed(status) >= status.size;
+    const bool has_leader = status.quorum && status.leader && status.timing;
+    const bool has_node = control_node_.version || history_node_.version;
+    if (!has_leader) has_leader_since_.reset();
+    if (!has_leader || !is_complete) is_complete_since_.reset();
+    if (was_activated || (has_new_data && is_complete)) {
         awaits_orders_ = false;
-    } else if (!status.quorum || !status.leader || !status.timing) {
-        has_leader_since_.reset();
-    } else if (!has_leader_since_) {
-        has_leader_since_ = now;
-    } else if (now >= *has_leader_since_ + status.timing->election_max + time_to_restore) {
-        awaits_orders_ = false;
+    } else if (has_leader) {
+        if (!has_leader_since_) has_leader_since_ = now;
+        if (is_complete && !is_complete_since_) is_complete_since_ = now;
+        Duration until = *has_leader_since_ + time_to_restore;
+        if (has_node && is_complete_since_) until = std::min(until, *is_complete_since_);
+        awaits_orders_ = now < until + status.timing->election_max;
     }
 }
 

@@ -78,9 +78,10 @@ private:
     // The group as of the last time that this member had a leader.
     IncarnationId incarnation_;
     Duration had_leader_at_{};
-    std::size_t expected_members_ =
-        0;  ///< 0 if the group cannot have continued without this member
+    MemberId leader_;
+    bool may_miss_orders_ = false;  ///< true if the group can have continued without this member
     std::optional<Duration> has_leader_since_;
+    std::optional<Duration> is_complete_since_;
 
     std::optional<FencingToken> leadership_;  ///< the token of the latest known leader
     std::map<FencingToken, Ending> endings_;  ///< why recent activations or leaderships ended
