@@ -195,6 +195,38 @@ TEST_P(DepartingSubmitter, RecoversAnUnclaimedCommandAfterItsRestart) {
     expect_pumps(11);
 }
 
+TEST_P(DepartingSubmitter, KeepsAnUnclaimedCommandIfItHangsAfterItsRestart) {
+    submit_unknown_command();
+    kill_submitter();
+    plant.start(0);
+    plant.add_replica(0);
+    plant.cluster.run_for(500ms);
+    plant.cluster.hang(plant.host(0));
+    pass_checkpoints();
+    plant.cluster.resume(plant.host(0));
+    replace_all();
+    expect_pumps(11);
+}
+
+TEST_P(DepartingSubmitter, AReplicaThatStillDiffersAfterAReplayIsNotCurrent) {
+    plant[2].table.unknown_keys = {"pumps"};
+    ASSERT_TRUE(plant.submit(0, "pumps 11").ok());
+    kill_submitter();
+    pass_checkpoints();
+    plant.cluster.elect(plant.host(1));
+    pass_checkpoints();
+    plant[2].changes.clear();
+    pass_checkpoints();
+    expect_in_doubt(2, "keeps all commands");
+    EXPECT_TRUE(plant[2].changes.empty());
+    EXPECT_TRUE(plant[1].replicated.is_current());
+    plant[2].table.unknown_keys.clear();
+    pass_checkpoints();
+    EXPECT_TRUE(plant[2].replicated.is_current());
+    EXPECT_FALSE(plant[2].replicated.problem());
+    EXPECT_EQ(plant[2].table.sum("pumps"), 11);
+}
+
 TEST_P(DepartingSubmitter, KeepsAnUnclaimedCommandWhileItIsUnreachable) {
     submit_unknown_command();
     plant.cluster.isolate(plant.host(0));

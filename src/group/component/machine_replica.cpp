@@ -198,6 +198,7 @@ void MachineReplica::follow_member(const io::MachineView& view) {
         created_at_.reset();
         dispute_.reset();
         is_disputed_ = has_common_origin_ = false;
+        difference_ = Difference::none;
     }
     if (std::exchange(submitter_, view.member) != view.member) {
         last_own_ = 0;
@@ -325,6 +326,7 @@ void MachineReplica::restore(const UserMachine& stored) {
     if (control.snapshot_id > status_.passed) {
         dispute_.reset();
         is_disputed_ = has_unmet_claim_ = false;
+        difference_ = Difference::none;
     }
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
@@ -381,12 +383,14 @@ void MachineReplica::apply_next(const UserMachine& stored) {
 }
 
 bool MachineReplica::is_trusted() const {
-    return can_run_ && status_.valid && failed_.empty() && !is_disputed_ && !is_placeholder_;
+    return can_run_ && status_.valid && failed_.empty() && !is_disputed_ && !is_placeholder_ &&
+           difference_ != Difference::recurred;
 }
 
 void MachineReplica::update_status(const UserMachine& stored) {
     const bool wants_checkpoint =
-        status_.valid && (!failed_.empty() || dispute_) && !awaits_verdict_;
+        status_.valid && (!failed_.empty() || dispute_ || difference_ != Difference::none) &&
+        !awaits_verdict_;
     status_changed_ |=
         std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;
     if (!status_.valid) {

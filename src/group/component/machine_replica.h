@@ -162,6 +162,9 @@ private:
     bool inert_ = true;             ///< see io::LocalSnapshot
     bool downgraded_ = false;       ///< see io::LocalSnapshot
     bool is_placeholder_ = false;   ///< true for an observer whose restore() keeps nothing
+    /// How this state compares with the chosen one while a CommandHold defers its replacement.
+    enum class Difference : std::uint8_t { none, replayed, recurred };
+    Difference difference_ = Difference::none;
     bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
     /// The earliest time of another replay for the same fault, and the pause that led to it.
     base::Nanos replay_at_ = base::long_ago;

@@ -214,11 +214,19 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
                          chosen->checksum != own.report.checksum;
     if (chosen && dispute_ && !own.dispute && !differs) report_others(*chosen, checkpoint);
     const MemberId dissenter = find_dissenter(own, checkpoint);
-    const bool is_contested = dissenter && !find_unconfirmed_submitters(own, stored).empty();
+    const bool is_held =
+        (dissenter || differs) && !find_unconfirmed_submitters(own, stored).empty();
+    const bool is_contested = dissenter && is_held;
     // In a tie, the transient fault may be in the chosen replica, so that one replays too.
     const bool is_alone =
         is_contested && std::ranges::count(checkpoint.reports, own.report.checksum,
                                            &consensus::SnapshotReport::checksum) < 2;
+    if (chosen && own.report.has_snapshot && difference_ != Difference::none) {
+        const bool had_recurred = difference_ == Difference::recurred;
+        difference_ = is_alone ? Difference::replayed : Difference::none;
+        if (differs && is_held) difference_ = Difference::recurred;
+        if (had_recurred && is_trusted()) clear_problem();
+    }
     if (is_contested && !problem_) {
         report(ErrorCode::diverged,
                "this replica's state and replies differ from those of " +
@@ -226,13 +234,16 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
                    ", and a submitter is absent, so the group keeps all commands: "
                    "run the same program on all members",
                differs || is_alone);
+    } else if (differs && difference_ == Difference::recurred && !problem_) {
+        report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
     }
     if (failed_.empty() && !differs && !is_alone && !is_disputed_) return;
     const bool is_new = !failed_.empty() && failed_.back().index > replayed_through_;
     if (!is_new && backend_.monotonic() < replay_at_) return;
     replay_pause_ = std::clamp(2 * replay_pause_, min_replay_pause, max_replay_pause);
     replay_at_ = backend_.monotonic() + replay_pause_;
-    if (differs && !is_disputed_ && !is_contested)
+    if (is_held && difference_ == Difference::none) difference_ = Difference::replayed;
+    if (differs && !is_disputed_ && !is_contested && difference_ != Difference::recurred)
         report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
     if (!failed_.empty()) {
         replayed_through_ = failed_.back().index;
@@ -255,6 +266,7 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
     const std::uint64_t id = status_.snapshot.checkpoint;
     has_replayed_ = is_disputed_ = has_unmet_claim_ = false;
     dispute_.reset();
+    difference_ = Difference::none;
     replay_at_ = base::long_ago;
     replay_pause_ = {};
     // Without checksums, equal numbers of exceptions do not show that the same commands failed.

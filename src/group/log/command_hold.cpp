@@ -11,9 +11,12 @@ namespace quorate::group {
 namespace {
 
 /// Returns whether the replica of `member` is only stalled. Its worker has then proposed a claim
-/// for all commands that the replica has applied.
-bool is_stalled_replica(const Context& context, const Peers& peers,
+/// for all commands that the replica has applied. That does not hold for a member that has
+/// restarted, because a worker claims nothing for an earlier process.
+bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
                         const consensus::UserMachine::Control& control, MemberId member) {
+    const MemberRecord* const record = group.find(member);
+    if (record == nullptr || record->run > 1) return false;
     const consensus::ReplicaNote* const note = control.note_of(member);
     const Peer* const peer = peers.find(member);
     return note != nullptr && (note->current || note->cursor) && peer != nullptr && !peer->dead &&
@@ -45,8 +48,10 @@ void CommandHold::update(const Context& context, const GroupState& group, const 
     if (std::exchange(checkpoint_, checkpoint.id) == checkpoint.id) return;
 
     std::vector<MemberId> submitters = find_unconfirmed_submitters(own, machine);
-    std::erase_if(submitters,
-                  [&](MemberId id) { return is_stalled_replica(context, peers, control, id); });
+    std::erase_if(submitters, [&](MemberId id) {
+        return !std::ranges::binary_search(submitters_, id) &&
+               is_stalled_replica(context, group, peers, control, id);
+    });
     const bool has_dissenter = static_cast<bool>(find_dissenter(own, checkpoint));
     if (has_dissenter || !std::ranges::includes(submitters_, submitters)) {
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
