@@ -66,7 +66,8 @@ struct MemberNarrator::Events {
     }
     std::string operator()(const GroupReset& event) const {
         member.self_ = event.id;
-        return "reset its group, and lost the group's state";
+        return event.carries_state ? "reset its group, and carried over the group's state"
+                                   : "reset its group, and lost the group's state";
     }
     std::string operator()(const Joined&) const { return "joined"; }
     std::string operator()(const Evicted&) const { return "learned that it was evicted"; }
