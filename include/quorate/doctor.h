@@ -25,7 +25,7 @@ enum class Verdict : std::uint8_t {
 /// The result of one check. `check` is for programs, the sentences are for people.
 struct Finding {
     std::string check;  ///< stable: listen, advertise, beacon, beacon_interface, beacon_others, seed, tcp_out,
-                        ///< tcp_in, long_packets, clock, suspension, descriptors, real_time, memory, keys
+                        ///< tcp_in, long_packets, clock, suspension, descriptors, real_time, memory, keys, udp, paths, also_advertise
     Verdict verdict = Verdict::ok;
     std::string what;    ///< what was found
     std::string why;     ///< why it matters; empty when ok

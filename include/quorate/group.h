@@ -416,7 +416,7 @@ public:
     std::vector<MemberInfo> members() const;
     /// How many members the roster holds. (How many the group is deployed with: spec().size.)
     std::size_t size() const;
-    /// Whether this member hears a majority.
+    /// Whether this member hears a majority, and is not cut off from its leader.
     bool has_quorum() const;
     /// This member's id. A new one after GroupReset, or when joined again after leaving.
     MemberId id() const;

@@ -70,6 +70,19 @@ TEST(PacketLinks, DeliverEveryFrameInOrderDespiteLossResetsAndShortOutages) {
     }
 }
 
+TEST(PacketLinks, FallSilentAfterABurstOnALongLink) {
+    LinkedPair pair(1);
+    pair.network.weather = {.delay_min = 40ms, .delay_max = 40ms};
+    for (int step = 0; step < 1000; ++step) {
+        pair.send(0);
+        pair.run_for(1ms);
+    }
+    pair.run_for(10s);
+    const std::uint64_t before = pair.network.frames();
+    pair.run_for(10s);
+    EXPECT_LT(pair.network.frames() - before, 100U);
+}
+
 TEST(PacketLinks, WaitForTcpToBackOffIfUdpIsBlocked) {
     for (const auto& [outage, arrival] :
          {std::pair{10ms, 200ms}, {500ms, 800ms}, {1000ms, 1600ms}}) {
