@@ -16,6 +16,8 @@ namespace {
 constexpr std::string_view offer_prefix = "QRO ";
 constexpr std::string_view marker_prefix = "QRM ";
 constexpr std::size_t longest_offered_endpoint = 300;
+constexpr int secret_flag = 1;
+constexpr int socket_flag = 2;
 
 base::RecyclingString begin_control_frame(std::string_view prefix, std::string_view group) {
     base::RecyclingString frame(prefix);
@@ -67,7 +69,8 @@ Payload encode_offer(std::string_view group, const ChannelOffer& offer) {
     base::RecyclingString frame = begin_control_frame(offer_prefix, group);
     append_le64(frame, offer.key.id);
     append_le64(frame, offer.peer_channel);
-    frame.push_back(offer.key.secret ? '\1' : '\0');
+    frame.push_back(static_cast<char>((offer.key.secret ? secret_flag : 0) |
+                                      (offer.has_socket ? socket_flag : 0)));
     if (offer.key.secret) frame.append(reinterpret_cast<const char*>(offer.key.secret->data()), 32);
     frame.append(offer.from).append("\n").append(offer.to);
     for (const auto& [first, further] : offer.book) {
@@ -83,7 +86,8 @@ std::optional<ChannelOffer> decode_offer(std::string_view frame) {
     ChannelOffer offer;
     offer.key.id = base::load_le64(frame.data());
     offer.peer_channel = base::load_le64(frame.data() + 8);
-    const bool has_secret = frame[16] != 0;
+    const bool has_secret = (frame[16] & secret_flag) != 0;
+    offer.has_socket = (frame[16] & socket_flag) != 0;
     frame.remove_prefix(17);
     if (has_secret) {
         auto& secret = offer.key.secret.emplace();

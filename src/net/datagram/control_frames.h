@@ -23,6 +23,7 @@ struct ChannelOffer {
     std::string to = {};    ///< the endpoint that the sender dialled; empty to pass on only `book`
     DatagramKey key = {};
     std::uint64_t peer_channel = 0;  ///< the receiver's channel id as the sender knows it, or 0
+    bool has_socket = false;         ///< if false, another program may have the sender's UDP port
     AddressBook book = {};           ///< includes the sender, if it has further endpoints
 };
 

@@ -70,6 +70,7 @@ void PeerChannel::renew_offer() {
 void PeerChannel::send_offer() {
     ChannelOffer offer = host_.address_offer();
     offer.to = endpoint_;
+    offer.has_socket = host_.socket.fd() >= 0;
     offer.peer_channel = peer_id_;
     offer.key.id = id_ << 16 | std::uint64_t{++keys_offered_} << 8 | host_.socket.index();
     if (host_.has_keys) crypto_aead_chacha20poly1305_ietf_keygen(offer.key.secret.emplace().data());
@@ -105,7 +106,7 @@ void PeerChannel::accept(const ChannelOffer& offer, const io::FrameArrived& fram
         const auto further = offer.book.find(endpoint_);
         channel_.start(further == offer.book.end() ? 1 : 1 + further->second.size(), host_.now);
     }
-    if (offer.peer_channel == id_) {
+    if (offer.peer_channel == id_ && offer.has_socket) {
         send_key_ = offer.key;
         channel_.probe(host_.now);
     }

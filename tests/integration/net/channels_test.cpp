@@ -1,0 +1,220 @@
+// Tests channels between real transports on the loopback.
+#include "key_box.h"
+#include "net/transport/shared_port.h"
+#include "node.h"
+
+namespace quorate::net::test {
+namespace {
+
+TcpOptions with_channels(TcpOptions options = {}) {
+    options.channels = true;
+    return options;
+}
+
+/// A UDP socket. As a member's further endpoint, it receives copies of that member's datagrams.
+struct DatagramTap {
+    explicit DatagramTap(std::uint16_t port = 0) {
+        const SocketAddress own = *numeric_address({"127.0.0.1", port});
+        EXPECT_EQ(bind(socket.get(), own.get(), own.length), 0);
+    }
+    std::string endpoint() const {
+        return HostPort{"127.0.0.1", local_address(socket.get())->port()}.endpoint();
+    }
+    /// Returns the next datagram, or an empty string.
+    std::string read() const {
+        std::string bytes(2000, '\0');
+        const ssize_t size = recv(socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+        return bytes.substr(0, size < 0 ? 0 : static_cast<std::size_t>(size));
+    }
+    void send(const Node& to, const std::string& bytes) const {
+        const SocketAddress address = *numeric_address(*base::parse_endpoint(to.endpoint()));
+        sendto(socket.get(), bytes.data(), bytes.size(), 0, address.get(), address.length);
+    }
+
+    Fd socket{[] { return ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0); }};
+};
+
+bool first_path_is(PathState state, Node& from, const Node& to) {
+    from.transport->monitor(to.endpoint());
+    return from.transport->paths(to.endpoint()).front().state == state;
+}
+
+bool both_paths_are(PathState state, Node& one, Node& other) {
+    const bool forward = first_path_is(state, one, other);
+    return first_path_is(state, other, one) && forward;
+}
+
+bool await_paths(PathState state, Node& one, Node& other) {
+    return eventually({&one, &other}, [&] { return both_paths_are(state, one, other); });
+}
+
+/// Sends `text` until the tap has a datagram with it. Returns that datagram once all has arrived.
+std::string capture(const std::string& text, Node& from, Node& to, const DatagramTap& tap) {
+    std::string datagram;
+    EXPECT_TRUE(eventually({&from, &to}, [&] {
+        from.send(to.endpoint(), text);
+        return (datagram = tap.read()).size() > text.size();
+    }));
+    from.send(to.endpoint(), "last");
+    EXPECT_TRUE(eventually({&from, &to}, [&] {
+        return !to.frames.empty() && to.frames.back().bytes.view() == "last";
+    }));
+    to.frames.clear();
+    return datagram;
+}
+
+TEST(Channels, DeliverShortAndLongFramesOnceAndInOrder) {
+    Node anna(with_channels()), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    std::vector<std::string> sent;
+    for (std::size_t i = 0; i < 300; ++i) {
+        sent.push_back(std::to_string(i) + std::string(i % 40 == 7 ? 100'000 : i * 37 % 2000, 'x'));
+        ASSERT_TRUE(anna.send(bert.endpoint(), sent.back()));
+        anna.turn(std::chrono::microseconds(300));
+        if (i % 3 == 0) bert.turn({});
+    }
+    anna.transport->close(bert.endpoint());
+    ASSERT_TRUE(eventually({&anna, &bert}, [&] { return !bert.closed.empty(); }));
+    EXPECT_TRUE(texts(bert) == sent);
+}
+
+TEST(Channels, SendShortFramesAsDatagramsToEveryEndpoint) {
+    const DatagramTap tap;
+    Node anna(with_channels()), bert(with_channels({.also_advertise = {tap.endpoint()}}));
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    const std::string text(300, 'p');
+    EXPECT_NE(capture(text, anna, bert, tap).find(text), std::string::npos);
+    EXPECT_TRUE(eventually({&anna, &bert}, [&] {
+        return first_path_is(PathState::up, anna, bert) &&
+               anna.transport->paths(bert.endpoint()).back().state == PathState::down;
+    }));
+}
+
+TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
+    Node anna(with_channels()), older;
+    ASSERT_TRUE(eventually({&anna, &older},
+                           [&] { return first_path_is(PathState::tcp_only, anna, older); }));
+    anna.send(older.endpoint(), "hello");
+    ASSERT_TRUE(eventually({&anna, &older}, [&] { return !older.frames.empty(); }));
+    EXPECT_EQ(texts(older), std::vector<std::string>{"hello"});
+}
+
+TEST(Channels, UseTcpIfTheUdpPortIsTaken) {
+    const std::string endpoint = Node().endpoint();
+    const DatagramTap occupant(base::parse_endpoint(endpoint)->port);
+    Node anna(with_channels()), bert(with_channels({.listen = endpoint}));
+    EXPECT_TRUE(bert.transport->datagram_problem().starts_with("cannot use UDP port"));
+    ASSERT_TRUE(await_paths(PathState::tcp_only, anna, bert));
+    anna.send(endpoint, "hello");
+    EXPECT_TRUE(eventually({&anna, &bert}, [&] { return bert.frames.size() == 1; }));
+    EXPECT_EQ(occupant.read(), "");
+}
+
+TEST(Channels, ResumeWithANewProcessAtTheSameEndpoint) {
+    Node anna(with_channels());
+    std::string endpoint = "tcp://127.0.0.1:0";
+    for (const std::string text : {"first", "second", "third"}) {
+        Node bert(with_channels({.listen = endpoint}));
+        endpoint = bert.endpoint();
+        ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+        anna.send(endpoint, text);
+        bert.send(anna.endpoint(), text);
+        ASSERT_TRUE(eventually({&anna, &bert}, [&] {
+            return std::ranges::count(texts(anna), text) == 1 &&
+                   std::ranges::count(texts(bert), text) == 1;
+        }));
+    }
+}
+
+TEST(Channels, ReachEachGroupOnASharedPortWhileOthersLeaveAndJoin) {
+    SharedPorts ports;
+    const std::string endpoint = Node(with_channels()).endpoint();
+    const auto on_port = [&](const std::string& group) {
+        return with_channels({.listen = endpoint, .ports = &ports, .group = group});
+    };
+    std::optional<Node> first(on_port("g.first"));
+    Node second(on_port("g.second"));
+    first.reset();
+    Node third(on_port("g.third"));
+    Node of_second(with_channels({.group = "g.second"}));
+    Node of_third(with_channels({.group = "g.third"}));
+    EXPECT_TRUE(eventually({&second, &third, &of_second, &of_third}, [&] {
+        return both_paths_are(PathState::up, second, of_second) &&
+               both_paths_are(PathState::up, third, of_third);
+    }));
+}
+
+class ChannelsWithKeys : public testing::Test {
+protected:
+    TcpOptions options_for(const std::string& name, const std::string& token = "") {
+        const KeyPair keys = box.make();
+        box.let_in(name, keys);
+        TcpOptions options = with_channels(box.options(keys, token));
+        if (name == "bert") options.also_advertise = {tap.endpoint()};
+        return options;
+    }
+    KeyBox box;
+    DatagramTap tap;
+};
+
+TEST_F(ChannelsWithKeys, EncryptDatagramsAndIgnoreReplaysAndForgeries) {
+    const TcpOptions of_anna = options_for("anna");
+    Node bert(options_for("bert")), anna(of_anna);
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    std::string datagram = capture(std::string(300, 's'), anna, bert, tap);
+    EXPECT_EQ(datagram.find("ssssssss"), std::string::npos);
+    const DatagramTap stranger;
+    stranger.send(bert, datagram);
+    stranger.send(bert, std::string(100, 'g'));
+    datagram[10] ^= 1;  // a packet number that the replay window would accept
+    stranger.send(bert, datagram);
+    ASSERT_TRUE(eventually({&bert}, [&] { return bert.transport->dropped().garbage == 1; }));
+    bert.turn({});
+    EXPECT_TRUE(bert.frames.empty());
+    EXPECT_EQ(stranger.read(), "");
+}
+
+TEST_F(ChannelsWithKeys, DropTheDatagramsOfARevokedKey) {
+    // Only bert sees the revocation, so anna keeps sending.
+    const KeyBox of_anna;
+    const KeyPair anna_keys = box.make(), bert_keys = box.make();
+    of_anna.let_in("bert", bert_keys);
+    box.let_in("bert", bert_keys);
+    box.let_in("anna", anna_keys);
+    Node anna(with_channels(of_anna.options(anna_keys)));
+    Node bert(with_channels(box.options(bert_keys)));
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    box.remove("anna");
+    ASSERT_TRUE(eventually({&bert}, [&] { return !bert.closed.empty(); }));
+    anna.send(bert.endpoint(), "after the revocation");
+    ASSERT_TRUE(eventually({&anna, &bert}, [&] { return !anna.refused_by.empty(); }));
+    EXPECT_TRUE(bert.frames.empty());
+}
+
+TEST_F(ChannelsWithKeys, DoNotStartBetweenDeployments) {
+    const TcpOptions of_anna = options_for("anna", "one token");
+    Node bert(options_for("bert", "another token")), anna(of_anna);
+    ASSERT_TRUE(await_paths(PathState::down, anna, bert));
+    anna.send(bert.endpoint(), "hello");
+    ASSERT_TRUE(eventually({&anna, &bert}, [&] { return !bert.frames.empty(); }));
+    EXPECT_FALSE(bert.frames.front().same_deployment);
+    EXPECT_EQ(tap.read(), "");
+}
+
+TEST(NetworkOptions, RejectInvalidFurtherEndpointsAndCodePoints) {
+    const auto is_valid = [](const std::string& listen, const std::vector<std::string>& further) {
+        return !find_problem(MemberOptions{
+            .listen = listen, .advertise = "tcp://a:5600", .also_advertise = further});
+    };
+    const std::string any = "tcp://0.0.0.0:5600";
+    EXPECT_TRUE(is_valid(any, {"tcp://b:5600", "tcp://c:5600", "tcp://d:5600"}));
+    EXPECT_FALSE(is_valid(any, {"tcp://b:1", "tcp://c:1", "tcp://d:1", "tcp://e:1"}));
+    for (const char* invalid : {"b:5600", "tcp://b:0", "tcp://*:5600", "tcp://a:5600"})
+        EXPECT_FALSE(is_valid(any, {invalid})) << invalid;
+    EXPECT_FALSE(is_valid("tcp://10.0.0.1:5600", {"tcp://b:5600"}));
+    EXPECT_FALSE(find_problem(MemberOptions{.dscp = 63}));
+    EXPECT_TRUE(find_problem(MemberOptions{.dscp = 64}));
+}
+
+}  // namespace
+}  // namespace quorate::net::test
