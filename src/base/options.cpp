@@ -35,6 +35,8 @@ std::optional<Error> find_problem_in_networks(const MemberOptions& options) {
             return invalid(named + " must be tcp://HOST:PORT, with a host that is no wildcard " +
                            "and a port from 1 to 65535");
         }
+        if (base::parse_endpoint(endpoint)->ipv6() && !base::parse_endpoint(options.listen)->ipv6())
+            return invalid(named + " needs IPv6: change MemberOptions::listen to tcp://[::]:PORT");
         if (endpoint == options.advertise || std::ranges::count(further, endpoint) > 1)
             return invalid(named + " is advertised twice: name an endpoint on another network");
     }

@@ -11,12 +11,14 @@ constexpr std::size_t least_window = 4 * max_packet_bytes;
 /// A loss halves the window down to this size instead if the link is congested, not just noisy.
 constexpr std::size_t least_congested_window = 2 * max_packet_bytes;
 constexpr Nanos congested_delay = std::chrono::milliseconds(10);
-/// Also the largest backlog that waits for datagrams instead of moving to TCP.
+/// The limit on the congestion window, and on the backlog that waits for datagrams.
 constexpr std::size_t largest_window = 32 << 10;
 /// On a network without loss, TCP sends a larger batch with less processor time.
 constexpr std::size_t segments_per_batch = 2;
 /// The number of packets that one acknowledgement describes.
 constexpr std::uint64_t replay_window = 64;
+/// A frame from send_ahead() is dropped after this many losses, because its sender repeats it.
+constexpr int heartbeat_attempts = 6;
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
 /// For this long after a loss, every packet is acknowledged immediately.
 constexpr Nanos loss_memory = std::chrono::seconds(5);
@@ -77,8 +79,8 @@ bool Channel::waits_for_stream() const {
 }
 
 bool Channel::is_held_up(Nanos now) const {
-    return keeps_frames_ &&
-           (next_ < routed_ || age_of(queue_.streaming_since(), now) > 2 * ack_delay_);
+    return keeps_frames_ && (next_ < routed_ || age_of(queue_.streaming_since(), now) >
+                                                    2 * ack_delay_ + paths_.propagation_delay());
 }
 
 // ---- sending ----
@@ -328,9 +330,10 @@ bool Channel::settle_segments(const Packet& packet) {
         Segment& segment = in_flight_.front();
         const std::size_t bytes = max_header_bytes + segment.size;
         const std::uint64_t distance = packet.newest - segment.number;
-        const bool arrived = distance < replay_window
-                                 ? (packet.received >> distance & 1) != 0
-                                 : segment.position + segment.size <= packet.delivered;
+        const bool arrived =
+            distance < replay_window
+                ? (packet.received >> distance & 1) != 0
+                : segment.ahead.size() == 0 && segment.position + segment.size <= packet.delivered;
         if (arrived) {
             if (!is_congested)
                 window_ = std::min(window_ + bytes * max_packet_bytes / window_, largest_window);
@@ -341,7 +344,8 @@ bool Channel::settle_segments(const Packet& packet) {
                 window_halved_at_ = sent_;
             }
             any_lost = true;
-            if (segment.ahead.size() == 0 || lost_.size() < replay_window)
+            if (segment.ahead.size() == 0 ||
+                (++segment.losses < heartbeat_attempts && lost_.size() < replay_window))
                 lost_.push_back(std::move(segment));
         }
         in_flight_bytes_ -= bytes;

@@ -3,6 +3,7 @@
 //
 // Short frames travel as datagrams on every path. Long frames and bursts travel over TCP. If either
 // route stalls, the other one repeats the frames. The peer delivers each frame once, in order.
+// Only frames in transit while a channel ends or starts over can arrive twice.
 //
 //   channel.start(2, now);                  // the peer has two endpoints
 //   channel.connected({}, now);             // the TCP link is open
@@ -52,6 +53,7 @@ public:
     /// Sends a heartbeat past the queued frames if is_held_up(). It may arrive twice. Returns
     /// false if the caller must send it in the usual way.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
+    /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
     void transmit(Nanos now);
     /// Returns when transmit() is due next, or base::never.
     Nanos deadline() const { return deadline_; }
@@ -73,6 +75,7 @@ public:
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
     /// Returns whether TCP has frames that are unacknowledged, and that no datagram repeats.
     bool waits_for_stream() const;
+    Position acknowledged() const { return queue_.acknowledged(); }
     std::uint64_t kept_bytes() const { return queue_.end() - queue_.begin(); }
     /// Returns the number of frames that wait for the next transmit().
     std::size_t queued_frames() const { return queued_frames_; }
@@ -84,6 +87,7 @@ private:
         std::size_t size = 0;
         Payload ahead = {};
         std::uint64_t number = 0;  ///< of the packet that carried it last
+        int losses = 0;
     };
 
     void choose_route(Nanos now);
@@ -125,7 +129,7 @@ private:
     std::uint64_t confirmed_ = 0;        ///< the newest packet that the peer has received
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
     Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
-    Nanos stalled_since_ = base::never;  ///< since when the peer has delivered no awaited frame
+    Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
     Nanos probe_at_ = base::never;
     Nanos sent_at_ = base::long_ago;
     Nanos next_batch_at_ = base::long_ago;

@@ -1,6 +1,7 @@
 #include "channel/paths.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::channel {
 
@@ -13,6 +14,7 @@ constexpr std::uint32_t down_after = 2 * Paths::doubtful_after;
 constexpr Nanos least_outage = std::chrono::milliseconds(100);
 constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
 constexpr Nanos loss_half_life = std::chrono::seconds(5);
+constexpr Nanos minimum_period = std::chrono::seconds(15);
 constexpr double total_loss = 65535;
 
 std::uint32_t wrapped_us(Nanos time) {
@@ -38,8 +40,13 @@ void apply_report(Path& path, const PathReport& report, Nanos now) {
     sample = std::min(sample, 2 * path.timeout());
     path.variation += (std::chrono::abs(sample - path.round_trip) - path.variation) / 4;
     path.round_trip += (sample - path.round_trip) / 8;
-    // The minimum rises slowly, because the route may have become longer.
-    path.least_round_trip = std::min(sample, path.least_round_trip + std::chrono::microseconds(2));
+    // Old minima expire, because the route may have become longer.
+    if (now >= path.period_ends_at) {
+        path.period_ends_at = now + minimum_period;
+        path.least_round_trip = std::exchange(path.least_in_period, base::never);
+    }
+    path.least_in_period = std::min(path.least_in_period, sample);
+    path.least_round_trip = std::min(path.least_round_trip, sample);
 }
 
 }  // namespace
@@ -76,6 +83,11 @@ Nanos Paths::queueing_delay() const {
             shortest = std::min(shortest, path.round_trip - path.least_round_trip);
     }
     return shortest == base::never ? Nanos{} : shortest;
+}
+
+Nanos Paths::propagation_delay() const {
+    const auto first = std::ranges::find(outgoing_, PathState::up, &Path::state);
+    return first == outgoing_.end() ? Nanos{} : first->least_round_trip;
 }
 
 void Paths::send(Packet& packet, Carrier& carrier, Nanos now) {

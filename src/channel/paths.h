@@ -17,6 +17,8 @@ struct Path {
     Nanos round_trip{};                    ///< smoothed as in RFC 6298
     Nanos variation{};
     Nanos least_round_trip{};  ///< approximates the round trip with empty queues
+    Nanos least_in_period = base::never;
+    Nanos period_ends_at = base::long_ago;
     double loss = 0;
     std::uint32_t sent = 0;       ///< the sequence number of the last packet
     std::uint32_t confirmed = 0;  ///< the highest sequence number that the peer has reported
@@ -43,6 +45,8 @@ public:
     Nanos timeout() const;
     /// Returns the time that packets spend in the network's queues, on the best path that is up.
     Nanos queueing_delay() const;
+    /// Returns the least round trip of the first path that is up, which TCP prefers.
+    Nanos propagation_delay() const;
 
     /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
     /// that is down gets only an occasional copy.

@@ -69,7 +69,7 @@ struct SeveralAddresses {
     std::vector<std::string> each;  ///< endpoints in digits
 };
 
-/// A peer responds again after an outage of all paths to it.
+/// A peer responds again after a silence on all paths, which may be as short as 6 ms.
 struct LinkRestored {};
 
 using TransportEvent = std::variant<FrameArrived, ConnectionClosed, ProbeAnswered, BeaconHeard,

@@ -201,7 +201,7 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
         unacknowledged.pop_front();
     }
     // A block that stays unacknowledged was probably lost with its connection. Free only one slot
-    // of the window, in case the link is merely slow, and none if it is known to be.
+    // of the window, in case the link is merely slow. Free no slot while the link is held up.
     const bool timed_out = subscriber.sent_at + context_.timing().election_min < context_.now() &&
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();

@@ -24,7 +24,7 @@ struct ChannelOffer {
     DatagramKey key = {};
     std::uint64_t peer_channel = 0;  ///< the receiver's channel id as the sender knows it, or 0
     bool has_socket = false;         ///< if false, another program may have the sender's UDP port
-    AddressBook book = {};           ///< includes the sender, if it has further endpoints
+    AddressBook book = {};           ///< always includes the sender; an empty entry clears
 };
 
 bool is_control_frame(std::string_view frame);

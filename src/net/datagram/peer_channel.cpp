@@ -4,12 +4,14 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <iterator>
 
 namespace quorate::net {
 
 namespace {
 
 constexpr std::size_t max_receive_keys = 4;
+constexpr std::size_t max_offered_peers = 64;
 /// Bounds the queue of a peer that keeps sending offers but reads none.
 constexpr std::size_t max_frames_before_offer = 1 << 15;
 /// Without datagrams, an idle link carries a marker this often, to show that TCP still works.
@@ -27,8 +29,11 @@ std::size_t packet_limit_of(int socket) {
 
 }  // namespace
 
-ChannelOffer ChannelHost::address_offer() const {
-    ChannelOffer offer{.from = endpoint, .book = book};
+ChannelOffer ChannelHost::address_offer(bool with_book) const {
+    ChannelOffer offer{.from = endpoint};
+    if (with_book)
+        std::copy_n(book.begin(), std::min(book.size(), max_offered_peers),
+                    std::inserter(offer.book, offer.book.end()));
     offer.book[endpoint] = further_endpoints;
     return offer;
 }
@@ -46,7 +51,7 @@ void PeerChannel::attach(OutgoingStream& stream, const base::PublicKey& key) {
     const bool has_positions = std::exchange(stream_, &stream) != nullptr;
     if (std::exchange(link_key_, key) != key) receive_keys_.clear();
     channel_.set_packet_limit(packet_limit_of(stream.socket()));
-    send_offer();
+    send_offer(true);
     if (has_positions) {
         channel_.connected(unsent, host_.now);
     } else {
@@ -63,17 +68,18 @@ void PeerChannel::detach() {
 
 void PeerChannel::renew_offer() {
     if (!is_open() || stream_->waiting() > max_frames_before_offer) return;
-    send_offer();
+    send_offer(false);
     channel_.mark();
 }
 
-void PeerChannel::send_offer() {
-    ChannelOffer offer = host_.address_offer();
+void PeerChannel::send_offer(bool with_book) {
+    ChannelOffer offer = host_.address_offer(with_book);
     offer.to = endpoint_;
     offer.has_socket = host_.socket.fd() >= 0;
     offer.peer_channel = peer_id_;
     offer.key.id = id_ << 16 | std::uint64_t{++keys_offered_} << 8 | host_.socket.index();
     if (host_.has_keys) crypto_aead_chacha20poly1305_ietf_keygen(offer.key.secret.emplace().data());
+    std::erase_if(receive_keys_, [&](const DatagramKey& key) { return key.id == offer.key.id; });
     if (receive_keys_.size() == max_receive_keys) receive_keys_.erase(receive_keys_.begin() + 1);
     receive_keys_.push_back(offer.key);
     stream(encode_offer(host_.group, offer));
@@ -91,8 +97,10 @@ bool PeerChannel::hears_stream() const {
     return host_.now < heard_stream_at_ + 3 * stream_keepalive;
 }
 
-bool PeerChannel::may_accept(const io::FrameArrived& frame) const {
-    return frame.connection >= connection_ && (!is_open() || frame.key == link_key_);
+bool PeerChannel::may_accept(const io::FrameArrived& frame) {
+    const bool is_valid = frame.connection >= connection_ && (!is_open() || frame.key == link_key_);
+    has_rejected_offer_ |= !is_valid;
+    return is_valid;
 }
 
 void PeerChannel::accept(const ChannelOffer& offer, const io::FrameArrived& frame) {
@@ -111,6 +119,12 @@ void PeerChannel::accept(const ChannelOffer& offer, const io::FrameArrived& fram
         channel_.probe(host_.now);
     }
     if (is_new || offer.peer_channel != id_) renew_offer();
+}
+
+void PeerChannel::connection_closed(io::ConnectionId connection) {
+    if (connection != connection_) return;
+    connection_ = 0;
+    if (std::exchange(has_rejected_offer_, false)) renew_offer();
 }
 
 void PeerChannel::revoke() {

@@ -27,8 +27,8 @@ struct ChannelHost {
     base::Nanos now{};                                  ///< read once for each batch of calls
     std::vector<io::TransportEvent>* events = nullptr;  ///< set while input is processed
 
-    /// Returns an offer that holds only this member's endpoints and address book.
-    ChannelOffer address_offer() const;
+    /// Returns an offer that holds only this member's endpoints and, if `with_book`, some peers'.
+    ChannelOffer address_offer(bool with_book) const;
 };
 
 class PeerChannel final : private channel::Carrier {
@@ -62,8 +62,10 @@ public:
 
     // ---- input ----
     /// Returns false if an offer that arrived as `frame` is outdated or from another member.
-    bool may_accept(const io::FrameArrived& frame) const;
+    bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
+    /// Handles the end of a bound connection. The peer may have another one, with a valid offer.
+    void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Returns false if the datagram names a current key but is forged or invalid.
     bool receive(std::uint64_t key_id, std::span<char> datagram);
@@ -76,7 +78,7 @@ private:
     void send_packet(std::size_t path, std::string_view packet) override;
     void deliver(Payload frame) override;
     void restored(base::Nanos silence) override;
-    void send_offer();
+    void send_offer(bool with_book);
     bool is_open() const { return stream_ != nullptr && stream_->is_open(); }
 
     ChannelHost& host_;
@@ -97,6 +99,7 @@ private:
     base::PublicKey peer_key_;
     std::optional<DatagramKey> send_key_;
     io::ConnectionId connection_ = 0;  ///< the connection that brought the last offer
+    bool has_rejected_offer_ = false;
     base::Nanos heard_stream_at_ = base::long_ago;
 };
 

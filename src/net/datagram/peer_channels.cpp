@@ -51,7 +51,7 @@ PeerChannel& PeerChannels::channel_for(const std::string& endpoint) {
 
 std::optional<Payload> PeerChannels::address_frame() const {
     if (host_.further_endpoints.empty()) return std::nullopt;
-    return encode_offer(host_.group, host_.address_offer());
+    return encode_offer(host_.group, host_.address_offer(false));
 }
 
 std::span<const std::string> PeerChannels::further_endpoints_of(const std::string& endpoint) const {
@@ -96,10 +96,13 @@ void PeerChannels::collect(bool is_readable, std::span<io::TransportEvent> from_
         auto* const frame = std::get_if<io::FrameArrived>(&event);
         if (frame != nullptr && consume(*frame)) continue;
         const auto* const closed = std::get_if<io::ConnectionClosed>(&event);
-        // A dead peer's last frames must precede the close, or they would count as signs of life.
-        if (closed != nullptr && bindings_.erase(closed->connection) > 0 &&
-            !std::exchange(is_drained, true)) {
-            read_datagrams(batches_before_close);
+        const auto binding =
+            closed != nullptr ? bindings_.find(closed->connection) : bindings_.end();
+        if (binding != bindings_.end()) {
+            // A dead peer's last frames must precede the close, or they would refute its death.
+            if (!std::exchange(is_drained, true)) read_datagrams(batches_before_close);
+            binding->second.peer->connection_closed(closed->connection);
+            bindings_.erase(binding);
         }
         out.push_back(std::move(event));
     }

@@ -286,7 +286,7 @@ zmtp::Mechanism::Step CurveDialler::take(std::string_view command, std::string& 
     if (!command.starts_with(ready_command)) return Step::broken;
     const auto properties = key_->unseal(ready_purpose, command.substr(ready_command.size()));
     if (!properties || !zmtp::are_properties_of(*properties, false)) return Step::broken;
-    listener_has_channels = zmtp::announce_channels(*properties);
+    listener_has_channels = zmtp::announces_channels(*properties);
     const auto chosen = zmtp::property(*properties, cipher_property);
     if (!chosen) return Step::whole;
     cipher_ = FrameCipher::to_seal(FrameCipher::choose(*chosen, ciphers_), key_->shared());

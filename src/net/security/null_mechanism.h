@@ -17,7 +17,7 @@ public:
         if (command.starts_with("\5ERROR")) return Step::refused;
         if (!command.starts_with(ready)) return Step::incomplete;  // skip other commands
         command.remove_prefix(ready.size());
-        if (dials_) listener_has_channels = zmtp::announce_channels(command);
+        if (dials_) listener_has_channels = zmtp::announces_channels(command);
         return zmtp::are_properties_of(command, !dials_) ? Step::whole : Step::broken;
     }
 

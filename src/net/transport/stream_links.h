@@ -49,9 +49,9 @@ public:
     /// Queues a frame for `endpoint`. Returns false if the frame is too long, the endpoint is
     /// invalid, the link's queue is full, or there are too many links.
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Queues a heartbeat. If the link is connected but congested or full, the frame goes over a
-    /// second connection, opened on first use, so that it does not wait behind long frames. Returns
-    /// false if the frame could not be queued.
+    /// Queues a heartbeat. If the link is congested or full, the frame goes as a datagram, or over
+    /// a second connection that is opened on first use, so that it does not wait behind long
+    /// frames. Returns false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
     bool is_held_up(const std::string& endpoint) const;
     /// Writes the queue of every link that has at most 64 KiB queued. Longer queues and the second
@@ -148,6 +148,8 @@ private:
         std::vector<std::string> further;  ///< the peer's endpoints on further networks
         /// For each address: 0 if it belongs to `endpoint`, or 1 plus the index in `further`
         std::vector<std::size_t> paths;
+        /// The acknowledged position when an outage last caused a redial
+        std::optional<channel::Position> redialled_at_position;
         bool path_was_up = false;  ///< datagrams have worked on this path since the last dial
         bool timed_out = false;    ///< a dial of the current round was not refused but timed out
         bool wants_dial = false;   ///< dial once, even without queued frames

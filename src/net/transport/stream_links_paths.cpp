@@ -83,17 +83,20 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
 
     const bool is_open = link.stream.is_open();
     const bool loses_nothing = !is_open || (channel.is_up() && channel.keeps_all());
-    // If TCP has connected on a path without datagrams, the other path may be blocking TCP.
     const bool is_settled = now >= link.open_since + least_time_on_spare;
     link.path_was_up |= state_of(link.at) == PathState::up;
+    // If TCP has connected on a path without datagrams, the other path may be blocking TCP.
     const bool is_cut = state_of(link.at) == PathState::down && link.stream.is_connected() &&
                         loses_nothing && (link.path_was_up || (is_open && is_settled));
-    const bool has_backed_off =
-        is_restored && loses_nothing &&
-        (!link.stream.is_connected() || is_retransmitting(link.stream.socket()));
+    // A redial repeats a long frame from its start, so frequent outages must not each cause one.
+    const bool has_progressed = link.redialled_at_position != channel.acknowledged();
+    const bool has_backed_off = is_restored && loses_nothing &&
+                                (!link.stream.is_connected() ||
+                                 (has_progressed && is_retransmitting(link.stream.socket())));
     const bool may_return =
         best < link.at && is_open && loses_nothing && !channel.waits_for_stream() && is_settled;
     if (!is_cut && !has_backed_off && !may_return) return;
+    if (has_backed_off) link.redialled_at_position = channel.acknowledged();
     link.at = best;
     link.search.start_again();
     link.ahead.reset();

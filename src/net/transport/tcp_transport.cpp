@@ -91,6 +91,12 @@ Result<> TcpTransport::Impl::open_channels(const TcpOptions& options) {
     for (const std::string& given : options.also_advertise) {
         auto endpoint = choose_advertised(inbox_.bound_endpoint(), given, options.surroundings);
         if (!endpoint) return endpoint.error();
+        if (*endpoint == advertised_) {
+            return Error{ErrorCode::bad_argument,
+                         "MemberOptions::also_advertise (" + given +
+                             ") is this member's first endpoint too: set MemberOptions::advertise "
+                             "to its endpoint on the other network"};
+        }
         further.push_back(std::move(*endpoint));
     }
     const std::uint16_t port = base::parse_endpoint(inbox_.bound_endpoint())->port;
@@ -216,7 +222,9 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     const std::string& told =
         options.advertise.empty() ? impl->inbox_.bound_endpoint() : options.advertise;
     const auto where = base::parse_endpoint(told);
-    if (options.addresses != nullptr && where && is_wildcard(where->host)) {
+    // With further networks, the member keeps its identity when the first one fails.
+    const bool may_move = options.addresses != nullptr && options.also_advertise.empty();
+    if (may_move && where && is_wildcard(where->host)) {
         impl->own_ = std::make_shared<OwnEndpoint>(told, options.surroundings, impl->advertised_);
         auto watch = options.addresses->watch(impl->own_);
         if (!watch) return watch.error();

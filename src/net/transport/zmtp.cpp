@@ -98,7 +98,7 @@ std::string properties_of(bool dials, bool has_channels) {
     return properties;
 }
 
-bool announce_channels(std::string_view properties) {
+bool announces_channels(std::string_view properties) {
     return property(properties, channels_property) == "1";
 }
 
