@@ -19,6 +19,7 @@ constexpr std::size_t segments_per_batch = 2;
 constexpr std::uint64_t replay_window = 64;
 /// A frame from send_ahead() is dropped after this many losses, because its sender repeats it.
 constexpr int heartbeat_attempts = 6;
+constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
 /// For this long after a loss, every packet is acknowledged immediately.
 constexpr Nanos loss_memory = std::chrono::seconds(5);
@@ -79,14 +80,23 @@ bool Channel::waits_for_stream() const {
 }
 
 bool Channel::is_held_up(Nanos now) const {
-    return keeps_frames_ && (next_ < routed_ || age_of(queue_.streaming_since(), now) >
-                                                    2 * ack_delay_ + paths_.propagation_delay());
+    if (!keeps_frames_ || kept_bytes() == 0) return false;
+    // On a congested link, any earlier frame may be lost, and its repair takes long.
+    return next_ < routed_ || batching_pause() > Nanos{} ||
+           age_of(queue_.streaming_since(), now) > 2 * ack_delay_ + paths_.propagation_delay();
 }
 
 // ---- sending ----
 
 void Channel::send(base::OutgoingFrame frame, Nanos now) {
     const bool is_bulk = frame.size() > max_repaired_frame;
+    // On a slow link, bulk data fills the queues at once, and the next heartbeat is late or lost.
+    // Repeating the last one first gives the peer's election timer its full length.
+    const Nanos heartbeat_age = now - heartbeat_at_;
+    if (is_bulk && queued_heartbeat_.size > 0 && queued_heartbeat_.position < queue_.begin() &&
+        is_up() && heartbeat_age > ack_delay_ && heartbeat_age < oldest_repeated_heartbeat) {
+        send_segment(std::exchange(queued_heartbeat_, {}), now);
+    }
     queue_.push(std::move(frame));
     ++queued_frames_;
     deadline_ = base::long_ago;
@@ -95,8 +105,13 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
 }
 
 bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
-    if (!is_held_up(now) || !is_up() || frame.size() == 0 || frame.size() > segment_bytes_ ||
+    if (!is_up() || frame.size() == 0 || frame.size() > segment_bytes_ ||
         in_flight_bytes_ >= window_ + 2 * least_window) {
+        return false;
+    }
+    if (!is_held_up(now)) {
+        heartbeat_at_ = now;
+        queued_heartbeat_ = {queue_.end(), frame.size(), frame.whole()};
         return false;
     }
     send_segment({.size = frame.size(), .ahead = frame.whole()}, now);
@@ -158,11 +173,14 @@ void Channel::stop_keeping(Nanos now) {
     next_ = routed_ = queue_.acknowledged();
     in_flight_.clear();
     lost_.clear();
+    queued_heartbeat_ = {};
     in_flight_bytes_ = 0;
     stalled_since_ = base::never;
 }
 
 void Channel::send_segments(Nanos now) {
+    if (queued_heartbeat_.position > queue_.begin() && is_held_up(now))
+        send_segment(std::exchange(queued_heartbeat_, {}), now);
     while (!lost_.empty() && in_flight_bytes_ < window_) {
         Segment segment = std::move(lost_.front());
         lost_.pop_front();

@@ -120,6 +120,9 @@ private:
     Position routed_ = 0;
     base::RecyclingDeque<Segment> in_flight_;  ///< ordered by packet number
     base::RecyclingDeque<Segment> lost_;
+    /// The last heartbeat that was queued in order, until a copy of it has been sent ahead.
+    Segment queued_heartbeat_;
+    Nanos heartbeat_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
     std::size_t window_ = 10 * max_packet_bytes;  ///< the limit on in_flight_bytes_
     std::uint64_t window_halved_at_ = 0;          ///< a packet number

@@ -104,6 +104,8 @@ public:
     }
     /// So much waits on the link that a sign of life would come late behind it.
     virtual bool is_held_up(const std::string& /*endpoint*/) const { return false; }
+    /// Also returns true while TCP carries frames that would hold up a slow link.
+    virtual bool may_be_held_up(const std::string& endpoint) const { return is_held_up(endpoint); }
     /// Writes every link's queue that has 64 KiB at most, before the iteration ends. So any frame
     /// may leave as soon as it is queued: whatever must precede it, such as the withdrawal of a
     /// lease, must precede send().

@@ -311,8 +311,9 @@ void GroupLoop::Impl::on_heartbeat() {
     context_.status_changed();
     proposer_.on_heartbeat();
     if (group_.leads()) {
-        group_.raft->show_life(context_.time,
-                               [this](MemberId id) { return sender_.is_held_up(id); });
+        group_.raft->show_life(context_.time, [this](MemberId id) {
+            return transport_.may_be_held_up(sender_.endpoint_of(id));
+        });
     }
     if (inside_) {
         inside_->leadership_transfer.on_heartbeat();

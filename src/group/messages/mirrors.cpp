@@ -206,6 +206,13 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
+    // While the leader publishes, a second copy from a follower would halve a slow link's rate.
+    if (leader_ && !group_.leads() && request.query_term == 0) {
+        const io::BlockHeader newest = mirror.channel->newest().value_or(io::BlockHeader{});
+        const bool is_fresh =
+            context_.time.elapsed - newest.published < context_.timing().peer_timeout / 2;
+        if (request.newest.token == token_ && (is_fresh || from == leader_)) return;
+    }
     std::optional<Block> copy;
     offer(mirror, from, subscriber, copy);
 }

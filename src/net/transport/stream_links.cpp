@@ -91,6 +91,13 @@ bool StreamLinks::is_held_up(const std::string& endpoint) const {
            (link.peer != nullptr && link.peer->channel().is_held_up(channels_->now()));
 }
 
+bool StreamLinks::may_be_held_up(const std::string& endpoint) const {
+    const auto found = links_.find(endpoint);
+    PeerChannel* const peer = found == links_.end() ? nullptr : found->second.peer;
+    return is_held_up(endpoint) ||
+           (peer != nullptr && peer->channel().is_up() && peer->channel().waits_for_stream());
+}
+
 bool StreamLinks::is_backlogged(const Link& link) const {
     const OutgoingStream& stream = link.stream;
     if (!stream.is_open()) return false;

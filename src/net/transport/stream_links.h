@@ -54,6 +54,7 @@ public:
     /// frames. Returns false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
     bool is_held_up(const std::string& endpoint) const;
+    bool may_be_held_up(const std::string& endpoint) const;
     /// Writes the queue of every link that has at most 64 KiB queued. Longer queues and the second
     /// connections for heartbeats wait for add_to(), which bounds the bytes written in one
     /// iteration.

@@ -248,6 +248,10 @@ bool TcpTransport::is_held_up(const std::string& endpoint) const {
     return impl_->links_.is_held_up(endpoint);
 }
 
+bool TcpTransport::may_be_held_up(const std::string& endpoint) const {
+    return impl_->links_.may_be_held_up(endpoint);
+}
+
 void TcpTransport::flush() {
     impl_->links_.flush();
 }

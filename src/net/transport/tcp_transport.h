@@ -71,6 +71,7 @@ public:
     bool send(const std::string& endpoint, io::OutgoingFrame frame) override;
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
     bool is_held_up(const std::string& endpoint) const override;
+    bool may_be_held_up(const std::string& endpoint) const override;
     void flush() override;
     void close(const std::string& endpoint) override;
     void close_others(const std::function<bool(const std::string&)>& keeps) override;
