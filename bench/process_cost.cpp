@@ -149,4 +149,15 @@ std::uint64_t segments_sent_to(const std::vector<Port>& ports) {
     return sum;
 }
 
+std::uint64_t datagrams_sent() {
+    std::ifstream counters("/proc/net/snmp");
+    // The first line with this label names the columns, of which OutDatagrams is the fourth.
+    int labels = 0;
+    for (std::string word; labels < 2 && counters >> word;) labels += word == "Udp:" ? 1 : 0;
+    std::uint64_t value = 0;
+    for (int column = 0; column < 4; ++column) counters >> value;
+    if (!counters) throw Failed("cannot read the UDP counters in /proc/net/snmp");
+    return value;
+}
+
 }  // namespace quorate::bench

@@ -23,5 +23,7 @@ void reset_peak_resident(pid_t pid);
 /// TCP segments with data that were sent to any of these ports, over connections that are open now.
 /// An idle group sends each frame in a segment of its own.
 std::uint64_t segments_sent_to(const std::vector<Port>& ports);
+/// Returns the number of IPv4 datagrams that all processes in this network namespace have sent.
+std::uint64_t datagrams_sent();
 
 }  // namespace quorate::bench

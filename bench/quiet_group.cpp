@@ -55,7 +55,8 @@ QuietGroup start_quiet_members(std::size_t count, const Timing& timing, std::siz
     group.ports = find_free_ports(count);
     for (std::size_t i = 0; i < count; ++i) {
         group.processes.emplace_back(
-            member_arguments(group.ports, i, timing, size == 0 ? count : size));
+            member_arguments(group.ports, i, timing, size == 0 ? count : size),
+            program_beside("quorate"));
     }
     return group;
 }
@@ -84,6 +85,7 @@ std::pair<QuietCost, QuietCost> watch_both(const QuietGroup& ours, const QuietGr
             each.used.push_back(processor_ns(process.pid()));
         }
     }
+    const std::uint64_t datagrams = datagrams_sent();
     const std::int64_t begin = monotonic_ns();
     for (int second = 0; second < quiet_seconds_watched; ++second) {
         std::this_thread::sleep_for(seconds(1));
@@ -96,7 +98,8 @@ std::pair<QuietCost, QuietCost> watch_both(const QuietGroup& ours, const QuietGr
     }
     const double elapsed_s = static_cast<double>(monotonic_ns() - begin) / 1e9;
     for (Watched& each : both) {
-        const std::uint64_t frames = segments_sent_to(each.group.ports) - each.frames;
+        std::uint64_t frames = segments_sent_to(each.group.ports) - each.frames;
+        if (&each.group == &ours) frames += datagrams_sent() - datagrams;
         each.cost.frames_a_second = static_cast<double>(frames) / elapsed_s;
         for (const Process& process : each.group.processes) {
             each.cost.resident_kib = std::max(each.cost.resident_kib, resident_kib(process.pid()));
