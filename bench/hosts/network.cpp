@@ -123,7 +123,7 @@ bool Network::refuse_all(std::size_t host) {
     const std::string shell =
         "ip netns exec " + space(host) +
         " nft 'table inet wall { chain in { type filter hook input priority 0; "
-        "meta l4proto tcp reject with tcp reset; }; }' 2>/dev/null";
+        "meta l4proto tcp reject with tcp reset; meta l4proto udp reject; }; }' 2>/dev/null";
     return std::system(shell.c_str()) == 0;
 }
 

@@ -2,7 +2,7 @@
 // adds a unique key, so the list shows every lost or duplicated command.
 //
 //   ledger_member NAME [data=DIRECTORY] [refound] [mailbox] [rare-snapshots]
-//                 [slow-restore] [throw] [SEED...]
+//                 [slow-restore] [throw] [version] [SEED...]
 //
 // Instructions on standard input:
 //   flow    submits commands continuously, and prints "ack KEY REPLY {first | retry}" for each
@@ -127,6 +127,8 @@ int main(int argc, char** argv) {
             replicated = {.snapshot_interval = 1h};
         } else if (argument == "slow-restore") {
             ledger.restore_time = 1500ms;
+        } else if (argument == "version") {
+            replicated.version = 1;
         } else if (argument == "throw") {
             ledger.throws = true;
         } else {

@@ -186,10 +186,11 @@ TEST_F(ReplicatedProcesses, DurableGroupKeepsCommandsThatARolledBackProgramCanno
 }
 
 TEST_F(ReplicatedProcesses, KilledMemberCatchesUpAfterRestart) {
-    start_all();
+    // Without a version, the others would store no snapshot while the submitter is away.
+    start_all({"version"});
     kill({"bert"});
     await_acks();
-    start("bert");
+    start("bert", {"version"});
     await_count("bert", "restored");
     expect_equal_and_complete_ledgers();
 }
