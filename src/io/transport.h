@@ -133,7 +133,9 @@ public:
     virtual void monitor(const std::string& /*endpoint*/) {}
     /// Returns the paths to the peer at `endpoint`. They are valid until the next call of any
     /// function. Does not allocate.
-    virtual std::span<const MeasuredPath> paths(const std::string& /*endpoint*/) const { return {}; }
+    virtual std::span<const MeasuredPath> paths(const std::string& /*endpoint*/) const {
+        return {};
+    }
     /// Returns why this member has no UDP socket, or an empty string if it has one.
     virtual std::string_view datagram_problem() const { return {}; }
 

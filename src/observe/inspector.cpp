@@ -102,8 +102,10 @@ Result<InspectedStatus> Inspector::status() {
     auto* status = std::get_if<GroupStatus>(&answer->response.answer);
     if (status == nullptr) return wrong_answer();
     status->id = answer->from.sender;
-    return InspectedStatus{std::string(answer->from.group), answer->response.name,
-                           std::move(*status), std::move(answer->response.machines),
+    return InspectedStatus{std::string(answer->from.group),
+                           answer->response.name,
+                           std::move(*status),
+                           std::move(answer->response.machines),
                            std::move(answer->response.paths),
                            std::move(answer->response.datagram_problem)};
 }

@@ -251,12 +251,13 @@ void describe_network_paths(Describer& to) {
         }
     };
     const auto while_up = [&](const char* name, const char* help, auto value) {
-        to.labelled(
-            name, help, MetricType::Gauge, [&](FamilyBuilder& family, const NamedMetrics& of) {
-                for (const PathStatus& path : of.metrics.paths) {
-                    if (path.state == PathState::up) family.add(of, value(path), labels_of(path));
-                }
-            });
+        to.labelled(name, help, MetricType::Gauge,
+                    [&](FamilyBuilder& family, const NamedMetrics& of) {
+                        for (const PathStatus& path : of.metrics.paths) {
+                            if (path.state == PathState::up)
+                                family.add(of, value(path), labels_of(path));
+                        }
+                    });
     };
     to.labelled("path_state", "1 for the current state of the path to a peer's endpoint.",
                 MetricType::Gauge, add_states);

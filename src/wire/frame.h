@@ -275,7 +275,7 @@ struct Farewell {
 struct Beacon {
     Introduction self;
     Standing standing;
-    base::PublicKey key = {};  ///< a hint; none where members are not authenticated
+    base::PublicKey key = {};               ///< a hint; none where members are not authenticated
     std::vector<std::string> also_at = {};  ///< the sender's MemberOptions::also_advertise
 };
 
