@@ -1,4 +1,4 @@
-// What members report when only their connection to the leader fails.
+// Tests the quorum reports of a member that is partitioned from the leader alone.
 #include <map>
 #include <set>
 

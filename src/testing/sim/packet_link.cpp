@@ -175,7 +175,7 @@ void PacketLink::reset_by(Life receiver) {
     if (connection_ && connection_->receiver() == receiver) connection_->reject();
 }
 
-// ---- what travels to the peer ----
+// ---- outgoing frames and packets ----
 
 TcpConnection::Arrival PacketLink::at_peer(Handler handler) const {
     return [&network = network_, from = far_end_, handler = std::move(handler)](Life receiver) {
