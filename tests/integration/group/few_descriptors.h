@@ -15,10 +15,12 @@ public:
     explicit FewDescriptors(int more) {
         EXPECT_EQ(getrlimit(RLIMIT_NOFILE, &before_), 0);
         rlimit few = before_;
-        few.rlim_cur = 0;  // the limit bounds descriptor numbers, so skip those in use
-        for (const std::set<int> open = descriptors_of_this_process(); more > 0; ++few.rlim_cur) {
-            more -= open.contains(static_cast<int>(few.rlim_cur)) ? 0 : 1;
-        }
+        // The limit bounds descriptor numbers, so skip those in use, even if `more` is 0. A limit
+        // of 0 would also make every poll() fail with EINVAL, on which libzmq aborts.
+        const std::set<int> open = descriptors_of_this_process();
+        int limit = 0;
+        while (open.contains(limit) || more-- > 0) ++limit;
+        few.rlim_cur = static_cast<rlim_t>(limit);
         EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &few), 0);
     }
     FewDescriptors(const FewDescriptors&) = delete;
