@@ -2,6 +2,7 @@
 
 #include "base/endpoint.h"
 #include "base/text.h"
+#include "base/wildcard_host.h"
 #include "quorate/spec.h"
 #include "support/address_lookup.h"
 
@@ -13,8 +14,7 @@ namespace {
 constexpr std::size_t longest_interface = 15;
 
 bool has_wildcard_host(const std::string& endpoint) {
-    const std::string host = base::parse_endpoint(endpoint)->host;
-    return host == "*" || host.find_first_not_of("0.:") == std::string::npos;
+    return base::is_wildcard_host(base::parse_endpoint(endpoint)->host);
 }
 
 std::optional<Error> find_problem_in_networks(const MemberOptions& options) {

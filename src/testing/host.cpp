@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/endpoint.h"
+#include "base/wildcard_host.h"
 #include "quorate/address.h"
 #include "testing/simulation.h"
 #include "testing/worker.h"
@@ -179,8 +180,7 @@ Result<std::string> Process::complete_address(const std::string& part) {
     if (!where) return address(part);
     // Every pattern matches, because a component's pattern describes its real network.
     const bool is_pattern = where->host.find('*') != std::string::npos;
-    const bool is_wildcard = where->host.find_first_not_of("0.:") == std::string::npos;
-    if (is_pattern || is_wildcard) where->host = host_.ip_address();
+    if (is_pattern || base::is_wildcard_host(where->host)) where->host = host_.ip_address();
     if (where->port == 0) {
         where->port =
             static_cast<std::uint16_t>(first_dynamic_port + host_.ports_chosen++ % dynamic_ports);
