@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "channel/packet.h"
+#include "channel/redial.h"
 #include "io/transport.h"
 #include "net/addresses/resolver.h"
 #include "net/security/curve.h"
@@ -119,7 +120,7 @@ public:
     bool no_key_fits(const std::string& endpoint) const;
 
 private:
-    struct Link {
+    struct Link : channel::DialHistory {
         std::string endpoint;
         HostPort where;
         bool by_name = false;  ///< the host needs the resolver; it is not a fixed numeric address
@@ -149,11 +150,8 @@ private:
         std::vector<std::string> further;  ///< the peer's endpoints on further networks
         /// For each address: 0 if it belongs to `endpoint`, or 1 plus the index in `further`
         std::vector<std::size_t> paths;
-        /// The acknowledged position when an outage last caused a redial
-        std::optional<channel::Position> redialled_at_position;
-        bool path_was_up = false;  ///< datagrams have worked on this path since the last dial
-        bool timed_out = false;    ///< a dial of the current round was not refused but timed out
-        bool wants_dial = false;   ///< dial once, even without queued frames
+        bool timed_out = false;   ///< a dial of the current round was not refused but timed out
+        bool wants_dial = false;  ///< dial once, even without queued frames
         std::size_t path_of(std::size_t address) const {
             return paths.empty() ? 0 : paths[address];
         }

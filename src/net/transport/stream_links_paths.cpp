@@ -9,9 +9,6 @@
 namespace quorate::net {
 
 namespace {
-/// How long a connection stays on a spare network at least, so that a flapping one causes few
-/// dials.
-constexpr base::Nanos least_time_on_spare = std::chrono::seconds(10);
 constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 }  // namespace
 
@@ -81,22 +78,16 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
     if (best == link.addresses.size()) return;
     if (link.path_of(best) == link.path_of(link.at)) best = link.at;
 
-    const bool is_open = link.stream.is_open();
-    const bool loses_nothing = !is_open || (channel.is_up() && channel.keeps_all());
-    const bool is_settled = now >= link.open_since + least_time_on_spare;
-    link.path_was_up |= state_of(link.at) == PathState::up;
-    // If TCP has connected on a path without datagrams, the other path may be blocking TCP.
-    const bool is_cut = state_of(link.at) == PathState::down && link.stream.is_connected() &&
-                        loses_nothing && (link.path_was_up || (is_open && is_settled));
-    // A redial repeats a long frame from its start, so frequent outages must not each cause one.
-    const bool has_progressed = link.redialled_at_position != channel.acknowledged();
-    const bool has_backed_off = is_restored && loses_nothing &&
-                                (!link.stream.is_connected() ||
-                                 (has_progressed && is_retransmitting(link.stream.socket())));
-    const bool may_return =
-        best < link.at && is_open && loses_nothing && !channel.waits_for_stream() && is_settled;
-    if (!is_cut && !has_backed_off && !may_return) return;
-    if (has_backed_off) link.redialled_at_position = channel.acknowledged();
+    const bool is_connected = link.stream.is_connected();
+    const channel::ConnectionState connection{
+        .path = link.path_of(link.at),
+        .is_connected = is_connected,
+        .is_open = link.stream.is_open(),
+        .open_since = link.open_since,
+        .is_restored = is_restored,
+        .is_retransmitting =
+            is_restored && is_connected && is_retransmitting(link.stream.socket())};
+    if (!channel::decide_redial(channel, connection, link.path_of(best), link, now)) return;
     link.at = best;
     link.search.start_again();
     link.ahead.reset();

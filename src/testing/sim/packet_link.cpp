@@ -17,7 +17,6 @@ constexpr Nanos longest_handshake_time = 5s;
 constexpr Nanos dead_connection_check = 500ms;
 constexpr std::size_t rounds_per_long_dial = 64;
 constexpr std::size_t rounds_until_suspension = 16;
-constexpr Nanos time_on_spare_network = 10s;
 constexpr std::size_t stream_header_bytes = 9;
 }  // namespace
 
@@ -33,6 +32,10 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
     if (waiting + channel_.queued_frames() >= network_.link_bound(owner_.life())) return false;
     channel_.send(frame, now());
     return true;
+}
+
+bool PacketLink::may_be_held_up() const {
+    return is_held_up() || (channel_.is_up() && channel_.waits_for_stream());
 }
 
 void PacketLink::monitor() {
@@ -88,7 +91,7 @@ void PacketLink::dial() {
     const Nanos usual =
         std::max<Nanos>({opened_in_.value_or(0ms), owner_.timing().election_min, 50ms});
     dial_at_ = now();
-    wants_dial_ = path_was_up_ = false;
+    wants_dial_ = history_.path_was_up = false;
     check_at_ = now() + (is_long ? longest_dial_time : std::min(usual, longest_dial_time));
 }
 
@@ -107,22 +110,22 @@ void PacketLink::check_connection() {
     if (connection_->is_dead()) hang_up();
 }
 
-/// Replaces a connection that would be slower than a new one, as StreamLinks::choose_path() does.
+/// Replaces a connection that would be slower than a new one.
 void PacketLink::choose_network() {
     const bool is_restored = std::exchange(is_restored_, false);
     const auto all = channel_.paths();
     const auto best = static_cast<std::size_t>(
         std::ranges::find(all, PathState::up, &channel::Path::state) - all.begin());
     if (best == all.size()) return;
-    path_was_up_ |= all[lan_].state == PathState::up;
-    if (is_open_ && !(channel_.is_up() && channel_.keeps_all())) return;
     const bool is_connected = connection_ && connection_->state() != TcpConnection::State::dialling;
-    const bool is_settled = is_open_ && now() >= dial_at_ + time_on_spare_network;
-    const bool is_cut =
-        all[lan_].state == PathState::down && is_connected && (path_was_up_ || is_settled);
-    const bool has_backed_off = is_restored && (!is_connected || connection_->is_retransmitting());
-    const bool may_return = best < lan_ && is_settled && !channel_.waits_for_stream();
-    if (!is_cut && !has_backed_off && !may_return) return;
+    const channel::ConnectionState state{
+        .path = lan_,
+        .is_connected = is_connected,
+        .is_open = is_open_,
+        .open_since = open_since_,
+        .is_restored = is_restored,
+        .is_retransmitting = is_restored && is_connected && connection_->is_retransmitting()};
+    if (!channel::decide_redial(channel_, state, best, history_, now())) return;
     hang_up();
     lan_ = best;
     dial_at_ = now();
@@ -130,6 +133,7 @@ void PacketLink::choose_network() {
 
 void PacketLink::open() {
     is_open_ = true;
+    open_since_ = now();
     if (connection_->state() == TcpConnection::State::open) opened_in_ = now() - dial_at_;
     failed_dials_ = refusals_ = 0;
     pause_ = first_dial_pause;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "channel/channel.h"
+#include "channel/redial.h"
 #include "testing/sim/tcp_connection.h"
 
 namespace quorate::sim {
@@ -16,6 +17,7 @@ public:
 
     bool send(const Payload& frame, Network::Order order);
     bool is_held_up() const { return channel_.is_held_up(now()); }
+    bool may_be_held_up() const;
     void monitor();
     /// Leaves the queued frames to TCP. The next send() or monitor() reopens the link.
     void close();
@@ -70,11 +72,12 @@ private:
     bool is_open_ = false;
     bool wants_dial_ = false;
     bool is_restored_ = false;
-    bool path_was_up_ = false;
+    channel::DialHistory history_;
     std::size_t lan_ = 0;
     std::size_t failed_dials_ = 0;
     std::size_t refusals_ = 0;
     Nanos dial_at_{};  ///< the time of the current dial, or else of the next one
+    Nanos open_since_{};
     Nanos check_at_{};
     std::optional<Nanos> opened_in_;
     Nanos pause_;

@@ -39,6 +39,11 @@ bool PacketTransport::is_held_up(const std::string& to) const {
     return found != links_.end() && found->second.is_held_up();
 }
 
+bool PacketTransport::may_be_held_up(const std::string& to) const {
+    const auto found = links_.find(to);
+    return found != links_.end() && found->second.may_be_held_up();
+}
+
 void PacketTransport::close(const std::string& to) {
     link(to).close();
 }

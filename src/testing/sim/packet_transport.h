@@ -21,6 +21,7 @@ public:
     ~PacketTransport() override;
 
     bool is_held_up(const std::string& to) const override;
+    bool may_be_held_up(const std::string& to) const override;
     void flush() override { serve(); }
     void close(const std::string& to) override;
     void close_others(const std::function<bool(const std::string&)>& keeps) override;

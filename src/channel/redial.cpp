@@ -1,0 +1,39 @@
+#include "channel/redial.h"
+
+#include "channel/channel.h"
+
+namespace quorate::channel {
+
+namespace {
+/// How long a connection stays on a spare network at least, so that a flapping one causes few
+/// dials.
+constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
+}  // namespace
+
+bool decide_redial(const Channel& channel, const ConnectionState& connection, std::size_t best_path,
+                   DialHistory& history, Nanos now) {
+    const auto paths = channel.paths();
+    const PathState state =
+        connection.path < paths.size() ? paths[connection.path].state : PathState::unknown;
+    history.path_was_up |= state == PathState::up;
+    const bool can_repeat_all = channel.is_up() && channel.keeps_all();
+    if (connection.is_open && !can_repeat_all) return false;
+
+    // A redial repeats a long frame from its start, so frequent outages must not each cause one.
+    const bool has_progressed = history.redialled_at_position != channel.acknowledged();
+    if (connection.is_restored &&
+        (!connection.is_connected || (has_progressed && connection.is_retransmitting))) {
+        history.redialled_at_position = channel.acknowledged();
+        return true;
+    }
+    const bool is_settled =
+        connection.is_open && now >= connection.open_since + least_time_on_spare;
+    // If TCP has connected on a path without datagrams, the other path may be blocking TCP.
+    const bool is_cut =
+        state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
+    const bool may_return =
+        best_path < connection.path && is_settled && !channel.waits_for_stream();
+    return is_cut || may_return;
+}
+
+}  // namespace quorate::channel

@@ -1,0 +1,35 @@
+// Decides when a link replaces its TCP connection because a new one would be faster. The channel
+// then repeats the unacknowledged frames. The real transport and the simulator share these rules.
+#pragma once
+
+#include <optional>
+
+#include "channel/carrier.h"
+
+namespace quorate::channel {
+
+class Channel;
+
+/// What a link keeps between calls of decide_redial().
+struct DialHistory {
+    /// The acknowledged position when an outage last caused a redial
+    std::optional<Position> redialled_at_position;
+    /// True if datagrams have worked on the connection's path. The link clears it when it dials.
+    bool path_was_up = false;
+};
+
+struct ConnectionState {
+    std::size_t path = 0;
+    bool is_connected = false;  ///< TCP's handshake is complete
+    bool is_open = false;       ///< ZMTP's handshake is complete too
+    Nanos open_since{};
+    bool is_restored = false;        ///< an outage that makes TCP back off has just ended
+    bool is_retransmitting = false;  ///< read only if `is_restored` and `is_connected` are set
+};
+
+/// Returns true if the link must abort its connection and dial `best_path`, which is the first of
+/// its paths that is up. Updates `history`.
+bool decide_redial(const Channel& channel, const ConnectionState& connection, std::size_t best_path,
+                   DialHistory& history, Nanos now);
+
+}  // namespace quorate::channel
