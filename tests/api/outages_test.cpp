@@ -165,7 +165,9 @@ protected:
     const Timing timing = GetParam() ? Timing{} : Timing{200ms, 400ms, 500ms, 1s};
     OutageGroup plant{3, false, GroupSpec{}.refound_after, timing};
 };
-INSTANTIATE_TEST_SUITE_P(Groups, RareHellos, ::testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Groups, RareHellos, ::testing::Bool(), [](const auto& each) {
+    return each.param ? "large_group" : "slow_heartbeats";
+});
 
 TEST_P(RareHellos, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
     plant.connect_only({0, 2});

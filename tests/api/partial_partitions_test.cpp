@@ -9,6 +9,11 @@ namespace {
 
 enum class CutDirection { both, from_leader, to_leader };
 
+std::ostream& operator<<(std::ostream& out, CutDirection direction) {
+    if (direction == CutDirection::both) return out << "both_directions";
+    return out << (direction == CutDirection::from_leader ? "from_leader" : "to_leader");
+}
+
 class CutFromLeader : public ::testing::TestWithParam<CutDirection> {
 protected:
     /// Cuts `members` off from the leader, member 0, for longer than refound_after. They must

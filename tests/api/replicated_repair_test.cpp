@@ -143,7 +143,11 @@ protected:
     }
 };
 INSTANTIATE_TEST_SUITE_P(Groups, DepartingSubmitter,
-                         ::testing::Combine(::testing::Bool(), ::testing::Bool()));
+                         ::testing::Combine(::testing::Bool(), ::testing::Bool()),
+                         [](const auto& each) {
+                             return std::string(std::get<0>(each.param) ? "durable" : "volatile") +
+                                    (std::get<1>(each.param) ? "_leader" : "_follower");
+                         });
 
 TEST_P(DepartingSubmitter, WaivesTheCommandsThatItHasNotApplied) {
     for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;

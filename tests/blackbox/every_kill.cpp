@@ -13,7 +13,8 @@ namespace {
 /// 120 rounds over all seeds, in which some 200 members are killed.
 class EveryKill : public Durable, public testing::WithParamInterface<unsigned> {};
 
-INSTANTIATE_TEST_SUITE_P(Seeds, EveryKill, testing::Values(7u, 8u, 9u, 10u, 11u, 12u));
+INSTANTIATE_TEST_SUITE_P(Seeds, EveryKill, testing::Values(7u, 8u, 9u, 10u, 11u, 12u),
+                         [](const auto& each) { return "seed_" + std::to_string(each.param); });
 
 TEST_P(EveryKill, loses_no_acknowledged_message) {
     start_all();
@@ -104,7 +105,8 @@ protected:
     int spoken_ = 0;
 };
 
-INSTANTIATE_TEST_SUITE_P(Seeds, EveryKillMidway, testing::Values(1u, 2u, 3u));
+INSTANTIATE_TEST_SUITE_P(Seeds, EveryKillMidway, testing::Values(1u, 2u, 3u),
+                         [](const auto& each) { return "seed_" + std::to_string(each.param); });
 
 TEST_P(EveryKillMidway, delivers_acknowledged_messages_once_and_in_order) {
     start_all();

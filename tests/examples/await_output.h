@@ -10,7 +10,7 @@
 
 namespace quorate::blackbox {
 
-/// Appends the output of `member` to its `said`, for the duration `limit` or until the output ends.
+/// Collects the member's output in `member.said`, until `limit` has passed or the output ends.
 inline void collect_output(ExampleMember& member, Duration limit) {
     member.process.await_line(
         [&](const std::string& line) {

@@ -115,7 +115,7 @@ def test_machine_has_a_version_and_a_status_and_can_be_removed(plant):
     assert plant.until(replica.problem).code == "lost"
 
 
-def test_inspector_and_alerted_metrics_show_a_stalled_replica(plant):
+def test_a_stalled_replica_appears_in_the_status_and_in_the_metrics_that_alerts_use(plant):
     (anna,) = plant.found(1)
     replica = start(plant, anna, Table())
     replica.submit("a=1")

@@ -77,24 +77,24 @@ TEST(RunSignals, ReachProgramIfProcBelongsToAnotherNamespace) {
                              "unshare --pid --kill-child");
 }
 
-TEST(RunSignals, SpareProgramWithoutHandler) {
+TEST(RunSignals, AreNotForwardedToProgramWithoutHandler) {
     expect_signals_discarded("sh -c 'echo listening; exec sleep 60'");
 }
 
-TEST(RunSignals, SpareProgramThatAwaitsOtherSignals) {
+TEST(RunSignals, AreNotForwardedToProgramThatAwaitsOtherSignals) {
     expect_signals_discarded(signal_program("block({SIGALRM})", "sigwait({SIGALRM})"));
 }
 
-TEST(RunSignals, SpareProgramWithOneUnblockedThread) {
+TEST(RunSignals, AreNotForwardedToProgramWithOneUnblockedThread) {
     expect_signals_discarded(signal_program("spawn(pause); block(both)", "poll()"));
 }
 
-TEST(RunSignals, SpareShellWrapper) {
+TEST(RunSignals, AreNotForwardedToShellWrapper) {
     expect_signals_discarded(R"(sh -c '"$@"; exit' sh )" +
                              signal_program("block(both)", "receive()"));
 }
 
-TEST(RunSignals, SpareShellThatBlocksSignalsWhileItForks) {
+TEST(RunSignals, AreNotForwardedToShellThatBlocksSignalsWhileItForks) {
     expect_signals_discarded("sh -c 'echo listening; while :; do /bin/true; done'");
 }
 

@@ -135,7 +135,7 @@ TEST_F(StandbySteering, SwitchoverSticksAgainstHigherPriority) {
     EXPECT_EQ(log_until("anna up"), "anna up\nanna down\nbert up\nbert down\nanna up\n");
 }
 
-TEST_F(StandbySteering, ChosenMemberDoesNotReturnAfterItHasFailed) {
+TEST_F(StandbySteering, SwitchoverTargetIsNotReactivatedAfterItHasFailed) {
     start_pair();
     ASSERT_EQ(command({"switchover", "--to", "bert"}).status, 0);
     member("bert").send_signal(SIGSTOP);

@@ -69,7 +69,7 @@ TEST(AnswersMatch, detects_an_answer_to_the_wrong_question) {
     EXPECT_EQ(rule.answered(life, answer(1, "how warm")), bob);
     EXPECT_THROW(rule.answered(life, answer(2, "how much")), RuleBroken);
     EXPECT_EQ(rule.answered(life, failed(3)), std::nullopt);
-    EXPECT_EQ(rule.answered(life, answer(4, "anything")), std::nullopt);  // not a question
+    EXPECT_EQ(rule.answered(life, answer(4, "anything")), std::nullopt);  // no such ask()
 }
 
 TEST(CompanyTold, detects_duplicate_or_spurious_join_and_leave_events) {

@@ -249,7 +249,10 @@ TEST_F(PlantNetworks, BenchmarkReportsALeaseThatABlackoutEnds) {
 /// The parameter is the LAN that fails.
 class PlantNetworksWithOneLan : public PlantNetworks,
                                 public testing::WithParamInterface<std::size_t> {};
-INSTANTIATE_TEST_SUITE_P(Failed, PlantNetworksWithOneLan, testing::Values(0U, 1U));
+INSTANTIATE_TEST_SUITE_P(Failed, PlantNetworksWithOneLan, testing::Values(0U, 1U),
+                         [](const auto& each) {
+                             return each.param == 0 ? "first_lan" : "second_lan";
+                         });
 
 TEST_P(PlantNetworksWithOneLan, JoinsThroughOneSeedAndUsesTheRepairedLan) {
     const std::size_t failed = GetParam();

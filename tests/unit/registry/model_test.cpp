@@ -127,7 +127,8 @@ TEST_P(OfSeed, DamagedImageIsRejectedOrReencodesIdentically) {
     EXPECT_FALSE(longer.add(image + "x"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Random, OfSeed, testing::Range<std::uint64_t>(1, 9));
+INSTANTIATE_TEST_SUITE_P(Random, OfSeed, testing::Range<std::uint64_t>(1, 9),
+                         [](const auto& each) { return "seed_" + std::to_string(each.param); });
 
 }  // namespace
 }  // namespace quorate::registry

@@ -145,7 +145,7 @@ TEST(Sandbox, RunStartsItsProgramWithoutOtherSchedulingCalls) {
     });
 }
 
-TEST(Sandbox, MakesTheCallWhenTheProbeCannotStart) {
+TEST(Sandbox, CallsSchedSetschedulerDirectlyIfTheProbeProcessCannotStart) {
     run_sandboxed([] {
         deny_call_with(SYS_clone, 0, CLONE_VFORK, SECCOMP_RET_ERRNO | EPERM);
         expect_working_member();
