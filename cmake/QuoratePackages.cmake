@@ -5,7 +5,7 @@
 #   libquorate-testingABI  libquorate_testing.so.ABI; only libquorate-dev depends on it
 #   quorate          the executable with its benchmarks, systemd units, alert rules, tab completion and manual pages
 #   python3-quorate  the Python package, if it is built; it contains its own copy of the library
-#   quorate-doc      the manual and the examples
+#   quorate-doc      the manual, the examples and, if Doxygen is installed, the API reference
 # If Apache's ZooKeeper C library is installed, there are two more packages. They are separate so that the other
 # packages do not depend on that library:
 #   libquorate-ensembleABI   libquorate_ensemble.so.ABI
@@ -120,13 +120,24 @@ if(ensemble)
       "${ensemble_package} ${same_version}, libquorate-dev ${same_version}")
 endif()
 quorate_package(manual quorate-doc doc "Raft-based coordination for real-time components (manual)"
-                "This package contains the manual and the examples, in /usr/share/doc/quorate.")
+                "This package contains the manual, the API reference and the examples, in\n/usr/share/doc/quorate.")
 set(CPACK_DEBIAN_MANUAL_PACKAGE_ARCHITECTURE all)
 # Keep the layout of the source tree, so that relative links between the pages work.
 install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/quorate COMPONENT manual EXCLUDE_FROM_ALL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/examples DESTINATION share/doc/quorate
         COMPONENT manual EXCLUDE_FROM_ALL PATTERN __pycache__ EXCLUDE
         PATTERN *.sh PERMISSIONS OWNER_WRITE OWNER_READ OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+# The API reference is generated from the sources while packaging, so it costs a build no time and runs no target code.
+string(CONFIGURE [[
+  find_program(doxygen doxygen)
+  if(doxygen)
+    execute_process(COMMAND "@PROJECT_SOURCE_DIR@/script/reference" "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/doc/quorate/api"
+                    OUTPUT_QUIET COMMAND_ERROR_IS_FATAL ANY)
+  else()
+    message(WARNING "quorate-doc will lack the API reference: install Doxygen to include it")
+  endif()
+]] generate_reference @ONLY)
+install(CODE "${generate_reference}" COMPONENT manual EXCLUDE_FROM_ALL)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS quorate-doc)
 if(TARGET quorate_python)
   quorate_package(python python3-quorate python "Raft-based coordination for real-time components (Python)"

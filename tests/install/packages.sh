@@ -43,6 +43,8 @@ cmake --build "$room/examples" --target example_lock example_tests
 "$room/examples/example_tests"
 readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.2'
 
+if command -v doxygen >/dev/null; then "$here/api_reference.sh" "$manual/api"; fi
+
 "$here/shown_symbols.sh" "$root/usr"
 
 if ls "$room"/packed/python3-quorate_*.deb >/dev/null 2>&1; then
