@@ -20,11 +20,11 @@ function(quorate_test name)
     set(arg_SLOTS 1)
   endif()
   if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 300)  # a sanitizer takes four times as long
+    set(arg_TIMEOUT 300)  # tests take four times as long under a sanitizer
   endif()
   if(QUORATE_SANITIZE MATCHES "thread")
-    # It can't see into Debian's libzmq, which is not compiled with it. No suppressions: to look whether a race is
-    # one of them stops the thread for half a second and more, which is a member that has failed.
+    # Debian's libzmq is not instrumented. Suppressions would not work: matching one stalls the thread for over half a
+    # second, so its member would appear to have failed.
     set(environment ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
   endif()
   add_executable(${name} ${arg_SOURCES})
@@ -35,12 +35,12 @@ function(quorate_test name)
     return()
   endif()
   if(CMAKE_CROSSCOMPILING)
-    # As one test: to start a program takes an emulator longer than most tests do.
+    # Run the whole program as one test, because starting it under the emulator takes longer than most tests.
     add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
     set_tests_properties(${name} PROPERTIES TIMEOUT 1800 LABELS "${arg_LABELS}")
     return()
   endif()
-  # On a busy machine asking for the list may take its time.
+  # Listing the tests can be slow on a busy machine.
   set(discovery DISCOVERY_TIMEOUT 300 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}" RUN_SERIAL ${arg_SERIAL}
                 ${environment})
   if(arg_BUSY)
@@ -56,7 +56,7 @@ set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")
 add_subdirectory(unit)
 set(rooms house compatibility scenarios sim model kit api exploration integration blackbox run page examples tutorial fuzz install zookeeper python)
 if(QUORATE_ARCHITECTURE)
-  set(rooms sim arm)  # the others start programs, and know of no emulator
+  set(rooms sim arm)  # the other tests would start programs without the emulator
 endif()
 list(REMOVE_ITEM rooms ${QUORATE_TESTS_LEFT_OUT})
 foreach(room IN LISTS rooms)

@@ -1,4 +1,4 @@
-# A child process that a test talks to by lines; also for the tests of the examples.
+# Runs a child process, and exchanges lines with it. The examples' tests use this library too.
 add_library(test_process STATIC process.cpp)
 target_include_directories(test_process PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(test_process PUBLIC QUORATE_EXECUTABLE="$<TARGET_FILE:quorate_cli>")
@@ -13,7 +13,7 @@ target_compile_definitions(blackbox PRIVATE QUORATE_ROLLING_RESTART="${PROJECT_S
                                             QUORATE_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate@.service")
 add_dependencies(blackbox quorate_cli quorate_bench_cli)
 
-# What docs/reference/command_line.md, manual pages and tab completion say against what the executable does, and what it could say.
+# Compares docs/reference/command_line.md, the manual pages and tab completion with the executable.
 quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
 target_compile_definitions(reference PRIVATE COMMAND_LINE_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/command_line.md"
                                              CONFIGURATION_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/configuration.md"

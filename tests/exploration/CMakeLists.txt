@@ -1,5 +1,5 @@
-# Every interleaving of three Raft cores within small bounds: a library, its program
-# (script/explore), and a short run with tests that it finds what is wrong.
+# Explores every interleaving of three Raft cores within small bounds. This builds the library, the program behind
+# script/explore, and short tests, which also check that the search detects violations.
 add_library(exploration STATIC explorer.cpp fingerprint.cpp flights.cpp group.cpp history.cpp opening.cpp
                                replica_rules.cpp replicas.cpp settings.cpp story.cpp)
 target_include_directories(exploration PUBLIC ${PROJECT_SOURCE_DIR})

@@ -1,4 +1,4 @@
-# One fuzzer a decoder of untrusted bytes: NAME_fuzzer.cpp, its inputs in corpus/NAME.
+# Each decoder of untrusted bytes has a fuzzer, NAME_fuzzer.cpp, with its inputs in corpus/NAME.
 # The preset fuzz (clang) links each with libFuzzer: fuzz_NAME, which script/fuzz runs. Every other
 # preset links it with replay.cpp: a test that feeds it the whole corpus once.
 function(quorate_fuzzer name)

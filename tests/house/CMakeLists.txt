@@ -1,11 +1,11 @@
-# Rules about the tree itself.
+# Checks of the source tree and the manual.
 add_test(NAME house.layers COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_layers.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.layers PROPERTIES LABELS house)
 
 add_test(NAME house.links COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_links.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.links PROPERTIES LABELS house)
 
-# A sentence for programs in C++ names no option of the command line, and the executable has a word for each name.
+# The library's messages use the C++ names of options, and the executable can translate each name.
 add_test(NAME house.words COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_words.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.words PROPERTIES LABELS house)
 
@@ -15,11 +15,11 @@ set_tests_properties(house.real_time_table PROPERTIES LABELS house)
 add_test(NAME house.error_codes COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_error_codes.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.error_codes PROPERTIES LABELS house)
 
-# Mutations name texts of the code: whoever moves those moves them with it.
+# The source text that each mutation replaces must still exist.
 add_test(NAME house.mutations COMMAND ${PROJECT_SOURCE_DIR}/script/mutate --check)
 set_tests_properties(house.mutations PROPERTIES LABELS house)
 
-# Every comment in the public headers can be read by Doxygen, and names what is there.
+# The API reference builds, and no comment in a public header refers to a missing name.
 add_test(NAME house.reference
          COMMAND sh -c "command -v doxygen >/dev/null || { echo 'skipped: there is no doxygen'; exit 77; }; script/reference"
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

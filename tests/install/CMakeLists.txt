@@ -1,4 +1,4 @@
-# A component outside of this tree, built with what was installed. Sanitizers would have to be its own, too.
+# Builds external programs against an installation. Sanitizer builds skip this, because those programs lack the flags.
 if(NOT QUORATE_SANITIZE)
   add_test(NAME install.find_package
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_and_use.sh ${PROJECT_BINARY_DIR})
@@ -26,7 +26,7 @@ if(NOT QUORATE_SANITIZE)
   if(TARGET quorate_python)
     add_test(NAME install.pip
              COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pip.sh ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-    # It lets CMake look through the build folder.
+    # It runs CMake in the shared build folder, so it must run alone.
     set_tests_properties(install.pip PROPERTIES LABELS install.slow TIMEOUT 900 RUN_SERIAL ON)
   endif()
   # Builds the whole library once more.

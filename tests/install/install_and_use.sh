@@ -19,7 +19,7 @@ if [ -e "$room/build/on_an_ensemble" ]; then "$room/build/on_an_ensemble"; fi
 found=$(dirname "$(find "$room/prefix" -name quorate.pc)")
 PKG_CONFIG_PATH=$found "$here/make_and_run.sh" "$room/make"
 
-# Where libzmq is missing, a project that asked QUIET goes on without quorate.
+# If libzmq is missing, find_package(quorate QUIET) must not fail the project's configuration.
 mkdir "$room/packages"
 for folder in $(pkg-config --variable pc_path pkg-config | tr : ' '); do
     for package in "$folder"/*.pc; do

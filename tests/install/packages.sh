@@ -1,11 +1,11 @@
 #!/bin/sh
 # Makes the Debian packages of BUILD_DIR, installs them in a folder, builds and runs programs against them there, and
-# removes them: nothing of them may be left.
+# checks that purging them leaves no file behind.
 #   packages.sh BUILD_DIR
 set -eu
 build=$1
 here=$(cd "$(dirname "$0")" && pwd)
-# dpkg gives files to root.
+# dpkg needs root to set the files' owner.
 [ "$(id -u)" = 0 ] || { echo "skipped: only root installs packages"; exit 77; }
 room=$(mktemp -d)
 trap 'rm -rf "$room"' EXIT
@@ -14,7 +14,7 @@ cpack -G DEB --config "$build/CPackConfig.cmake" -B "$room/packed" >"$room/cpack
 root=$room/root
 mkdir -p "$root/var/lib/dpkg/info" "$root/var/lib/dpkg/updates"
 touch "$root/var/lib/dpkg/status"
-# The libraries that they depend on are those of this machine.
+# The host provides the dependencies, so they are missing from this root's package database.
 in_root() { dpkg --root="$root" --force-depends --force-script-chrootless "$@"; }
 files() { (cd "$root" && find . -path ./var/lib/dpkg -prune -o ! -type d -print | sort); }
 before=$(files)
@@ -33,7 +33,7 @@ if ls "$room"/packed/libquorate-ensemble-dev_*.deb >/dev/null 2>&1; then
     "$room/component/on_an_ensemble"
 fi
 
-# The manual is whole, and an example is built where it is installed.
+# The manual is complete, and the installed examples build.
 manual=$root/usr/share/doc/quorate
 cmp "$here/../../README.md" "$manual/README.md"
 for folder in docs examples; do diff -r -x __pycache__ "$here/../../$folder" "$manual/$folder"; done
@@ -55,7 +55,7 @@ fi
 "$root/usr/bin/quorate" bench --list | grep ordered-commit
 gzip -dc "$root/usr/share/man/man1/quorate-member.1.gz" | grep -q 'data\\-dir'
 bash -n "$root/usr/share/bash-completion/completions/quorate"
-# What systemd says of the unit, with the command where it is here.
+# Verify each unit, with ExecStart pointing to the executable in the temporary root.
 if command -v systemd-analyze >/dev/null; then
     for unit in quorate quorate-run quorate-page quorate-serve; do
         sed "s|^ExecStart=quorate|ExecStart=$root/usr/bin/quorate|" "$root/usr/lib/systemd/system/$unit@.service" \
@@ -64,7 +64,7 @@ if command -v systemd-analyze >/dev/null; then
         if grep quorate "$room/verified"; then exit 1; fi
     done
 fi
-# Nobody uploads them to Debian, where the first version would close a bug.
+# The suppressed tag applies only to uploads to Debian.
 if command -v lintian >/dev/null; then
     lintian --allow-root --suppress-tags initial-upload-closes-no-bugs --fail-on error,warning "$room"/packed/*.deb
 fi

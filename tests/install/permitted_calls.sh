@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs a member, and looks whether its unit file permits the system calls that it makes.
+# Runs a member, and checks that its unit file permits the system calls that it makes.
 #   permitted_calls.sh EXECUTABLE UNIT
 set -eu
 for tool in strace systemd-analyze; do
@@ -13,7 +13,7 @@ printf 'status\nleave\n' | strace -f -qq -o "$room/trace" "$1" member --group te
 grep -oE '^[0-9]+ +[a-z_0-9]+\(' "$room/trace" | tr -d '( 0-9' | sort -u >"$room/made"
 [ -s "$room/made" ]
 
-# A set of calls holds calls and other sets.
+# systemd's sets of system calls can contain other sets.
 systemd-analyze syscall-filter | awk -v wanted="@default $(sed -n 's/^SystemCallFilter=//p' "$2")" '
     function tell(name, each, count, i) {
         if (name !~ /^@/) { gsub(/[0-9]/, "", name); print name; return }

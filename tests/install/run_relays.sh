@@ -1,8 +1,8 @@
 #!/bin/sh
-# Runs the README's program as three relays at once, until each has told what they decided.
+# Runs three copies of the README's program, until each has printed the result of the vote.
 #   run_relays.sh PROGRAM
 set -eu
-# In a network of their own, where this machine grants one: other tests run the same program in the same group.
+# Use a network namespace if permitted, because other tests run the same program with the same group name.
 if [ -z "${QUORATE_OWN_NETWORK:-}" ] && unshare --net true 2>/dev/null; then
     QUORATE_OWN_NETWORK=1 exec unshare --net "$0" "$@"
 fi

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Builds the sources as shared libraries, installs them, and builds and runs a component with them. Not optimized: that shows
-# as much.
+# Builds and installs the shared libraries, and then builds and runs a component with them. The build is not optimized,
+# to save time.
 #   shared_library.sh SOURCE_DIR
 set -eu
 source=$1

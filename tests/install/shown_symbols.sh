@@ -1,10 +1,10 @@
 #!/bin/sh
-# Of the symbols of the shared libraries below FOLDER, only those that the public headers declare may be seen.
+# Checks that the shared libraries below FOLDER export only symbols that the public headers declare.
 #   shown_symbols.sh FOLDER
 set -eu
 for library in quorate quorate_observe quorate_testing quorate_ensemble; do
     found=$(find "$1" -name "lib$library.so.0.2")
-    # Built only where Apache's C library is.
+    # The ensemble library is built only if Apache's C client is installed.
     [ "$found" ] || [ $library != quorate_ensemble ] || continue
     readelf -d "$found" | grep "soname: \[lib$library.so.0.2\]"
     symbols=$(nm -DC --defined-only "$found" | cut -d' ' -f3-)

@@ -1,4 +1,4 @@
-# Real sockets, processes and threads on the loopback interface: one folder a module.
+# Tests with real sockets, processes and threads, in one folder per module.
 file(GLOB net_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/net/*.cpp)
 quorate_test(integration_net SOURCES ${net_tests} LINK quorate_net quorate_http PkgConfig::QUORATE_ZMQ
              LABELS integration)

@@ -29,6 +29,6 @@ add_custom_command(OUTPUT votes_guide.cpp DEPENDS ${page} VERBATIM
                    COMMAND sed -n -e "/^```cpp/,/^```/!d" -e "/^```/!w votes_guide.cpp" ${page})
 quorate_test(votes_guide SOURCES votes_guide.cpp LINK quorate::testing LABELS kit)
 
-# Not a command of the executable, which must not link the kit.
+# The kit's benchmark is a separate program, because the executable must not link the kit.
 add_executable(kit_bench bench.cpp)
 target_link_libraries(kit_bench PRIVATE quorate::testing quorate_flags)

@@ -1,12 +1,12 @@
-# What people look at: `quorate page` on real members, by HTTP and in Chromium; and the command on a terminal. What lacks
-# pytest, nginx, Selenium or Chromium is skipped.
+# Tests `quorate page` on real members, over HTTP and in Chromium, and the commands' terminal output. A test is skipped
+# if it lacks pytest, nginx, Selenium or Chromium.
 find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
 if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()
 set(kinds data metrics server standby terminal)
 if(NOT QUORATE_SANITIZE)
-  list(APPEND kinds browser)  # to the server's memory, a browser is no different
+  list(APPEND kinds browser)  # under a sanitizer, the HTTP tests cover the same server code
 endif()
 foreach(kind IN LISTS kinds)
   add_test(NAME Page.${kind} COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -s -p no:cacheprovider --tb=short test_${kind}.py

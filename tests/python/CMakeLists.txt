@@ -1,4 +1,4 @@
-# The Python package: each file of pytest's is one test.
+# Tests of the Python package. Each pytest file is one ctest test.
 if(NOT TARGET quorate_python)
   return()
 endif()
@@ -9,8 +9,8 @@ list(JOIN libraries ":" libraries)
 set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=1 QUORATE=$<TARGET_FILE:quorate_cli>
                 QUORATE_LIBRARIES=${libraries})
 if(QUORATE_SANITIZE MATCHES "address")
-  # The interpreter isn't built with the sanitizer, which has to be loaded first and to find C++'s exceptions. It
-  # sees each of Python's objects. It looks for no leaks: the interpreter doesn't free all that it has.
+  # The interpreter is not instrumented, so preload the sanitizer and the C++ runtime, and allocate Python objects with
+  # malloc. Leak detection is off, because the interpreter does not free all its memory.
   foreach(library IN ITEMS asan stdc++)
     execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=lib${library}.so OUTPUT_VARIABLE ${library}
                     OUTPUT_STRIP_TRAILING_WHITESPACE)
@@ -29,10 +29,10 @@ endfunction()
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
 foreach(file IN LISTS files)
   string(REGEX REPLACE "test_(.*)\\.py" "\\1" name ${file})
-  # What a sanitizer says goes to the real standard error, not to a file that nobody reads after a crash.
+  # Do not capture the standard error descriptor, or a crash would lose the sanitizer's report.
   python_test(${name} -m pytest -q -p no:cacheprovider --capture=sys --tb=short ${file})
 endforeach()
-set_tests_properties(Python.tooz PROPERTIES SKIP_RETURN_CODE 5)  # pytest's, where tooz isn't installed
+set_tests_properties(Python.tooz PROPERTIES SKIP_RETURN_CODE 5)  # pytest's status if tooz is not installed
 foreach(size IN ITEMS one three)
   python_test(passes_toozs_own_tests_with_${size} tooz_suite.py ${size})
 endforeach()

@@ -12,6 +12,6 @@ foreach(story ${stories})
   set_tests_properties(scenario.${name} PROPERTIES LABELS scenarios TIMEOUT 30)
 endforeach()
 
-# The program itself must see a story that is told wrongly.
+# The runner must detect a transcript whose expected output is wrong.
 add_test(NAME scenario.is_compared COMMAND scenarios ${CMAKE_CURRENT_SOURCE_DIR}/self/told_wrongly.txt)
 set_tests_properties(scenario.is_compared PROPERTIES LABELS scenarios PASS_REGULAR_EXPRESSION "told      A  leads")

@@ -1,5 +1,5 @@
-# docs/tutorials/tutorial.md, as a reader follows it: against what is installed, on two hosts. Takes root and iproute2 from its second
-# step on; says why where it is skipped. A reader's program knows nothing of sanitizers.
+# Runs docs/tutorials/tutorial.md against an installation, on two simulated hosts. From step 2 on, it is skipped without
+# root and iproute2. Sanitizer builds skip it, because the tutorial's commands lack their flags.
 if(QUORATE_SANITIZE OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()

@@ -1,4 +1,4 @@
-# ZooKeeper's own clients against what serves them, from a registry in memory or from a group.
+# Runs ZooKeeper's own clients against Quorate's server, backed by an in-memory registry or by a group.
 add_library(zookeeper_memory_store STATIC ${PROJECT_SOURCE_DIR}/tests/unit/zookeeper/memory_store.cpp)
 target_include_directories(zookeeper_memory_store PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(zookeeper_memory_store PUBLIC quorate_zookeeper PRIVATE test_flags)
@@ -14,7 +14,7 @@ if(ZOOKEEPER_C_LIBRARY)
   target_link_libraries(zookeeper_c_client PRIVATE ${ZOOKEEPER_C_LIBRARY} test_flags)
 endif()
 
-# Debian's Python, for which its packages are. What isn't there is told by the test that needs it, and skips it.
+# Use Debian's Python, which has the client packages. A test is skipped if its client is missing.
 find_program(SYSTEM_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH)
 function(zookeeper_test name)
   if(NOT SYSTEM_PYTHON)
@@ -40,7 +40,7 @@ zookeeper_test(fails_logins_by_sasl sasl.py)
 zookeeper_test(serves_clients_over_tls tls.py)
 zookeeper_test(serves_ten_thousand_clients crowd.py)
 zookeeper_test(serves_kazoo kazoo_suite.py)
-# It takes longest of all: the others run beside it if it begins first.
+# Start the longest test first, so that the others run in parallel with it.
 if(SYSTEM_PYTHON)
   set_tests_properties(ZooKeeper.serves_kazoo PROPERTIES COST 1000)
 endif()

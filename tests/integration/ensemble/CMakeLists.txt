@@ -1,4 +1,4 @@
-# The registry's tests once more, on an ensemble, which tests/zookeeper starts.
+# Runs the registry's tests against a ZooKeeper ensemble, which tests/zookeeper starts.
 if(NOT TARGET quorate_ensemble)
   return()
 endif()

@@ -30,13 +30,13 @@ endfunction()
 program_from_page(readme_program README.md)
 program_from_page(table_program docs/how-to/replicated_state.md)
 
-# One test counts allocations, as those of the loop do. With its operator new in sight, g++ takes
-# what frees for a mistake.
+# One test counts allocations. If g++ sees the replacement operator new in the same unit, it wrongly warns about the
+# matching deallocation.
 set(allocations ${PROJECT_SOURCE_DIR}/tests/integration/steady/allocations.cpp)
 target_sources(integration_group PRIVATE ${allocations})
 set_source_files_properties(${allocations} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# What docs/how-to/registry.md shows compiles and runs: each of its pieces of C++ is a function of its own.
+# Compiles and runs each C++ block of docs/how-to/registry.md as a separate function.
 set(manual ${PROJECT_SOURCE_DIR}/docs/how-to/registry.md)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manual})
 file(READ ${manual} page)
@@ -58,7 +58,7 @@ while(NOT begin EQUAL -1)
 endwhile()
 set(table "const std::vector<Piece>& pieces() {\nstatic const std::vector<Piece> all{\n${table}};\nreturn all;\n}\n")
 file(CONFIGURE OUTPUT registry_manual.cpp CONTENT "#include \"registry_manual.h\"\n${functions}${table}" @ONLY)
-# A program by itself: its one group is there from its beginning to its end.
+# This is a separate program, because its group lives as long as the process.
 quorate_test(registry_manual SOURCES manual/registry_manual_test.cpp ${CMAKE_CURRENT_BINARY_DIR}/registry_manual.cpp
              LINK quorate::quorate own_network LABELS integration)
 target_include_directories(registry_manual PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/manual)

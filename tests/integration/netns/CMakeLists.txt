@@ -1,12 +1,12 @@
-# Hosts of their own. Takes root and iproute2; says why where it is skipped.
+# Tests with a network namespace per host. They are skipped without root and iproute2.
 add_library(test_network INTERFACE)
 target_link_libraries(test_network INTERFACE quorate_hosts test_process)
-# Links cut and healed: it is the time that is looked at.
+# These tests cut and restore links, and check how long the members take to react.
 quorate_test(integration_netns SOURCES netns_test.cpp LINK test_network LABELS netns.slow SERIAL)
 add_dependencies(integration_netns quorate_cli)
 quorate_test(integration_netns_refused SOURCES refused_leader_test.cpp LINK test_network LABELS netns.slow SERIAL)
 add_dependencies(integration_netns_refused quorate_cli)
-# The beacon between hosts: most of these wait, for as long as a doctor listens.
+# Tests of the beacon between hosts. They mostly wait while `quorate doctor` listens.
 quorate_test(integration_netns_beacon SOURCES beacon_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_beacon quorate_cli)
 quorate_test(integration_netns_doctor SOURCES doctor_netns_test.cpp LINK test_network LABELS netns.slow)

@@ -1,8 +1,8 @@
-# What the loop allocates when all is calm. Sanitizers have an operator new of their own.
+# Counts the worker's allocations in the steady state. Sanitizer builds skip this, because they replace operator new.
 if(NOT QUORATE_SANITIZE)
   quorate_test(integration_steady SOURCES allocations.cpp still_group.cpp steady_test.cpp
                LINK quorate_group own_network LABELS integration)
-  # With its operator new in sight, g++ takes what frees for a mistake.
+  # If g++ sees the replacement operator new in the same unit, it wrongly warns about the matching deallocation.
   set_target_properties(integration_steady PROPERTIES UNITY_BUILD OFF)
 
   # The same for the component's thread, at the level of malloc and pthread_mutex_lock.
