@@ -44,6 +44,8 @@ cmake --build "$room/examples" --target example_lock example_tests
 readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.2'
 
 if command -v doxygen >/dev/null; then "$here/api_reference.sh" "$manual/api"; fi
+# Only the manual is exempt from the scan for libraries.
+grep -q "^libquorate " "$root"/var/lib/dpkg/info/libquorate[0-9]*.shlibs
 
 "$here/shown_symbols.sh" "$root/usr"
 
