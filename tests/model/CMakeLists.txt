@@ -1,4 +1,4 @@
-# The spin model of founding and abandoning.
+# Checks the spin model of how members found and abandon incarnations.
 function(model_test name)
   add_test(NAME model.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${ARGN})
   set_tests_properties(model.${name} PROPERTIES LABELS sim SKIP_RETURN_CODE 77)

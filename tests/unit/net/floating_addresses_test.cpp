@@ -45,7 +45,7 @@ TEST_F(Floating, WaitsForTheBaseThenReplacesItUntilItReturns) {
     EXPECT_EQ(own_for(service_), "10.0.0.1");
 }
 
-TEST_F(Floating, AnAddressAddedDuringAGapServesAtOnceUntilTheBaseReturns) {
+TEST_F(Floating, AnAddressOnAnEmptyInterfaceIsUsedUntilTheOriginalAddressReturns) {
     floating_.update({own_}, 0s);
     floating_.update({}, 1s);
     floating_.update({service_}, 2s);

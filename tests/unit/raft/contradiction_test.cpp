@@ -8,7 +8,7 @@ namespace quorate::raft::test {
 namespace {
 
 /// Three entries of term 3 are committed, by leader 2.
-struct Contradicted : testing::Test {
+struct ContradictedFollower : testing::Test {
     static Options as_in_a_group() {
         Options options = timing(1);
         options.senders_are_authenticated = false;
@@ -20,7 +20,7 @@ struct Contradicted : testing::Test {
         state->term = term;
         return InstallSnapshot{of_leader, state, {}};
     }
-    Contradicted() {
+    ContradictedFollower() {
         solo.hear(2, append_of(3, 0, 0, {command(1, 3), command(2, 3), command(3, 3)}, 3));
         solo.forget();
     }
@@ -34,7 +34,7 @@ struct Contradicted : testing::Test {
     Solo solo{as_in_a_group()};
 };
 
-TEST_F(Contradicted, ByAnAppendThatConflictsWithCommittedTerms) {
+TEST_F(ContradictedFollower, DetectsAnAppendThatConflictsWithCommittedTerms) {
     EXPECT_TRUE(is_by(append_of(5, 0, 0, {command(1, 5)})));
     EXPECT_TRUE(is_by(append_of(6, 2, 2)));
     EXPECT_TRUE(is_by(append_of(7, 9, 2))) << "terms never fall along a log";
@@ -43,13 +43,13 @@ TEST_F(Contradicted, ByAnAppendThatConflictsWithCommittedTerms) {
     EXPECT_EQ(solo.raft.log().term_at(3), 3u);
 }
 
-TEST_F(Contradicted, ByAHigherTermInTheCompactedPrefix) {
+TEST_F(ContradictedFollower, DetectsAHigherTermInTheCompactedPrefix) {
     solo.raft.compact(3, Payload("all"), 0);
     EXPECT_FALSE(is_by(append_of(5, 1, 3)));
     EXPECT_TRUE(is_by(append_of(6, 1, 4)));
 }
 
-TEST_F(Contradicted, ByASnapshotThatConflictsWithCommittedTerms) {
+TEST_F(ContradictedFollower, DetectsASnapshotThatConflictsWithCommittedTerms) {
     EXPECT_TRUE(is_by(state_at(5, 2, 4)));
     EXPECT_EQ(solo.count<AppendReply>(3), 0u) << "nothing of it is acknowledged";
     EXPECT_TRUE(is_by(state_at(6, 9, 2)));
@@ -58,7 +58,7 @@ TEST_F(Contradicted, ByASnapshotThatConflictsWithCommittedTerms) {
     EXPECT_EQ(solo.raft.commit_index(), 9u);
 }
 
-TEST_F(Contradicted, UntilTheLeaderAgreesOrIsLost) {
+TEST_F(ContradictedFollower, ReportsAConflictUntilTheLeaderAgreesOrIsLost) {
     const Nanos since = solo.now.monotonic;
     ASSERT_TRUE(is_by(append_of(5, 2, 4)));
     solo.wait(50ms);
