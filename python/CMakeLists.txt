@@ -4,12 +4,12 @@ set(package ${site}/quorate)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/quorate/*.h)
-file(GLOB generator CONFIGURE_DEPENDS generate/*.py)
+file(GLOB generator CONFIGURE_DEPENDS generate/*.py by_hand/*.py)
 add_custom_command(
   OUTPUT ${generated}/generated.cpp ${package}/__init__.py ${package}/__init__.pyi
   COMMAND Python3::Interpreter -B -m generate ${PROJECT_SOURCE_DIR}/include/quorate ${generated}
   COMMAND ${CMAKE_COMMAND} -E copy ${generated}/__init__.py ${generated}/__init__.pyi ${package}
-  DEPENDS ${headers} ${generator} by_hand.py
+  DEPENDS ${headers} ${generator}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMENT "Generating the Python package from the headers" VERBATIM)
 
 file(GLOB_RECURSE modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} quorate/*.py quorate/*.pyi quorate/py.typed)

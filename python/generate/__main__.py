@@ -1,5 +1,6 @@
 """python3 -m generate HEADERS OUT: writes __init__.py, __init__.pyi and generated.cpp to the folder OUT."""
 
+import ast
 import sys
 from pathlib import Path
 
@@ -9,9 +10,18 @@ from .write_native import NativeWriter
 from .write_python import PythonWriter
 
 
+def _join_fragments(folder: Path) -> ast.Module:
+    """Returns one module that consists of prelude.py, followed by the other files without their docstrings."""
+    files = sorted(folder.glob("*.py"), key=lambda each: (each.stem != "prelude", each))
+    module, *others = (ast.parse(each.read_bytes(), str(each)) for each in files)
+    for each in others:
+        module.body += each.body[ast.get_docstring(each) is not None :]
+    return module
+
+
 def main(folder: Path, out: Path) -> None:
     types = Types(headers.read(folder, set(table.LEFT_OUT)))
-    python = PythonWriter(types, (Path(__file__).parent.parent / "by_hand.py").read_text())
+    python = PythonWriter(types, _join_fragments(Path(__file__).parent.parent / "by_hand"))
     included = sorted({each.relative_to(folder).as_posix() for each in folder.rglob("*.h")} - set(table.LEFT_OUT))
     package = python.package()
     out.mkdir(parents=True, exist_ok=True)

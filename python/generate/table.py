@@ -16,10 +16,10 @@ LEFT_OUT = {
     "Done": "mapped to None",
     "Node::Children": "mapped to a list",
     "Queue::Priority": "mapped to an int",
-    "StateMachine": "by_hand.py defines it as an abstract base class",
+    "StateMachine": "python/by_hand defines it as an abstract base class",
 }
 
-# Classes that by_hand.py defines as subclasses of built-in types: Exception, int and str.
+# Classes that python/by_hand defines as subclasses of built-in types: Exception, int and str.
 BY_HAND = {"Error", "Request", "Id"}
 
 # Functions whose second overload only appends parameters to the first. Each becomes one Python function in which the

@@ -123,7 +123,7 @@ class NativeWriter:
                 self.made |= type.names()
             stands_on = {each for each in type.names() if self.types.kind(each) == "class"} - table.PLAIN
             if type.name == "Node":
-                raise Unknown(f"{call.full_name}: a Python Node is a copy, so define this function in by_hand.py")
+                raise Unknown(f"{call.full_name}: a Python Node is a copy, so define this function in python/by_hand")
             if type.name != "std::function" and stands_on:
                 handles.append(source)
             if self.types.kind(type.name) == "class" and (name == "self" or source in handles):

@@ -1,4 +1,4 @@
-"""Generates the package's __init__.py and its stub by adding the headers' declarations to by_hand.py."""
+"""Generates the package's __init__.py and its stub by adding the headers' declarations to python/by_hand."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def _in_python(comment: str) -> str:
 
 
 def _document(definition: Definition, text: str, depth: int) -> None:
-    """Sets `text` as the docstring, unless by_hand.py already gives the definition a docstring."""
+    """Sets `text` as the docstring, unless python/by_hand already gives the definition a docstring."""
     if text and ast.get_docstring(definition) is None:
         indented = textwrap.indent(text, "    " * (depth + 1)).lstrip()
         definition.body.insert(0, ast.Expr(ast.Constant(indented)))
@@ -44,9 +44,9 @@ def _find(body: list[ast.stmt], name: str) -> Definition | None:
 
 
 class PythonWriter:
-    def __init__(self, types: Types, by_hand: str) -> None:
+    def __init__(self, types: Types, by_hand: ast.Module) -> None:
         self.types = types
-        self.module = ast.parse(by_hand)
+        self.module = by_hand
         namespace = types.scopes[""]
         # Emit definitions in dependency order, so that each name exists before it is used at import time.
         for constant in namespace.constants:
@@ -92,7 +92,7 @@ class PythonWriter:
         if scope.name in table.BY_HAND:
             return
         for each in [each for each in into if isinstance(each, ast.ClassDef) and name in map(ast.unparse, each.bases)]:
-            into.remove(each)  # a subclass in by_hand.py must follow its base
+            into.remove(each)  # a subclass in python/by_hand must follow its base
             into.append(each)
         for inner in scope.inner:
             self._add_class(inner, made.body, depth + 1)

@@ -1,0 +1,92 @@
+"""The handles through which a program waits for an outcome."""
+
+
+class Request(int):
+    """The id of an accepted request. RequestDone reports the same id.
+
+    `await request` and Group.wait() return the RequestDone, or raise the request's error. Cancelling the wait does not
+    cancel the request, which can be awaited again. A failure that the program never receives is logged.
+    """
+
+    _group: Group
+    _vote_results: list[VoteResult] | None = None  # for a vote or an action: empty until the result has arrived
+    _departure = 0  # for leave_group() and stop_group(): the value of Outcomes.departures once the member has left
+
+    def __await__(self) -> Generator[Any, None, RequestDone]:
+        return self._outcome().__await__()
+
+    async def _outcome(self) -> RequestDone:
+        dispatcher = self._group._coordinator._dispatcher
+        if self._departure:  # This request has no callback in C++, and cannot fail.
+            await dispatcher.until_async(lambda: self._group._outcomes.departures >= self._departure)
+            return RequestDone(int(self))
+        finished = self._group._outcomes.finished
+        outcome: RequestDone = await dispatcher.until_async(
+            lambda: finished.get(int(self)) or _native.known_outcome(self))
+        if outcome.error:
+            raise outcome.error
+        return outcome
+
+    async def result(self) -> VoteResult:
+        """Waits until the vote of this request_vote() or request_action() has ended, and returns its result.
+
+        Raises Error if the request fails, or if this member leaves before the vote ends.
+        """
+        if (results := self._vote_results) is None:
+            raise TypeError("only request_vote() and request_action() have a result: use `await request`")
+        await self
+        result = (await self._group._coordinator._dispatcher.until_async(lambda: results))[0]
+        if result.error:
+            raise result.error
+        return result
+
+    def __eq__(self, other: object) -> bool:
+        # Each group numbers its own requests, and asyncio.gather() awaits equal arguments only once.
+        own, others = getattr(self, "_group", None), getattr(other, "_group", None)
+        if own and others and own is not others:
+            return False
+        return int(self) == other
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash(int(self))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return int, (int(self),)
+
+
+class Pending(Generic[_T]):
+    """The outcome of update(), add() or remove_all(). Use `await` or wait(). An unread failure is logged."""
+
+    def __init__(self, registry: Registry, function: str, done: Callable[[Any], object] | None) -> None:
+        _check_type(registry, Registry, "registry")
+        _check_function(done, "done")
+        self._group, self._dispatcher = registry._group, registry._group._coordinator._dispatcher
+        source = registry._group._outcomes.source(function)
+        # Empty, or one tuple of the value, the error and the report of that error.
+        self._outcome: list[tuple[Any, Exception | None, _failures.Unread | None]] = []
+        outcome = self._outcome
+
+        def complete(value: Any) -> object:  # C++ holds this function, so it must not refer to the Coordinator
+            error = value if isinstance(value, Error) else getattr(value, "error", None)
+            outcome.append((value, error, _failures.Unread(source, error) if error and not done else None))
+            return done(value) if done else None
+
+        self._complete = complete
+
+    def __await__(self) -> Generator[Any, None, _T]:
+        yield from self._dispatcher.until_async(lambda: self._outcome).__await__()
+        return self.wait(0)
+
+    def wait(self, timeout: float = math.inf) -> _T:
+        """Dispatches until the outcome is known, and returns it. Raises its error, or unknown_outcome on timeout."""
+        if not self._dispatcher.until(lambda: self._outcome, timeout, self._group):
+            raise Error(ErrorCode.unknown_outcome, f"no outcome within {timeout} s: the change may still be applied")
+        value, error, report = self._outcome[0]
+        if report:
+            report.cancel()
+        if error:
+            raise error
+        return value
