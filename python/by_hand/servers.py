@@ -22,6 +22,8 @@ def register_server(
     `address` is "HOST:PORT" or (HOST, PORT), and an empty host stands for this machine. `properties` and the keyword
     arguments may be any JSON values; the process id is added as `pid`. Anyone may read the server's node, but only this
     component may change it. `told` is called as for Registry.announce().
+
+    Symbolic links in `path` are followed in this member's copy of the registry, so a new member must sync() first.
     """
     _check_type(registry, Registry, "registry")
     if isinstance(address, (tuple, list)):
@@ -33,7 +35,8 @@ def register_server(
         with contextlib.suppress(Error):
             address = registry.host_address(address)
     given = {os.fsdecode(name): value for name, value in dict(properties or {}).items()}
-    server = Registration(f"{os.fsdecode(path)}/{address}", given | values)
+    parent = _properties.path_to_create(registry, os.fsdecode(path))
+    server = Registration(f"{parent.removesuffix('/')}/{address}", given | values)
     node = server.path
     if hook := _registration_hook:
         hook(server)

@@ -12,6 +12,7 @@ from typing import Any
 import quorate
 
 LINK = " =>"  # the suffix of a property that names another node's property
+_NODE_LINK = " ->"  # the suffix of a property that stands for a child
 _MOST_LINKS = 32  # a longer chain counts as a cycle
 
 
@@ -85,3 +86,16 @@ def _follow(registry: quorate.Registry, path: str, name: str) -> object:
         target, name = [*(str(properties[name + LINK]).split() or [""]), name][:2]  # the link is PATH or PATH NAME
         path = quorate.resolve(registry, posixpath.join(path, target))
     raise KeyError(name)
+
+
+def path_to_create(registry: quorate.Registry, path: str) -> str:
+    """Returns `path` with each link replaced by its target, as src/recipes/path_to_create.h describes."""
+    target = path
+    for _ in range(_MOST_LINKS + 1 if path.startswith("/") else 0):
+        parent, names = "/", target.split("/")[1:]
+        while names and registry.find(parent).child(names[0]):
+            parent = posixpath.join(parent, names.pop(0))
+        if not names or not (link := own(registry, parent).get(names[0] + _NODE_LINK)):
+            return target
+        target = posixpath.normpath(posixpath.join(parent, str(link), *names[1:]))
+    return path

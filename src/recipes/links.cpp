@@ -6,6 +6,8 @@
 #include <sstream>
 #include <utility>
 
+#include "recipes/path_to_create.h"
+
 namespace quorate {
 
 namespace {
@@ -61,7 +63,38 @@ std::optional<std::string> find_property(const Registry& registry, std::string p
     return std::nullopt;
 }
 
+/// Returns `path` with its first missing component replaced by the target of the link of that name.
+/// Returns nullopt if no component is missing, or if there is no such link.
+std::optional<std::string> replace_first_link(const Registry& registry, const std::string& path) {
+    Node parent = registry.find("/");
+    for (std::size_t slash = 0; slash < path.size();) {
+        const std::size_t end = std::min(path.find('/', slash + 1), path.size());
+        const std::string name = path.substr(slash + 1, end - slash - 1);
+        if (const Node child = parent.child(name)) {
+            parent = child;
+            slash = end;
+            continue;
+        }
+        const Properties properties = properties_of(parent);
+        const auto link = properties.find(name + std::string(node_mark));
+        if (link == properties.end()) break;
+        return path_meant(path_meant(path.substr(0, slash), link->second), "." + path.substr(end));
+    }
+    return std::nullopt;
+}
+
 }  // namespace
+
+std::string recipes::path_to_create(const Registry& registry, const std::string& path) {
+    if (!path.starts_with('/')) return path;
+    std::string target = path;
+    for (int followed = 0; followed <= most_links; ++followed) {
+        auto next = replace_first_link(registry, target);
+        if (!next) return target;
+        target = std::move(*next);
+    }
+    return path;
+}
 
 std::string resolve(const Registry& registry, const std::string& path) {
     int links_left = most_links;

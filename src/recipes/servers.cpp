@@ -4,6 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "recipes/path_to_create.h"
+
 namespace quorate {
 
 namespace {
@@ -36,7 +38,9 @@ void on_registration(std::function<void(Registration&)> add) {
 Presence register_server(Registry& registry, const std::string& path, const std::string& address,
                          std::map<std::string, std::string> properties,
                          std::function<void(const PartDone&)> told) {
-    Registration server{path + "/" + with_host(registry, address), std::move(properties)};
+    std::string parent = recipes::path_to_create(registry, path);
+    if (parent != "/") parent += '/';
+    Registration server{parent + with_host(registry, address), std::move(properties)};
     std::unique_lock lock(subscriber().mutex);
     const auto add = subscriber().add;  // copied, because it may be replaced while it runs
     lock.unlock();

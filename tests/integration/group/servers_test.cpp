@@ -68,5 +68,24 @@ TEST(Links, resolve_to_nodes_and_properties) {
     EXPECT_TRUE(properties_of(registry, "/nowhere").empty());
 }
 
+TEST(Servers, are_registered_at_the_target_of_a_link) {
+    Room room(1);
+    Group& group = room[0].group;
+    Registry& registry = group.registry();
+    ASSERT_TRUE(group.await(registry.commit(Transaction{}.create("/db").create(
+        "/web", R"({"main ->": "/db", "alias ->": "main", "next ->": "../new", "up ->": "up"})"))));
+    const std::map<std::string, std::string> nodes{{"/web/main/providers", "/db/providers/a:1"},
+                                                   {"/web/alias", "/db/a:1"},
+                                                   {"/web/next/providers", "/new/providers/a:1"},
+                                                   {"/web/up", "/web/up/a:1"},
+                                                   {"/", "/a:1"}};
+    for (const auto& [path, node] : nodes) {
+        const Presence me = register_server(registry, path, "a:1");
+        ASSERT_TRUE(room.await([&] { return me.exists(); })) << path;
+        EXPECT_EQ(me.path(), node);
+    }
+    EXPECT_EQ(resolve(registry, "/web/main"), "/db");
+}
+
 }  // namespace
 }  // namespace quorate::testing
