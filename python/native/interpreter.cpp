@@ -49,9 +49,16 @@ struct Dropped {
 };
 std::atomic<Dropped*> last_dropped{nullptr};
 
+/// Returns true if this thread certainly holds the GIL. PyGILState_Check() cannot be used: once the
+/// process has created a subinterpreter, it returns true on every thread.
+bool holds_gil() {
+    const PyThreadState* const own = PyGILState_GetThisThreadState();
+    return own != nullptr && own == py::detail::get_thread_state_unchecked();
+}
+
 void drop(PyObject* object) {
     if (Py_IsInitialized() == 0) return;
-    if (PyGILState_Check() != 0) return release(object);
+    if (holds_gil()) return release(object);
     auto* const dropped = new Dropped{object, last_dropped.load()};
     while (!last_dropped.compare_exchange_weak(dropped->before, dropped)) {
     }
