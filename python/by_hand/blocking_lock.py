@@ -5,11 +5,15 @@ class BlockingLock(Lock):
     """A Lock whose acquire() waits, as in kazoo. Client.Lock() creates it.
 
     acquire() and `with` raise no_quorum if the member is without a quorum for longer than the Client's timeout.
+    Unlike a plain Lock, it does not queue again after it has lost the lock: call release(), and then acquire().
     """
 
     def __init__(self, client: Client, path: str, options: LockOptions) -> None:
         super().__init__(client.registry, path, options)
         self._client = client
+        self._token = 0  # the fencing token of the latest grant
+        self._is_acquired = False  # true until release(), even if the lock has been lost
+        self._views: list[View] = []  # detect the loss
 
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> Any:  # a bool, unlike in Lock
         """Waits until the lock is held, and returns True. Raises the error `timeout` after `timeout` seconds.
@@ -41,30 +45,37 @@ class BlockingLock(Lock):
             if not dispatcher.until(is_decided, deadline - dispatcher.now()):
                 raise timed_out
 
+        has_contended = False
         try:
             if self._users and not may_queue:
                 raise BlockingIOError
             with self._queueing() as is_first:
                 wait_for(is_first, lambda: True)
                 with self._acquiring() as is_held:
+                    has_contended = True
                     wait_for(is_held, self.is_blocked)
         except BlockingIOError:
+            if has_contended:
+                self._await_removal()
             if blocking:
                 raise timed_out from None
             return False
-        dispatcher.acquired_locks.add(self)
+        self._keep()
         return True
 
-    def release(self) -> None:
-        """Releases the lock, if acquire() or a `with` statement has acquired it."""
-        if self in self._dispatcher.acquired_locks:
-            self._dispatcher.acquired_locks.discard(self)
-            super().__exit__()
+    def release(self) -> Any:  # a bool, unlike in Lock
+        """Releases the lock, and returns False if it was not acquired.
+
+        While there is a quorum, it waits until the group has committed the release.
+        """
+        if was_acquired := self._release():
+            self._await_removal()
+        return was_acquired
 
     def close(self) -> None:
         """Releases the lock, and destroys the underlying C++ object."""
+        self._forget()
         super().close()
-        self._dispatcher.acquired_locks.discard(self)
 
     def __enter__(self) -> BlockingLock:
         self.acquire()
@@ -72,11 +83,65 @@ class BlockingLock(Lock):
 
     async def __aenter__(self) -> BlockingLock:
         await super().__aenter__()
-        self._dispatcher.acquired_locks.add(self)
+        self._keep()
         return self
 
     def __exit__(self, *exception: object) -> None:
         self.release()
+
+    async def __aexit__(self, *exception: object) -> None:
+        self._release()
+
+    def _is_granted(self) -> bool:
+        self._token = self.token()
+        return self._token != 0
+
+    def _keep(self) -> None:
+        """Keeps this object alive while it holds the lock, and withdraws it once its node or its session is gone."""
+        registry, token, views = self._client.registry, self._token, self._views
+
+        def abandon(_: object) -> None:
+            if views is self._views:
+                self._withdraw()
+                self._forget()
+
+        def check_node(change: Change) -> None:
+            if self.token() != token and all(each.created_at() != token for each in change.node.children()):
+                abandon(change)
+
+        def check_session(state: Session) -> None:
+            if state == "lost":  # A new view runs after the on_lost() handler, which withdrawing now would suppress.
+                views.append(registry.watch(self._path, abandon))
+
+        self._is_acquired = True
+        self._dispatcher.acquired_locks.add(self)
+        views.append(registry.watch_session(check_session))
+        views.append(registry.watch(self._path, check_node))
+        if views is not self._views:  # another thread has already dispatched the loss
+            for view in views:
+                view.close()
+
+    def _forget(self) -> None:
+        views, self._views = self._views, []
+        for view in views:
+            view.close()
+        self._dispatcher.acquired_locks.discard(self)
+
+    def _release(self) -> bool:
+        was_acquired, self._is_acquired = self._is_acquired, False
+        if was_acquired:
+            try:
+                self._forget()
+            finally:
+                super().__exit__()
+        return was_acquired
+
+    def _await_removal(self) -> None:
+        """Waits for a no-op that follows the removal of this contender's node, so that no later attempt sees it."""
+        client = self._client
+        with contextlib.suppress(Error):  # the removal itself is retried until it succeeds
+            if client.state == "connected":
+                self._group.wait(client.registry.commit(Transaction().check("/"), lambda _: None), client.timeout)
 
     def _contend(self) -> None:
         super().acquire()

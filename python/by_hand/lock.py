@@ -38,10 +38,10 @@ class Lock(_Closing):
 
     async def __aenter__(self) -> Lock:
         with self._queueing() as is_first:
-            await self._dispatcher.until_async(is_first)
+            await _until_async(self._group, is_first)
             try:
                 with self._acquiring() as is_held:
-                    await self._dispatcher.until_async(is_held)
+                    await _until_async(self._group, is_held)
             except BaseException:
                 from ._asyncio import dispatch_earlier_writes
 
@@ -61,6 +61,9 @@ class Lock(_Closing):
 
     async def __aexit__(self, *exception: object) -> None:
         self.__exit__()
+
+    def _is_granted(self) -> bool:
+        return self.held()
 
     def _contend(self) -> None:
         self.acquire()
@@ -96,7 +99,7 @@ class Lock(_Closing):
                 raise Error(ErrorCode.left, f"{self._path}: this member has left {self._group._name}")
             if _native.has_ended(self):
                 raise Error(ErrorCode.bad_argument, f"{self._path}: the Lock was closed during the wait")
-            return self.held()
+            return self._is_granted()
 
         _native.Lock_on_refused(self, refusals.append)
         try:

@@ -22,6 +22,7 @@ a Lock and `async for` on a group or a watch. Client offers the registry with bl
 from __future__ import annotations
 
 import contextlib
+import copy
 import inspect
 import math
 import os
@@ -91,6 +92,12 @@ def _check_path(path: str) -> None:
     text = os.fsdecode(path)
     if problem := Transaction().check(text if text == "/" else text.removesuffix("/")).problem():
         raise Error(problem.code, f'"{text}": {problem.message}')
+
+
+async def _until_async(group: Group, condition: Callable[[], _T | None]) -> _T:
+    from ._asyncio import until  # imported lazily: asyncio is slow to import, and most programs do not need it
+
+    return await until(group._coordinator._dispatcher, condition)
 
 
 class _Object:

@@ -16,13 +16,12 @@ class Request(int):
         return self._outcome().__await__()
 
     async def _outcome(self) -> RequestDone:
-        dispatcher = self._group._coordinator._dispatcher
         if self._departure:  # This request has no callback in C++, and cannot fail.
-            await dispatcher.until_async(lambda: self._group._outcomes.departures >= self._departure)
+            await _until_async(self._group, lambda: self._group._outcomes.departures >= self._departure)
             return RequestDone(int(self))
         finished = self._group._outcomes.finished
-        outcome: RequestDone = await dispatcher.until_async(
-            lambda: finished.get(int(self)) or _native.known_outcome(self))
+        outcome: RequestDone = await _until_async(
+            self._group, lambda: finished.get(int(self)) or _native.known_outcome(self))
         if outcome.error:
             raise outcome.error
         return outcome
@@ -35,7 +34,7 @@ class Request(int):
         if (results := self._vote_results) is None:
             raise TypeError("only request_vote() and request_action() have a result: use `await request`")
         await self
-        result = (await self._group._coordinator._dispatcher.until_async(lambda: results))[0]
+        result = (await _until_async(self._group, lambda: results))[0]
         if result.error:
             raise result.error
         return result
@@ -77,7 +76,7 @@ class Pending(Generic[_T]):
         self._complete = complete
 
     def __await__(self) -> Generator[Any, None, _T]:
-        yield from self._dispatcher.until_async(lambda: self._outcome).__await__()
+        yield from _until_async(self._group, lambda: self._outcome).__await__()
         return self.wait(0)
 
     def wait(self, timeout: float = math.inf) -> _T:

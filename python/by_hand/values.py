@@ -60,8 +60,28 @@ class DurationHistogram(_Object):
     def __repr__(self) -> str:
         return f"<quorate.DurationHistogram of {self.count()} samples, total {self.sum():.6f} s>"
 
+    def __reduce__(self) -> Any:
+        return DurationHistogram, (), _native.save_histogram(self)
+
+    def __setstate__(self, state: list[int]) -> None:
+        _native.restore_histogram(self, state)
+
     def __deepcopy__(self, memo: object) -> DurationHistogram:
-        return _native.copy_histogram(self)
+        return copy.copy(self)
 
     def in_range(self, i: int) -> int:
         return _native.DurationHistogram_in_range(self, range(self.ranges)[i])
+
+
+class Session(StrEnum):
+    def __eq__(self, other: object) -> bool:
+        """Also accepts the upper-case name, which kazoo uses."""
+        if not isinstance(other, str):
+            return NotImplemented
+        return str(other) in (str(self), self.upper())
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash(str(self))

@@ -6,7 +6,10 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <chrono>
+#include <cstdint>
 #include <limits>
 
 #include "python/native/containers.h"
@@ -205,6 +208,27 @@ void deliver_log_of(py::handle object) {
     deliver_log(turn.component());
 }
 
+/// The representation of a DurationHistogram, which has no setters: its counts and its sum.
+using HistogramState = std::array<std::uint64_t, DurationHistogram::ranges + 1>;
+
+py::list save_histogram(py::handle self) {
+    const auto state = std::bit_cast<HistogramState>(*object_of<DurationHistogram>(self, "self"));
+    py::list saved;
+    for (const std::uint64_t each : state) saved.append(each);
+    return saved;
+}
+
+void restore_histogram(py::handle self, py::handle saved) {
+    HistogramState state{};
+    if (py::len(saved) != state.size()) {
+        throw py::value_error("the pickled DurationHistogram has a different number of ranges");
+    }
+    for (std::size_t i = 0; i < state.size(); ++i) {
+        state[i] = saved[py::int_(i)].cast<std::uint64_t>();
+    }
+    *object_of<DurationHistogram>(self, "self") = std::bit_cast<DurationHistogram>(state);
+}
+
 /// True once the interpreter that imported this module has been finalized.
 bool was_finalized = false;
 
@@ -250,9 +274,8 @@ PYBIND11_MODULE(_native_checked, module) {
     define<close_object>(module, "close");
     define<deliver_log_of>(module, "deliver_log");
     module.def("absent_node", [] { return to_python(Node()); });
-    module.def("copy_histogram", [](py::handle histogram) {
-        return to_python(*object_of<DurationHistogram>(histogram, "self"));
-    });
+    define<save_histogram>(module, "save_histogram");
+    define<restore_histogram>(module, "restore_histogram");
     add_testing(module);
     add_generated(module);
 }

@@ -43,6 +43,7 @@ async def readable(descriptor: int, longest: float, woken: asyncio.Event | None 
 
 async def until(dispatcher: Dispatcher, condition: Callable[[], _T | None]) -> _T:
     """Waits until `condition` returns a true value, and returns it. Raises Error if the Coordinator is closed first."""
+    dispatcher.check_can_await()
     if value := condition():
         return value
     dispatcher.check_can_wait()
@@ -107,6 +108,8 @@ class Waiters:
                     group._events.buffer()
                 if not dispatcher.has_owner():
                     dispatcher.dispatch()
+                elif dispatcher.is_thread_in_job():
+                    dispatcher.dispatch_beside_job()
         finally:
             self._check()
 

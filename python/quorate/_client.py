@@ -6,20 +6,17 @@ import contextlib
 import inspect
 import weakref
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, MutableMapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, MutableMapping
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Generic, TypeVar, overload
+from typing import Any, Generic, NamedTuple, TypeVar, overload
 
 import quorate
 
-from . import _failures, _native, _properties
+from . import _failures, _native, _properties, _retry
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
-
-_TRANSIENT = ("unknown_outcome", "no_leader", "no_quorum", "would_block")
-_RETRY_PAUSE = 0.02  # seconds
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,8 +35,36 @@ def _stat(node: quorate.Node) -> Stat | None:
     return Stat(*(getattr(node, name)() for name in Stat.__dataclass_fields__)) if node else None
 
 
+class _WatchedEvent(NamedTuple):
+    """The cause of a callback, with kazoo's fields and values."""
+
+    type: str
+    state: str
+    path: str
+
+
+def _event(path: str, existed: object, exists: object, change: str = "CHANGED") -> _WatchedEvent:
+    return _WatchedEvent("DELETED" if not exists else change if existed else "CREATED", "CONNECTED", path)
+
+
+def _wants_event(function: Callable[..., object]) -> bool:
+    """Returns whether a DataWatch function has a third parameter, other than one that binds a value as its default."""
+    try:
+        third = list(inspect.signature(function).parameters.values())[2]
+    except (IndexError, ValueError):  # some built-in functions have no signature
+        return False
+    is_positional = third.kind in (third.POSITIONAL_ONLY, third.POSITIONAL_OR_KEYWORD)
+    return is_positional and (third.default is None or third.default is third.empty)
+
+
 def _error(code: str, message: str) -> quorate.Error:
     return quorate.Error(quorate.ErrorCode(code), message)
+
+
+def _results(done: quorate.RequestDone) -> list[quorate.PartDone]:
+    if not done.parts:  # the first attempt reached this member only as part of a snapshot
+        raise _error("unknown_outcome", "the change was applied, but its result is no longer known: read the registry")
+    return done.parts
 
 
 def _is_closed_presence(kept: object) -> bool:
@@ -81,7 +106,8 @@ class Client:
         self._kept: set[quorate.View | quorate.Presence | _Subscription[Any]] = set()
         # The views of collected live objects. A finalizer cannot close one, because that may wait for a handler.
         self._unused: deque[quorate.View] = deque()
-        self._listeners: dict[object, quorate.View] = {}
+        self._listeners: dict[object, list[quorate.View]] = {}
+        self._one_time_watches: dict[Hashable, object] = {}
 
     @staticmethod
     def _join(name: str, component: str = "", **options: Any) -> quorate.Group:
@@ -101,6 +127,8 @@ class Client:
             self._dispatcher.close()  # first, because only this works in a greenlet hub while a handler is suspended
         while self._kept:
             self._kept.pop().close()
+        self._listeners.clear()
+        self._one_time_watches.clear()
 
     def __enter__(self) -> Client:
         return self
@@ -114,32 +142,42 @@ class Client:
                **options: Any) -> str:
         """Creates a node and returns its path. `options` are the fields of NodeOptions, such as `ephemeral`."""
         options = {"sequential": sequence, "make_parents": makepath, **options}
-        return self._change(partial(self.registry.create, path, value, **options)).parts[0].path
+        done = self._change(partial(self.registry.create, path, value, **options))
+        return _results(done)[0].path if done.parts or options["sequential"] else path
 
-    def ensure_path(self, path: str) -> None:
-        """Creates the node and its missing parents, unless the node exists."""
+    def ensure_path(self, path: str) -> str | bool:
+        """Creates the node and its missing parents, and returns its path. Returns True if the node exists."""
         path = path.removesuffix("/") or path
         try:
-            if not self._find(path):
-                self.create(path, makepath=True)
+            return bool(self._find(path)) or self.create(path, makepath=True)
         except quorate.Error as error:
-            if error.code not in ("node_exists", "rolled_back") or not self._find(path):
+            if error.code != "node_exists":
                 raise
+            return True
 
     def set(self, path: str, value: bytes | str, version: int = -1) -> int:
         """Replaces a node's data and returns its new version. A `version` other than -1 must match the node's."""
-        return self._change(partial(self.registry.set, path, value, version)).parts[0].version
+        done = self._change(partial(self.registry.set, path, value, version))
+        return _results(done)[0].version if done.parts or version == -1 else version + 1
 
-    def delete(self, path: str, version: int = -1, recursive: bool = False) -> None:
-        """Removes a node. With `recursive`, first removes its descendants, which is not atomic."""
+    def delete(self, path: str, version: int = -1, recursive: bool = False) -> bool:
+        """Removes a node and returns True.
+
+        With `recursive`, it first removes the descendants, which is not atomic, and a missing node is not an error.
+        """
         if not recursive:
             self._change(partial(self.registry.remove, path, version))
-            return
-        if version != -1:
-            self.commit(quorate.Transaction().check(path, version))
-        self._sync()
-        self._dispatcher.check_can_wait()
-        quorate.remove_all(self.registry, path).wait(self.timeout)
+            return True
+        try:
+            if version != -1:
+                self.commit(quorate.Transaction().check(path, version))
+            self._sync()
+            self._dispatcher.check_can_wait()
+            quorate.remove_all(self.registry, path).wait(self.timeout)
+        except quorate.Error as error:
+            if error.code != "no_node":
+                raise
+        return True
 
     def commit(self, transaction: quorate.Transaction) -> list[quorate.PartDone]:
         """Applies all of the transaction's operations and returns their results, or applies none and raises Error."""
@@ -161,7 +199,7 @@ class Client:
     def get_children(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> list[str]:
         """Returns the children's sorted names. `watch` is called once, when they change or the node is removed."""
         names = _names(self._existing(path))
-        self._watch_once(path, lambda node: (bool(node), _names(node)), (True, list(names)), watch)
+        self._watch_once(path, lambda node: (bool(node), *_names(node)), (True, *names), watch, "CHILD")
         return names
 
     # ---- watches ----
@@ -172,17 +210,25 @@ class Client:
         return quorate.Session("lost") if self._dispatcher.has_ended() else self.registry.session()
 
     def add_listener(self, listener: Callable[[quorate.Session], object]) -> None:
-        """Calls `listener` with the state of the session, unless that is `lost`, and then with each new state."""
+        """Calls `listener` with each state of the session, until it returns True. Adding it again has no effect.
+
+        The first call reports the current state, unless that is `lost`.
+        """
+
+        def notify(state: quorate.Session) -> None:
+            if listener in self._listeners and listener(state) is True:
+                self.remove_listener(listener)
+
         _check_callback(listener)
         jobs = self._dispatcher.jobs
-        self.remove_listener(listener)
-        view = self.registry.watch_session(lambda state: jobs.append(partial(listener, state)))
-        self._listeners[listener] = view
-        self._kept.add(view)
+        views: list[quorate.View] = []  # registered first, because another thread may dispatch the view at once
+        if self._listeners.setdefault(listener, views) is views:
+            views.append(self.registry.watch_session(lambda state: jobs.append(partial(notify, state))))
+            self._kept.update(views)
 
     def remove_listener(self, listener: Callable[[quorate.Session], object]) -> None:
         """Stops reporting new states to `listener`. Does nothing if it was not added."""
-        if view := self._listeners.pop(listener, None):
+        for view in self._listeners.pop(listener, []):
             self._drop(view)
 
     @overload
@@ -196,7 +242,8 @@ class Client:
     def DataWatch(self, path: str, func: Callable[..., object] | None = None) -> Any:
         """Calls func(data, stat) now and after each change, until it returns False. Without `func`, it is a decorator.
 
-        Both arguments are None while the node does not exist.
+        Both arguments are None while the node does not exist. A third parameter receives an event with kazoo's `type`,
+        `state` and `path`, or None in the first call.
         """
 
         def read() -> tuple[bytes | None, Stat | None]:
@@ -205,8 +252,17 @@ class Client:
 
         if func is None:
             return partial(self.DataWatch, path)
-        function = func  # mypy does not narrow `func` inside a lambda
-        return self._subscribe(path, read, func, lambda value: function(*value))
+        _check_callback(func)
+        function, wants_event = func, _wants_event(func)
+        existed: bool | None = None
+
+        def notify(value: tuple[bytes | None, Stat | None]) -> object:
+            nonlocal existed
+            event = None if existed is None else _event(path, existed, value[1])
+            existed = value[1] is not None
+            return function(*value, event) if wants_event else function(*value)
+
+        return self._subscribe(path, read, func, notify)
 
     @overload
     def ChildrenWatch(self, path: str) -> Callable[[_F], _F]:
@@ -224,7 +280,7 @@ class Client:
 
         if func is None:
             return partial(self.ChildrenWatch, path)
-        function = func
+        function = func  # mypy does not narrow `func` inside a lambda
         return self._subscribe(path, read, func, lambda names: function(list(names)))
 
     def Lock(self, path: str, name: str = "", **options: Any) -> quorate.BlockingLock:
@@ -254,7 +310,7 @@ class Client:
 
         def is_decided() -> bool:
             error = reports[-1].error if reports else None
-            return presence.exists() or bool(error and error.code not in ("node_exists", *_TRANSIENT))
+            return presence.exists() or bool(error and error.code not in ("node_exists", *_retry.TRANSIENT))
 
         presence = quorate.register_server(self.registry, path, address, properties, receive)
         try:
@@ -316,34 +372,14 @@ class Client:
                 raise _error("left", f"this member has left {self.group.name()}")
             if self._dispatcher.now() >= deadline:
                 return False
-            self._dispatcher.sleep(_RETRY_PAUSE / 4)
+            self._dispatcher.sleep(_retry.PAUSE / 4)
         return True
 
     def _change(self, submit: Callable[[], quorate.Request], is_idempotent: bool = False) -> quorate.RequestDone:
         """Submits a request until it has a definite outcome or `timeout` has passed."""
         deadline = self._dispatcher.now() + self.timeout
-        attempt = 0  # the id of a change that must be repeated with Registry.retry(), or 0
-        may_be_applied = False
-        while self._await_quorum(deadline):
-            request = 0
-            try:
-                request = self.registry.retry(attempt) if attempt else submit()
-                return self.group.wait(request, max(deadline - self._dispatcher.now(), _RETRY_PAUSE))
-            except quorate.Error as error:
-                if attempt and error.code == "too_late":  # the group no longer knows that attempt
-                    if may_be_applied:
-                        break
-                    attempt = 0
-                elif error.code not in _TRANSIENT and not (is_idempotent and error.code == "lost"):
-                    raise
-                elif not is_idempotent:
-                    attempt = attempt or request
-                    may_be_applied |= error.code == "unknown_outcome"
-            if self._dispatcher.now() >= deadline:
-                break
-            self._dispatcher.sleep(_RETRY_PAUSE)
-        if may_be_applied:
-            raise _error("unknown_outcome", "the change may or may not have been applied: read the registry to check")
+        if done := _retry.until_known(self.group, submit, deadline, self._await_quorum, is_idempotent):
+            return done
         raise self._timed_out()
 
     def _sync(self) -> None:
@@ -360,19 +396,27 @@ class Client:
         return node
 
     def _watch_once(self, path: str, read: Callable[[quorate.Node], _T], value: _T,
-                    function: Callable[[quorate.Node], object] | None) -> _T:
-        """Calls `function`, if any, when read(node) first differs from `value`. Returns `value`."""
+                    function: Callable[[quorate.Node], object] | None, change: str = "CHANGED") -> _T:
+        """Calls `function`, if any, when read(node) first differs from `value`. Returns `value`.
+
+        As in kazoo, a function that already waits for the same change is not added again.
+        """
 
         def notify(_: object) -> bool:
             subscription.close()
-            assert function
-            function(self.registry.find(path))
+            self._one_time_watches.pop(key, None)
+            node = self.registry.find(path)
+            vars(node).update(_event(path, value, node, change)._asdict())
+            assert function is not None
+            function(node)
             return False
 
         if function is not None:
             _check_callback(function)
+            key = path, value, function if isinstance(function, Hashable) else id(function)
             subscription = _Subscription(self, path, lambda: read(self.registry.find(path)), value, notify)
-            subscription.start()
+            if self._one_time_watches.setdefault(key, subscription) is subscription:
+                subscription.start()
         return value
 
     def _subscribe(self, path: str, read: Callable[[], _T], function: _F, notify: Callable[[_T], object]) -> _F:
@@ -405,12 +449,15 @@ class _Subscription(Generic[_T]):
     def start(self) -> None:
         self._client._kept.add(self)
         self._views["node"] = self._client.registry.watch(self._path, self._schedule)
+        if self._is_closed:  # another thread has already run the last callback
+            self.close()
 
     def close(self) -> None:
         self._is_closed = True
         self._client._kept.discard(self)
-        while self._views:
-            self._views.popitem()[1].close()
+        with contextlib.suppress(KeyError):
+            while True:
+                self._views.popitem()[1].close()
 
     def _schedule(self, _: object) -> None:
         if not self._is_due:
@@ -565,6 +612,6 @@ class Properties(_Live, MutableMapping[str, Any]):
             except quorate.Error as error:
                 # A view's handler keeps reading the state that it was called for, so another attempt would fail too.
                 is_stale = _native.is_in_handler(client.group) and client.registry.find(target) == node
-                if error.code not in ("bad_version", "rolled_back") or is_stale:
+                if error.code != "bad_version" or is_stale:
                     raise
         raise _error("timeout", f"{self.path}: other members kept changing the node for {client.timeout} s")

@@ -13,16 +13,11 @@ import warnings
 import weakref
 from collections import deque
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, TypeVar
+from typing import Any
 
 import quorate
 
 from . import _exit, _failures, _green, _native
-
-if TYPE_CHECKING:
-    from ._asyncio import Waiters
-
-_T = TypeVar("_T")
 
 # The longest single sleep, in seconds. It bounds the time to notice that another thread has closed the Coordinator.
 LONGEST_SLEEP = 0.1
@@ -69,7 +64,7 @@ class Dispatcher:
         # As in kazoo, a lock stays held even if the program keeps no reference to it.
         self.acquired_locks: set[quorate.BlockingLock] = set()
         self.forever_tasks = 0  # the number of running dispatch_forever() calls
-        self.waiters: dict[object, Waiters] = {}  # keyed by event loop
+        self.waiters: dict[object, Any] = {}  # the _asyncio.Waiters of each event loop
         self._runs_jobs = _thread.allocate_lock()
         self._waiting: list[int] = []  # the threads that dispatch inside until()
         self._wants_thread = False
@@ -135,6 +130,8 @@ class Dispatcher:
             return  # a job might wait for the lock that its own thread is queued for
         while self.jobs and not _native.is_in_handler(self.coordinator) and self._runs_jobs.acquire(False):
             try:
+                if self._thread:
+                    self.notify()  # the waiters must now dispatch for themselves
                 with self.logging_exceptions():
                     if self.jobs and not self.has_ended():
                         self.jobs.popleft()()
@@ -181,6 +178,9 @@ class Dispatcher:
                 pulled = group and self.pulled.get(group._name)
                 if pulled or self._thread in (None, threading.current_thread()):
                     self._dispatch_while_waiting(left, pulled)
+                elif self.is_thread_in_job():
+                    self.dispatch_beside_job()
+                    _green.sleep(min(left, SHORT_SLEEP))
                 elif _green.is_active():
                     _green.sleep(min(left, SHORT_SLEEP))
                 else:
@@ -192,22 +192,33 @@ class Dispatcher:
     def _dispatch_while_waiting(self, timeout: float, pulled: quorate.Group | None) -> None:
         # Sleep only briefly, because another thread may dispatch the event that the caller waits for.
         timeout = min(timeout, SHORT_SLEEP)
-        self._waiting.append(me := _green.get_ident())
-        try:
+        with self._without_jobs():
             if self._thread in (None, threading.current_thread()):
                 self.dispatch(timeout, until_woken=True)
             else:
                 self.sleep(timeout)
             if pulled and not self.has_ended():
                 pulled._events.buffer()
+
+    def is_thread_in_job(self) -> bool:
+        """Returns whether a job keeps the background thread from dispatching. The job may be waiting for the caller."""
+        return self._thread is not None and self._runs_jobs.locked()
+
+    def dispatch_beside_job(self) -> None:
+        """Dispatches once in place of the background thread, and leaves all jobs to that thread."""
+        with self._without_jobs(), self.logging_exceptions():
+            self.dispatch()
+
+    @contextlib.contextmanager
+    def _without_jobs(self) -> Iterator[None]:
+        self._waiting.append(me := _green.get_ident())
+        try:
+            yield
         finally:
             self._waiting.remove(me)
 
-    async def until_async(self, condition: Callable[[], _T | None]) -> _T:
-        """Like until(), for an asyncio task. Returns the condition's value."""
-        from ._asyncio import until  # imported lazily: asyncio is slow to import, and most programs do not need it
-
-        return await until(self, condition)
+    def check_can_await(self) -> None:
+        """Raises an exception if asyncio tasks cannot wait for this Coordinator, as in a test cluster."""
 
     # ---- the background thread ----
 
@@ -384,5 +395,5 @@ def supervise(dispatcher: Dispatcher) -> None:
     """Subjects a new Coordinator to the check for undispatched events, and to the closing at exit."""
     _exit.arm()
     _failures.arm()
-    _failures.dispatchers[id(dispatcher)] = dispatcher
+    _failures.coordinators[id(dispatcher.coordinator)] = dispatcher.coordinator
     _watchdog.add(dispatcher)

@@ -8,7 +8,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from . import _native
+from . import _fork, _native
 
 _steps: list[Callable[[], None]] = [_native.close_all]
 _armed_process = _armed_worker = 0  # process ids
@@ -30,6 +30,7 @@ def arm() -> None:
 
 
 def _run_steps() -> None:
+    _fork.check()
     with contextlib.ExitStack() as steps:  # runs them in reverse order, even if one raises an exception
         for step in _steps:
             steps.callback(step)

@@ -12,20 +12,18 @@ from typing import TYPE_CHECKING, Any
 
 import quorate
 
-from . import _exit, _green, _native
+from . import _exit, _fork, _green, _native
 
 if TYPE_CHECKING:
     import logging
-
-    from ._dispatcher import Dispatcher
 
 # Each source logs at most _BURST failures in _PERIOD seconds, because a control loop may fail in every cycle.
 _BURST = 20
 _PERIOD = 10.0
 _periods: dict[str, tuple[float, int]] = {}  # for each source: the end of its period, and its failures in that period
 
-# The Dispatcher of each Coordinator that is not simulated, keyed by id().
-dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
+# The Coordinators that are not simulated, keyed by id().
+coordinators: weakref.WeakValueDictionary[int, quorate.Coordinator] = weakref.WeakValueDictionary()
 # The lines that flush() has yet to log: the exception of an error or None for a warning, the format, and its arguments.
 deferred: deque[tuple[Any, ...]] = deque()
 _armed_process = 0
@@ -59,8 +57,8 @@ def log_exception(error: Exception, message: str, *arguments: object) -> None:
     flush()
 
 
-def _all_dispatchers() -> list[Dispatcher]:
-    return [each for reference in dispatchers.valuerefs() if (each := reference())]
+def _all_coordinators() -> list[quorate.Coordinator]:
+    return [each for reference in coordinators.valuerefs() if (each := reference())]
 
 
 def flush() -> None:
@@ -68,7 +66,7 @@ def flush() -> None:
 
     Another thread may be waiting for that lock inside a logging handler, and so hold the handler's lock.
     """
-    everyone = _all_dispatchers()
+    everyone = [each._dispatcher for each in _all_coordinators()]
     for each in everyone:
         if _native.is_in_handler(each.coordinator):
             each.listeners.add(flush)
@@ -134,8 +132,8 @@ def _log_unread() -> None:
 
 
 def _report_all() -> None:
-    for each in _all_dispatchers():
-        each.finish_writes()
+    for each in _all_coordinators():
+        each._dispatcher.finish_writes()
     _log_unread()
     flush()
 
@@ -143,6 +141,7 @@ def _report_all() -> None:
 def arm() -> None:
     """Makes sure that the unread failures are logged at exit, before the program's logging handlers are closed."""
     global _armed_process
+    _fork.check()
     if _armed_process != os.getpid():
         _armed_process = os.getpid()
         logger()  # imports logging, whose atexit function must be registered first in order to run later
@@ -165,7 +164,7 @@ def _precede_logging_shutdown() -> None:
 
 
 _exit.register(_report_all)
-os.register_at_fork(after_in_child=deferred.clear)
+_fork.register(deferred.clear)
 
 
 class Outcomes:

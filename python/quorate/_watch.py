@@ -36,6 +36,8 @@ class Watch(Generic[_T]):
     async def __anext__(self) -> _T:
         import asyncio
 
+        from ._asyncio import until
+
         if not self._view and not self._has_ended() and not self._has_left():
             self._view = self._start(_collector(self._waiting, self._merge))
         await asyncio.sleep(0)  # a steady stream of changes must not starve the other tasks
@@ -45,7 +47,7 @@ class Watch(Generic[_T]):
             except IndexError:
                 if self._has_left():
                     break
-                await self._dispatcher.until_async(lambda: bool(self._waiting) or self._has_ended() or self._has_left())
+                await until(self._dispatcher, lambda: bool(self._waiting) or self._has_ended() or self._has_left())
         raise StopAsyncIteration
 
     def close(self) -> None:

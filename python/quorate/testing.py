@@ -240,7 +240,7 @@ class _Process(Dispatcher):
         raise Failure("cannot dispatch in the background in a Cluster, which uses one thread: omit background=True and "
                       "dispatch_in_background(), because the Cluster dispatches events")
 
-    async def until_async(self, condition: Callable[[], _T | None]) -> _T:
+    def check_can_await(self) -> NoReturn:
         raise Failure("cannot use asyncio in a Cluster, because an event loop waits in real time: use handlers, or "
                       "blocking calls such as Group.wait()")
 

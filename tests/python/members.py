@@ -114,3 +114,16 @@ class Plant:
 
     def until(self, condition: Callable[[], T | None]) -> T:
         return until(condition, *self.coordinators)
+
+
+def lose_next_outcome(group: quorate.Group, monkeypatch: Any) -> None:
+    """Makes the next change end as unknown_outcome although it was applied. Its retry then fails with too_late."""
+    wait = group.wait
+
+    def lose(request: int, timeout: float) -> quorate.RequestDone:
+        if not (done := wait(request, timeout)).parts:
+            return done
+        monkeypatch.setattr(group, "wait", wait)
+        raise quorate.Error(quorate.ErrorCode.unknown_outcome, "injected")
+
+    monkeypatch.setattr(group, "wait", lose)

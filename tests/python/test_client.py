@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from members import CALM, PATIENCE, free_beacon, run_python, until
+from members import CALM, PATIENCE, free_beacon, lose_next_outcome, run_python, until
 
 import quorate
 
@@ -70,7 +70,7 @@ def test_calls_block_and_another_member_reads_their_effect(connect):
         ("zk.set('/a', 'x', version=7)", "bad_version"),
         ("zk.delete('/a')", "not_empty"),
         ("zk.delete('/a', version=7, recursive=True)", "bad_version"),
-        ("zk.delete('/x', recursive=True)", "no_node"),
+        ("zk.delete('/x')", "no_node"),
         ("zk.commit(quorate.Transaction().remove('/a/b').check('/a', 7))", "bad_version"),
         ("zk.children('/x')", "no_node"),
         ("zk.properties('a')", "bad_argument"),
@@ -117,6 +117,21 @@ def test_changes_are_applied_once_across_changes_of_leader(connect):
         finally:
             stop.set()
     assert [each.result() for each in writing] and writer.get_children("/log") == sorted(made)
+
+
+def test_a_change_that_is_too_old_to_retry_is_not_submitted_again(zk, monkeypatch):
+    lose_next_outcome(zk.group, monkeypatch)
+    with pytest.raises(quorate.Error, match="may or may not"):
+        zk.create("/n", sequence=True)
+    assert len(zk.get_children("/")) == 1
+
+
+def test_a_retry_may_succeed_without_its_results(zk, monkeypatch):
+    wait = zk.group.wait
+    monkeypatch.setattr(zk.group, "wait", lambda *given: quorate.RequestDone(wait(*given).request))
+    assert zk.create("/a") == "/a" and zk.set("/a", "x", version=0) == 1
+    with pytest.raises(quorate.Error, match="was applied"):
+        zk.create("/a", sequence=True)
 
 
 def test_decorated_watches_report_until_they_return_false(zk):
@@ -351,7 +366,7 @@ def test_accepts_kazoos_other_spellings(zk):
     zk.ChildrenWatch("/a", func=names.append)
     assert (values, names) == ([b""], [["b"]]) and "['b']" in repr(zk.children("/a"))
     zk.add_listener(states.append)
-    (view,) = zk._listeners.values()
+    ((view,),) = zk._listeners.values()
     zk.remove_listener(states.append)
     assert quorate._native.has_ended(view)
     zk.close()

@@ -1,6 +1,8 @@
 """The Python API covers the C++ API, with docstrings and types. python/generate/table.py explains each omission."""
 
+import ast
 import dataclasses
+import graphlib
 import inspect
 import os
 import re
@@ -75,3 +77,12 @@ def test_defaults_are_those_of_cpp() -> None:
             ours, theirs = getattr(type(value)(), field.name), getattr(value, field.name)
             assert type(ours) is type(theirs) or ours == theirs == 0, (value, field.name)
             assert repr(ours) == repr(theirs) or ours == theirs, (value, field.name)
+
+
+def test_relative_imports_form_no_cycle() -> None:
+    modules: graphlib.TopologicalSorter[Path] = graphlib.TopologicalSorter()
+    for file in (ROOT / "python/quorate").rglob("*.py"):
+        for node in ast.walk(ast.parse(file.read_bytes())):
+            if isinstance(node, ast.ImportFrom) and node.level:
+                modules.add(file, *(file.with_name(f"{node.module or each.name}.py") for each in node.names))
+    assert list(modules.static_order())  # raises CycleError, which lists the cycle

@@ -10,7 +10,7 @@ import urllib.request
 from pathlib import Path
 
 import pytest
-from members import PATIENCE, Program
+from members import PATIENCE, Program, free_beacon
 
 # Each argument is one step: "sub" and "again" change the interpreter, and anything else is Python source.
 HOST = """
@@ -84,19 +84,73 @@ def application(environ, respond):
 """
 
 
+def ask_uwsgi(folder, source, *options):
+    """Serves `source` as service.py, and returns the server and the lines of its response to one request."""
+    if not (uwsgi := shutil.which(f"uwsgi_python3{sys.version_info.minor}")):
+        pytest.skip("script/bootstrap --clients installs uWSGI for the system's Python")
+    (folder / "service.py").write_text(source)
+    server = Program(uwsgi, "--http-socket=127.0.0.1:0", "--master", "--die-on-term", f"--chdir={folder}",
+                     "--worker-reload-mercy=5", *options)
+    try:
+        address = server.says(r"bound to TCP address (127.0.0.1:\d+)")[1]
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        return server, direct.open(f"http://{address}/first", timeout=PATIENCE).read().decode().splitlines()
+    finally:
+        server.end(signal.SIGTERM)
+
+
 @pytest.mark.forks
 @pytest.mark.parametrize("options, outcome", [(["--enable-threads"], "/a"), ([], "start uWSGI with --enable-threads")])
 def test_a_uwsgi_worker_runs_or_names_the_missing_option(tmp_path, options, outcome):
-    if not (uwsgi := shutil.which(f"uwsgi_python3{sys.version_info.minor}")):
-        pytest.skip("script/bootstrap --clients installs uWSGI for the system's Python")
-    (tmp_path / "service.py").write_text(SERVICE)
-    server = Program(uwsgi, "--http-socket=127.0.0.1:0", "--master", "--die-on-term",
-                     f"--wsgi-file={tmp_path / 'service.py'}", *options)
-    try:
-        address = server.says(r"bound to TCP address (127.0.0.1:\d+)")[1]
-        assert server.says(r"threads before the fork: (\d+)")[1] == "1"
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        inherited, own = direct.open(f"http://{address}", timeout=PATIENCE).read().decode().splitlines()
-    finally:
-        server.end(signal.SIGTERM)
+    server, (inherited, own) = ask_uwsgi(tmp_path, SERVICE, "--wsgi-file=service.py", *options)
+    assert server.says(r"threads before the fork: (\d+)")[1] == "1"
     assert "after fork()" in inherited and own.endswith(outcome)
+
+
+WRITING_SERVICE = """
+import quorate
+
+def application(environ, respond):
+    respond("200 OK", [])
+    with quorate.Coordinator(beacon="") as me:
+        group = me.join_group("site", "A", size=1)
+        # wait() releases the callback while it does not hold the GIL.
+        return [group.wait(group.registry().create("/a", done=lambda _: None)).parts[0].path.encode()]
+"""
+
+
+@pytest.mark.forks
+def test_works_in_uwsgis_main_interpreter_beside_a_subinterpreter(tmp_path):
+    (tmp_path / "other.py").write_text("application = print")
+    mounts = "--mount=/first=service.py", "--mount=/second=other.py", "--manage-script-name"
+    assert ask_uwsgi(tmp_path, WRITING_SERVICE, "--enable-threads", *mounts)[1] == ["/a"]
+
+
+TOOZ_SERVICE = """
+import sys, time
+from tooz import coordination
+
+def start(name):
+    coordinator = coordination.get_coordinator(%r, name)
+    coordinator.start()
+    coordinator.join_group_create(b"shift")
+    return coordinator
+
+# uWSGI forks without the GIL, so park the master's threads, which might otherwise hold it at that moment.
+sys.setswitchinterval(100)
+link = start(b"master")._session().link
+link._dispatched.acquire()
+while sys._current_frames()[link._thread.ident].f_code.co_name != "__enter__":
+    time.sleep(0.01)
+
+def application(environ, respond):
+    respond("200 OK", [])
+    return [b" ".join(sorted(start(b"worker").get_members(b"shift").get()))]
+"""
+
+
+@pytest.mark.forks
+def test_a_uwsgi_worker_does_not_share_the_tooz_member_of_its_master(tmp_path):
+    pytest.importorskip("tooz")
+    source = TOOZ_SERVICE % f"quorate://site?beacon={free_beacon()}&peer_timeout_ms=5000"
+    assert ask_uwsgi(tmp_path, source, "--wsgi-file=service.py", "--enable-threads")[1] == ["master worker"]

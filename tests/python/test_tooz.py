@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 import quorate
-from members import PATIENCE, free_beacon, until
+from members import PATIENCE, free_beacon, lose_next_outcome, until
 
 coordination = pytest.importorskip("tooz.coordination")
 
@@ -306,3 +306,11 @@ def test_start_names_the_error_in_an_invalid_url(rest: str, sentence: str) -> No
     url = "quorate://" + rest.replace("&", "?beacon=off&", 1)
     with pytest.raises(coordination.ToozConnectionError, match=sentence):
         coordination.get_coordinator(url, b"anna").start()
+
+
+def test_a_change_that_is_too_old_to_retry_is_not_submitted_again(site: Site, monkeypatch: Any) -> None:
+    anna = site.here("anna")
+    lose_next_outcome(anna._session().group, monkeypatch)
+    with pytest.raises(coordination.ToozConnectionError, match="may or may not"):
+        anna.create_group(b"shift").get()
+    assert list(anna.get_groups().get()) == [b"shift"]

@@ -63,3 +63,15 @@ def test_a_predicate_without_parentheses_is_not_always_true(outcome):
 def test_a_request_equals_its_id_unless_that_belongs_to_another_group(plant):
     first, second = (group.sync() for group in plant.found(2))
     assert first == quorate.Request(int(first)) == first and first != second
+
+
+def test_metrics_can_be_pickled_and_copied(plant):
+    (anna,) = plant.found(1)
+    metrics = anna.metrics()
+    latency = metrics.commit_latency
+    for seconds in (1e-9, 0.003, 0.003, 99):
+        latency.add(seconds)
+    assert pickle.loads(pickle.dumps(metrics)) == copy.deepcopy(metrics) == copy.copy(metrics) == metrics
+    copied = copy.copy(latency)
+    copied.add(1)
+    assert copied.count() == latency.count() + 1

@@ -7,7 +7,6 @@ Post.lock. The exception is end(), which acquires the lock itself.
 import contextlib
 import itertools
 import math
-import os
 import socket
 import threading
 import time
@@ -17,7 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Literal
 
-from quorate import _exit, _green
+from quorate import _exit, _fork, _green
 
 from ._directory import Directory
 from ._network import place_of, places_served_at
@@ -343,6 +342,7 @@ _creation_lock = _green.Lock()
 def program() -> Iterator[Program]:
     """Yields this process's Program with its lock held. Converts Ctrl-C to SocketInterruptedError."""
     global _program
+    _fork.check()
     began = time.monotonic()
     try:
         with _creation_lock:
@@ -367,7 +367,7 @@ def _reset_in_child() -> None:
 
 
 _exit.register(_end)
-os.register_at_fork(after_in_child=_reset_in_child)
+_fork.register(_reset_in_child)
 
 
 def seconds_in(wait: float | None) -> float:

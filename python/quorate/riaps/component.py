@@ -2,7 +2,6 @@
 
 import atexit
 import logging
-import os
 import sys
 import uuid
 from abc import ABCMeta
@@ -11,10 +10,10 @@ from functools import cached_property
 from typing import Any
 
 import quorate
-from quorate import _exit
+from quorate import _exit, _fork
 
 from . import settings
-from .coordinator import Coordinator
+from .coordinator import Coordinator, _Parent
 from .errors import BuildError
 from .group import Group, GroupHandlers
 from .loop import Loop, endings
@@ -116,7 +115,7 @@ class _Runtime:
         _running.discard(self.loop)
 
 
-class Component(GroupHandlers, metaclass=_Threaded):
+class Component(_Parent, GroupHandlers, metaclass=_Threaded):
     """The base class of components. Each component has its own thread, which runs one handler at a time until stop().
 
     A message handler or vote request handler reads the payload with group.recv() or group.recv_pyobj().
@@ -126,7 +125,7 @@ class Component(GroupHandlers, metaclass=_Threaded):
     GROUP_PRIORITY_MIN = 256
 
     def __init__(self) -> None:
-        self._riaps = _Runtime(self)
+        self._riaps: _Runtime = _Runtime(self)
         self.logger = self._riaps.loop.logger
 
     @cached_property  # unlike an assignment in __init__, it does not replace a component's own `coord`
@@ -198,6 +197,7 @@ def start(component: Component, *, timers: Mapping[str, float | None] | None = N
     The keys of each mapping are port names. `timers` maps them to periods in seconds, or to None for a sporadic timer.
     `publishes` and `subscribes` map them to message types.
     """
+    _fork.check()
     life = component._riaps
     if life.active:
         raise BuildError("the component has already been started")
@@ -213,6 +213,7 @@ def stop(component: Component) -> None:
 
     Blocks until the component has stopped, unless it is called from a handler of this or any other component.
     """
+    _fork.check()
     component._riaps.loop.stop()
 
 
@@ -221,6 +222,7 @@ def wait(*components: Component) -> None:
 
     Raises BuildError if a group refused to admit one of the components.
     """
+    _fork.check()
     loops = [component._riaps.loop for component in components]
     try:
         with endings:
@@ -243,6 +245,7 @@ def run(component: Component, *, timers: Mapping[str, float | None] | None = Non
 
 
 def _stop_all() -> None:
+    _fork.check()
     for loop in list(_running):
         loop.stays_joined = True
         loop.stop()
@@ -257,4 +260,4 @@ def _reset_in_child() -> None:
 
 atexit.register(_stop_all)  # before the logging module shuts down, because the last handlers may log
 _exit.register(_stop_all)  # for a process that skips atexit
-os.register_at_fork(after_in_child=_reset_in_child)
+_fork.register(_reset_in_child)

@@ -3,20 +3,31 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 import quorate
 
-from .group import RIAPS_PARAMETERS, TIMING_FIELDS, Group
+from .group import RIAPS_PARAMETERS, TIMING_FIELDS, Group, GroupHandlers
+from .loop import Loop
+from .settings import Settings
 
-if TYPE_CHECKING:
-    from .component import Component
+
+class _Runtime(Protocol):
+    settings: Settings
+    loop: Loop
+    groups: dict[str, Group]
+
+
+class _Parent(GroupHandlers):
+    """The part of a Component that its Coordinator uses."""
+
+    _riaps: _Runtime
 
 
 class Coordinator:
     """The groups of one component, available as `self.coord`. Each group is created only once."""
 
-    def __init__(self, parent: Component) -> None:
+    def __init__(self, parent: _Parent) -> None:
         self.parent = parent
         self.groupMembers = parent._riaps.groups  # the joined groups, keyed by groupName()
 

@@ -5,7 +5,7 @@ from tooz import coordination  # type: ignore[import]
 import quorate
 from quorate import ErrorCode
 
-from ._session import DISMISSED, Session, to_id, to_name
+from ._session import DISMISSED, UNKNOWN, Session, to_id, to_name
 
 GROUPS = "/tooz/groups"
 
@@ -164,10 +164,14 @@ class Groups:
             self._since = self._registry.find(GROUPS).created_ms()
 
     def _make(self, deadline: float, path: str) -> bool:
+        """Creates the node of a tooz group. Returns False if it existed before."""
+        incarnation = self.session.group.status().incarnation
         try:
             self.session.ask(deadline, self._registry.create, path, make_parents=True)
         except quorate.Error as error:
-            if error.code != ErrorCode.node_exists:
+            if error.code == ErrorCode.node_exists:
+                return False
+            if error.code not in UNKNOWN or self.session.group.status().incarnation == incarnation:
                 raise
-            return False
+            self._make(deadline, path)  # after a reset, _catch_up() would recreate the node in any case
         return True

@@ -18,6 +18,7 @@ import weakref
 from collections.abc import Iterable
 
 import quorate
+from quorate import _fork
 
 from ._url import Settings
 
@@ -29,7 +30,7 @@ def _close_in_child() -> None:
         each.close()
 
 
-os.register_at_fork(after_in_child=_close_in_child)
+_fork.register(_close_in_child)
 
 
 def _name(settings: Settings, *parts: object) -> str:

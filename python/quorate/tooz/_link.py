@@ -8,12 +8,11 @@ unless the URL sets role=observer.
 import dataclasses
 import functools
 import logging
-import os
 import threading
 import time
 
 import quorate
-from quorate import _green
+from quorate import _fork, _green
 
 from ._host import Place, take_place
 from ._url import Settings
@@ -174,11 +173,12 @@ def _forget_in_child() -> None:
     _links.clear()
 
 
-os.register_at_fork(after_in_child=_forget_in_child)
+_fork.register(_forget_in_child)
 
 
 def attach(settings: Settings, name: str) -> Link:
     """Returns a new or shared link for a starting coordinator. Raises quorate.Error or OSError on failure."""
+    _fork.check()
     with _mutex:
         place = take_place(settings)
         if not place:

@@ -8,12 +8,13 @@ import time
 import urllib.parse
 from collections.abc import Callable, Iterator
 from concurrent import futures
-from typing import Any, Protocol
+from functools import partial
+from typing import Any, NoReturn, Protocol
 
 from tooz import coordination  # type: ignore[import]
 
 import quorate
-from quorate import ErrorCode, _green
+from quorate import ErrorCode, _green, _retry
 
 from ._link import PERIOD, attach, detach
 from ._url import Settings
@@ -22,10 +23,8 @@ from ._url import Settings
 # would recreate it.
 DISMISSED = b"dismissed:"
 
-_UNKNOWN = (ErrorCode.unknown_outcome, ErrorCode.no_leader)
-_RETRYABLE = (*_UNKNOWN, ErrorCode.no_quorum, ErrorCode.would_block)
-# Errors after which the request has no lasting effect, so it can be submitted again.
-_NO_EFFECT = (ErrorCode.lost, ErrorCode.left, ErrorCode.too_late, ErrorCode.rolled_back, ErrorCode.session_lost)
+# The errors after which a change may or may not have been applied.
+UNKNOWN = (ErrorCode.unknown_outcome, ErrorCode.lost, ErrorCode.left)
 
 
 def to_name(id_: bytes | str) -> str:
@@ -87,6 +86,8 @@ class Session:
             yield
         except (quorate.Error, OSError) as error:
             self.check()
+            if isinstance(error, quorate.Error) and error.code in UNKNOWN:
+                raise coordination.ToozConnectionError(str(error), cause=error) from error
             raise coordination.ToozError(str(error), cause=error) from error
 
     def submit(self, job: Callable[[float], object]) -> Any:
@@ -126,8 +127,10 @@ class Session:
             self.link.wait_for_dispatch(seen, left)
 
     def wait(self, deadline: float, condition: Callable[[], object]) -> None:
-        if self.holds_by(deadline, condition):
-            return
+        if not self.holds_by(deadline, condition):
+            self._time_out()
+
+    def _time_out(self) -> NoReturn:
         if self.group.has_quorum():
             raise coordination.OperationTimedOut(f"timed out waiting for a response from group {self.group.name()}")
         spec = self.settings.spec
@@ -137,41 +140,24 @@ class Session:
         raise coordination.ToozConnectionError(
             f"group {self.group.name()} has no quorum: {needed} must be running and able to reach each other")
 
-    def ask(self, deadline: float, request: Callable[..., int], *arguments: object, **options: object) -> None:
-        """Submits `request` and waits for the result. Retries across elections and incarnations never apply it twice.
+    def ask(self, deadline: float, request: Callable[..., quorate.Request], *arguments: object,
+            is_idempotent: bool = False, **options: object) -> None:
+        """Submits `request` and waits for the result. Retries never apply it twice, unless it `is_idempotent`.
 
-        Raises quorate.Error if the request is rejected. Raises a tooz exception if the deadline passes or the session
-        becomes unusable; the request may then still take effect.
+        Raises quorate.Error if the request is rejected or its outcome is unknown. Raises a tooz exception if the
+        deadline passes or the session becomes unusable; the request may then still take effect.
         """
-        unknown = 0  # id of an earlier attempt whose outcome is unknown; 0 if there is none
-        while True:
-            self.wait(deadline, self.group.has_quorum)
-            told: list[quorate.RequestDone] = []
-            try:
-                if unknown:
-                    self.registry.retry(unknown, done=told.append)
-                else:
-                    request(*arguments, **options, done=told.append)
-                self.wait(deadline, lambda: told)
-                if not told[0].error:
-                    return
-                if told[0].error.code in _UNKNOWN and request != self.group.sync:
-                    unknown = unknown or told[0].request
-                raise told[0].error
-            except quorate.Error as error:
-                if error.code in _NO_EFFECT:
-                    unknown = 0
-                elif error.code not in _RETRYABLE:
-                    raise
-            self.pause(deadline)
-            self.wait(deadline, lambda: time.monotonic() < deadline)
+        await_quorum = partial(self.holds_by, condition=self.group.has_quorum)
+        submit = partial(request, *arguments, **options)
+        if not _retry.until_known(self.group, submit, deadline, await_quorum, is_idempotent):
+            self._time_out()
 
     def pause(self, deadline: float) -> None:
         _green.sleep(max(0.0, min(PERIOD / 4, deadline - time.monotonic())))
 
     def sync(self, deadline: float) -> None:
         """Waits until local reads reflect everything that the group had committed at the time of the call."""
-        self.ask(deadline, self.group.sync)
+        self.ask(deadline, self.group.sync, is_idempotent=True)
 
     def dismiss(self, deadline: float, path: str) -> bool:
         """Revokes the ephemeral node at `path` from its owner. Returns False if the node does not exist."""
