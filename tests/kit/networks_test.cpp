@@ -35,7 +35,7 @@ TEST(KitNetworks, PredictTheLeaseOfAnIdleGroupWithoutDatagrams) {
     const PlantOptions rt{.timing = Timing::rt(), .busy = false};
     expect_prediction_without_datagrams({lan, 100, 100, 0}, 1);
     expect_prediction_without_datagrams({lan, 20, 100, 0}, 1);
-    expect_prediction_without_datagrams({lan, 5, 47, 9}, 8);
+    expect_prediction_without_datagrams({lan, 5, 43.4, 9}, 8);
     expect_prediction_without_datagrams({rt, 100, 99.9, 0}, 1);
     expect_prediction_without_datagrams({rt, 20, 94.4, 0}, 1);
     expect_prediction_without_datagrams({rt, 5, 0.6, 0}, 1);

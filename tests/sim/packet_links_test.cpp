@@ -83,9 +83,20 @@ TEST(PacketLinks, FallSilentAfterABurstOnALongLink) {
     EXPECT_LT(pair.network.frames() - before, 100U);
 }
 
+TEST(PacketLinks, MayBeHeldUpUntilALongFrameIsAcknowledged) {
+    LinkedPair pair(1);
+    const std::string& peer = pair.ends[1]->endpoint();
+    pair.send(0, 20'000);
+    pair.ends[0]->flush();
+    EXPECT_FALSE(pair.ends[0]->is_held_up(peer));
+    EXPECT_TRUE(pair.ends[0]->may_be_held_up(peer));
+    pair.run_for(100ms);
+    EXPECT_FALSE(pair.ends[0]->may_be_held_up(peer));
+}
+
 TEST(PacketLinks, WaitForTcpToBackOffIfUdpIsBlocked) {
     for (const auto& [outage, arrival] :
-         {std::pair{10ms, 200ms}, {500ms, 800ms}, {1000ms, 1600ms}}) {
+         {std::pair{10ms, 200ms}, {500ms, 820ms}, {1000ms, 1650ms}}) {
         LinkedPair pair(1);
         pair.network.weather.passes_datagrams = false;
         pair.run_for(5s);

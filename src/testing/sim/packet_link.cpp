@@ -15,6 +15,7 @@ constexpr Nanos longest_dial_pause = 250ms;
 constexpr Nanos longest_dial_time = 1s;
 constexpr Nanos longest_handshake_time = 5s;
 constexpr Nanos dead_connection_check = 500ms;
+constexpr Nanos idle_marker_interval = 1s;
 constexpr std::size_t rounds_per_long_dial = 64;
 constexpr std::size_t rounds_until_suspension = 16;
 constexpr std::size_t stream_header_bytes = 9;
@@ -41,6 +42,8 @@ bool PacketLink::may_be_held_up() const {
 void PacketLink::monitor() {
     wants_dial_ = !connection_;
     if (peer_has_our_offer_) channel_.monitor(now());
+    if (is_open_ && !channel_.is_up() && now() >= connection_->written_at() + idle_marker_interval)
+        channel_.mark();
 }
 
 Nanos PacketLink::serve() {

@@ -12,6 +12,8 @@ constexpr std::uint64_t tcp_segment_bytes = 1448;
 constexpr std::uint64_t tcp_unsent_bytes = 128 << 10;
 constexpr Nanos tcp_least_timeout = 200ms;
 constexpr Nanos tcp_timer_tick = 4ms;
+/// Separate hosts do not tick together. Any offset that is no multiple of the tick will do.
+constexpr Nanos tcp_wheel_offset = 11ms;
 constexpr int tcp_most_timeouts = 8;
 }  // namespace
 
@@ -27,6 +29,7 @@ void TcpConnection::dial(const std::string& endpoint) {
             state_ = State::greeting;
             round_trip_ = now() - start;
             variation_ = round_trip_ / 2;
+            margin_ = std::max(tcp_least_timeout, 4 * variation_);
             write(1, [](Life) {});
             transmit();
         });
@@ -35,6 +38,7 @@ void TcpConnection::dial(const std::string& endpoint) {
 
 void TcpConnection::write(std::size_t bytes, Arrival arrival) {
     written_ += bytes;
+    written_at_ = now();
     writes_.push_back({written_, std::move(arrival)});
 }
 
@@ -80,8 +84,20 @@ std::int64_t TcpConnection::in_flight() const {
 }
 
 TcpConnection::Segment& TcpConnection::next_segment() {
-    sent_ = std::min(written_, sent_ + tcp_segment_bytes);
-    return segments_.emplace_back(Segment{.end = sent_});
+    const std::uint64_t begin = std::exchange(sent_, std::min(written_, sent_ + tcp_segment_bytes));
+    return segments_.emplace_back(Segment{.begin = begin, .end = sent_});
+}
+
+/// Fills a retransmission with the unacknowledged segments that follow (tcp_retrans_collapse).
+TcpConnection::Segment& TcpConnection::merge_with_next(std::deque<Segment>::iterator lost) {
+    auto next = std::next(lost);
+    for (; next != segments_.end(); ++next) {
+        if (next->is_acknowledged || next->end - lost->begin > tcp_segment_bytes) break;
+        lost->end = next->end;
+        const bool have_arrived = lost->arrived_as != 0 && next->arrived_as != 0;
+        lost->arrived_as = have_arrived ? std::max(lost->arrived_as, next->arrived_as) : 0;
+    }
+    return *std::prev(segments_.erase(std::next(lost), next));
 }
 
 void TcpConnection::transmit() {
@@ -90,37 +106,41 @@ void TcpConnection::transmit() {
         const auto lost = std::ranges::find_if(segments_, &Segment::is_lost);
         if (lost == segments_.end() && sent_ == written_) return;
         if (segments_.empty()) used_ = 0;
-        send(lost != segments_.end() ? *lost : next_segment());
+        send(lost != segments_.end() ? merge_with_next(lost) : next_segment());
         arm_timer(segments_.front().sent_at + timeout(), true);
     }
 }
 
 void TcpConnection::send(Segment& segment) {
     segment.sent_at = last_sent_at_ = now();
+    segment.is_retransmitted = segment.sent_as != 0;
     segment.sent_as = ++transmissions_;
     segment.is_lost = false;
     --credit_;
-    network_.carry(
-        from_, to_, lan_,
-        std::bind_front(&TcpConnection::receive, shared_from_this(), segment.end, segment.sent_as));
+    network_.carry(from_, to_, lan_,
+                   std::bind_front(&TcpConnection::receive, shared_from_this(), segment));
 }
 
 /// Runs on the receiver's host. An ACK covers all segments that have arrived so far.
-void TcpConnection::receive(std::uint64_t end, std::uint64_t transmission) {
+void TcpConnection::receive(const Segment& packet) {
     if (!network_.accepts(receiver_)) return reject();
-    const auto arrived = std::ranges::find(segments_, end, &Segment::end);
-    if (arrived != segments_.end() && arrived->arrived_as == 0) arrived->arrived_as = ++arrivals_;
+    if (packet.begin <= received_ && received_ <= packet.end)
+        echo_ = std::max(echo_, packet.sent_at);
+    const auto arrived = std::ranges::find(segments_, packet.end, &Segment::end);
+    if (arrived != segments_.end() && arrived->begin == packet.begin && arrived->arrived_as == 0)
+        arrived->arrived_as = ++arrivals_;
     const auto gap = std::ranges::find(segments_, 0U, &Segment::arrived_as);
-    const std::uint64_t complete = gap == segments_.begin() ? 0 : std::prev(gap)->end;
-    for (; !writes_.empty() && writes_.front().end <= complete; writes_.pop_front())
+    if (gap != segments_.begin()) received_ = std::max(received_, std::prev(gap)->end);
+    for (; !writes_.empty() && writes_.front().end <= received_; writes_.pop_front())
         writes_.front().arrival(receiver_);
-    network_.carry(
-        to_, from_, lan_,
-        std::bind_front(&TcpConnection::acknowledge, shared_from_this(), arrivals_, transmission));
+    network_.carry(to_, from_, lan_,
+                   std::bind_front(&TcpConnection::acknowledge, shared_from_this(), arrivals_,
+                                   packet.sent_as, echo_));
 }
 
-void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmission) {
+void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmission, Nanos echo) {
     if (has_ended()) return;
+    const std::optional<Nanos> sample = sample_round_trip(arrivals, echo);
     std::int64_t delivered = 0;
     bool any_lost = false;
     for (Segment& segment : segments_) {
@@ -129,10 +149,7 @@ void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmissi
         if (segment.is_acknowledged) {
             segment.is_lost = false;
             if (segment.needed_probe && recovery_ == Recovery::none) begin_recovery(Recovery::fast);
-            if (++delivered > 1 || segment.sent_as > transmission) continue;
-            const Nanos error = now() - segment.sent_at - round_trip_;
-            variation_ += (std::chrono::abs(error) - variation_) / 4;
-            round_trip_ += error / 8;
+            ++delivered;
         } else if (segment.sent_as < transmission && !segment.is_lost) {
             any_lost = segment.is_lost = true;
         }
@@ -142,6 +159,7 @@ void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmissi
         if (segments_.front().end < recovery_end_) continue;
         if (std::exchange(recovery_, Recovery::none) == Recovery::fast) window_ = threshold_;
     }
+    if (sample) update_round_trip(*sample);
     if (any_lost && recovery_ == Recovery::none) begin_recovery(Recovery::fast);
     if (delivered > 0 || any_lost) adapt_window(delivered, advances && !any_lost);
     if (advances) {
@@ -185,8 +203,39 @@ void TcpConnection::adapt_window(std::int64_t delivered, bool may_grow) {
 
 // ---- the timer ----
 
+/// Returns the round trip that an ACK measures, if any. Linux prefers the oldest segment of a
+/// cumulative ACK without retransmissions, then a selective ACK, and then the echoed timestamp.
+std::optional<Nanos> TcpConnection::sample_round_trip(std::uint64_t arrivals, Nanos echo) const {
+    const auto is_covered = [&](const Segment& each) {
+        return each.arrived_as != 0 && each.arrived_as <= arrivals;
+    };
+    const auto gap = std::ranges::find_if_not(segments_, is_covered);
+    const bool is_ambiguous =
+        std::ranges::any_of(segments_.begin(), gap, &Segment::is_retransmitted);
+    for (auto each = is_ambiguous ? gap : segments_.begin(); each != segments_.end(); ++each) {
+        if (is_covered(*each) && !each->is_acknowledged && !each->is_retransmitted)
+            return now() - each->sent_at;
+    }
+    return is_ambiguous ? std::optional(now() - echo) : std::nullopt;
+}
+
+/// Follows RFC 6298, except that in Linux a falling round trip adds little variation, and the
+/// margin shrinks only once per round trip.
+void TcpConnection::update_round_trip(Nanos sample) {
+    const Nanos error = sample - round_trip_;
+    round_trip_ += error / 8;
+    variation_ += (std::chrono::abs(error) - variation_) / (error < -variation_ ? 32 : 4);
+    peak_variation_ = std::max(peak_variation_, variation_);
+    const Nanos needed = std::max(tcp_least_timeout, 4 * peak_variation_);
+    margin_ = std::max(margin_, needed);
+    if ((segments_.empty() ? sent_ : segments_.front().begin) <= round_end_) return;
+    margin_ -= (margin_ - needed) / 4;
+    peak_variation_ = {};
+    round_end_ = sent_;
+}
+
 Nanos TcpConnection::timeout() const {
-    return (round_trip_ + std::max(tcp_least_timeout, 4 * variation_)) * (1 << timeouts_);
+    return (round_trip_ + margin_) * (1 << timeouts_);
 }
 
 void TcpConnection::arm_timer(Nanos timeout_at, bool may_probe) {
@@ -195,7 +244,11 @@ void TcpConnection::arm_timer(Nanos timeout_at, bool may_probe) {
     const Nanos probe_at =
         now() + 2 * round_trip_ + (segments_.size() > 1 ? 2ms : tcp_least_timeout);
     const Nanos due = timer_probes_ ? std::min(probe_at, timeout_at) : timeout_at;
-    timer_at_ = (std::max(due, now()) / tcp_timer_tick + 2) * tcp_timer_tick;
+    // Each level of Linux's timer wheel spans 63 steps, and is eight times coarser than the last.
+    Nanos step = tcp_timer_tick;
+    while (due - now() >= 63 * step) step *= 8;
+    const Nanos phase = from_ * tcp_wheel_offset;
+    timer_at_ = ((std::max(due, now()) + phase + tcp_timer_tick) / step + 1) * step - phase;
     schedule_timer();
 }
 

@@ -4,6 +4,9 @@
 //
 // The congestion window matters even for heartbeats. During a recovery it may allow only the
 // retransmission, and if that is lost too, the connection stalls until the timeout.
+//
+// The round-trip estimate matters too. A lost ACK lengthens the next sample by up to a whole stall,
+// so under heavy loss, timeouts often start well above their minimum.
 #pragma once
 
 #include <deque>
@@ -44,6 +47,7 @@ public:
 
     State state() const { return state_; }
     Life receiver() const { return receiver_; }
+    Nanos written_at() const { return written_at_; }
     bool is_retransmitting() const { return timeouts_ > 0; }
     /// Applies the criterion of net::is_dead_connection().
     bool is_dead() const;
@@ -57,12 +61,14 @@ private:
         Arrival arrival;
     };
     struct Segment {
+        std::uint64_t begin = 0;
         std::uint64_t end = 0;
         Nanos sent_at{};
         std::uint64_t sent_as = 0;     ///< the number of its last transmission
         std::uint64_t arrived_as = 0;  ///< its rank in the order of arrival; 0 until it arrives
         bool is_acknowledged = false;
         bool is_lost = false;
+        bool is_retransmitted = false;
         bool needed_probe = false;  ///< true if only a tail loss probe has brought it
     };
 
@@ -71,9 +77,12 @@ private:
     void change_to(State state);
     std::int64_t in_flight() const;
     Segment& next_segment();
+    Segment& merge_with_next(std::deque<Segment>::iterator lost);
     void send(Segment& segment);
-    void receive(std::uint64_t end, std::uint64_t transmission);
-    void acknowledge(std::uint64_t arrivals, std::uint64_t transmission);
+    void receive(const Segment& packet);
+    void acknowledge(std::uint64_t arrivals, std::uint64_t transmission, Nanos echo);
+    std::optional<Nanos> sample_round_trip(std::uint64_t arrivals, Nanos echo) const;
+    void update_round_trip(Nanos sample);
     void begin_recovery(Recovery kind);
     void adapt_window(std::int64_t delivered, bool may_grow);
     Nanos timeout() const;
@@ -96,6 +105,8 @@ private:
     std::uint64_t sent_ = 0;
     std::uint64_t transmissions_ = 0;
     std::uint64_t arrivals_ = 0;
+    std::uint64_t received_ = 0;  ///< the end of the data that has arrived without a gap
+    Nanos echo_{};  ///< the timestamp that the receiver echoes (TS.Recent in RFC 7323)
 
     // Windows count segments.
     std::int64_t window_ = 10;
@@ -109,6 +120,10 @@ private:
 
     Nanos round_trip_{};
     Nanos variation_{};
+    Nanos margin_{};               ///< what the timeout adds to round_trip_
+    Nanos peak_variation_{};       ///< the maximum of variation_ in this round trip
+    std::uint64_t round_end_ = 0;  ///< an ACK beyond this position ends the round trip
+    Nanos written_at_{};
     Nanos last_sent_at_{};
     Nanos timer_at_ = base::never;
     Nanos scheduled_at_ = base::never;
