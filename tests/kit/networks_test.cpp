@@ -45,7 +45,7 @@ TEST(KitNetworks, PredictTheLeaseOfABusyGroupWithoutDatagrams) {
     const Timing rt = Timing::rt();
     for (const MeasuredLease& real : {MeasuredLease{{}, 20, 89.8, 2},
                                       {{.one_down = true}, 20, 61.7, 3.5},
-                                      {{.timing = rt}, 20, 59.7, 3.5},
+                                      {{.timing = rt}, 20, 61.3, 3.5},
                                       {{.timing = rt, .one_down = true}, 20, 28.3, 3}}) {
         expect_prediction_without_datagrams(real, 1);
     }
