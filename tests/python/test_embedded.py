@@ -127,13 +127,16 @@ def test_works_in_uwsgis_main_interpreter_beside_a_subinterpreter(tmp_path):
 
 
 TOOZ_SERVICE = """
-import sys, time
+import atexit, sys, time
+sys.modules["eventlet"] = None  # tooz does not need it, and it is slow to import
 from tooz import coordination
 
 def start(name):
     coordinator = coordination.get_coordinator(%r, name)
     coordinator.start()
-    coordinator.join_group_create(b"shift")
+    if name == b"master":
+        coordinator.create_group(b"shift").get()
+    coordinator.join_group(b"shift").get()
     return coordinator
 
 # uWSGI forks without the GIL, so park the master's threads, which might otherwise hold it at that moment.
@@ -145,12 +148,16 @@ while sys._current_frames()[link._thread.ident].f_code.co_name != "__enter__":
 
 def application(environ, respond):
     respond("200 OK", [])
-    return [b" ".join(sorted(start(b"worker").get_members(b"shift").get()))]
+    members = start(b"worker").get_members(b"shift").get()
+    # Reading the frames of the master's threads crashes only sometimes, so report the attempt.
+    sys.addaudithook(lambda event, _: event == "sys._current_frames" and members.add(b"(read stale frames)"))
+    atexit._run_exitfuncs()
+    return [b" ".join(sorted(members))]
 """
 
 
 @pytest.mark.forks
-def test_a_uwsgi_worker_does_not_share_the_tooz_member_of_its_master(tmp_path):
+def test_a_uwsgi_worker_uses_neither_the_tooz_member_nor_the_threads_of_its_master(tmp_path):
     pytest.importorskip("tooz")
     source = TOOZ_SERVICE % f"quorate://site?beacon={free_beacon()}&peer_timeout_ms=5000"
     assert ask_uwsgi(tmp_path, source, "--wsgi-file=service.py", "--enable-threads")[1] == ["master worker"]
