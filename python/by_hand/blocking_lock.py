@@ -139,9 +139,17 @@ class BlockingLock(Lock):
     def _await_removal(self) -> None:
         """Waits for a no-op that follows the removal of this contender's node, so that no later attempt sees it."""
         client = self._client
-        with contextlib.suppress(Error):  # the removal itself is retried until it succeeds
-            if client.state == "connected":
-                self._group.wait(client.registry.commit(Transaction().check("/"), lambda _: None), client.timeout)
+        deadline = self._dispatcher.now() + client.timeout
+        request = None
+        # A request can stay pending for seconds after the quorum is lost, so wait in slices.
+        while client.state == "connected" and self._dispatcher.now() < deadline:
+            try:
+                request = request or client.registry.commit(Transaction().check("/"), lambda _: None)
+                self._group.wait(request, self._dispatcher.longest_sleep)
+                return
+            except Error as error:
+                if error.code != "unknown_outcome" or _native.is_complete(request):
+                    return  # the removal itself is retried until it succeeds
 
     def _contend(self) -> None:
         super().acquire()

@@ -413,7 +413,7 @@ class Client:
 
         if function is not None:
             _check_callback(function)
-            key = path, value, function if isinstance(function, Hashable) else id(function)
+            key = path, value, _identity(function)
             subscription = _Subscription(self, path, lambda: read(self.registry.find(path)), value, notify)
             if self._one_time_watches.setdefault(key, subscription) is subscription:
                 subscription.start()
@@ -426,6 +426,15 @@ class Client:
         if notify(value) is not False:
             _Subscription(self, path, read, value, notify).start()
         return function
+
+
+def _identity(function: object) -> Hashable:
+    """Returns a dictionary key for `function`. id() alone would differ for each access to a bound method."""
+    try:
+        hash(function)
+    except TypeError:
+        return id(function)
+    return function
 
 
 def _check_callback(function: object) -> None:

@@ -1,6 +1,7 @@
 """Client's calls behave as the calls of the same names in kazoo and zc.zk."""
 
 import asyncio
+import dataclasses
 import gc
 import pickle
 import threading
@@ -65,6 +66,22 @@ def test_a_function_that_is_armed_twice_runs_once_per_change(cluster, zk):
         zk.create("/a/", sequence=True)
         cluster.run_for(1)
     assert calls.count("data") == calls.count("children") == 6
+
+
+def test_a_watch_function_need_not_be_hashable(cluster, zk):
+    @dataclasses.dataclass(frozen=True)
+    class Recorder:
+        paths: list
+
+        def __call__(self, event):
+            self.paths.append(event.path)
+
+    recorder = Recorder([])
+    for _ in range(2):
+        zk.exists("/a", watch=recorder)
+    zk.create("/a")
+    cluster.run_for(1)
+    assert recorder.paths == ["/a"]
 
 
 def test_watches_receive_kazoos_events(cluster, zk):
@@ -167,6 +184,13 @@ def test_a_lock_is_free_once_release_has_returned(cluster, zk, other):
         pass
     assert other.Lock("/lock").acquire(blocking=False)
     assert not zk.Lock("/lock").acquire(blocking=False) and len(other.get_children("/lock")) == 1
+
+
+def test_release_stops_waiting_when_the_quorum_is_lost(cluster, zk):
+    with zk.Lock("/lock"):
+        cluster.isolate(cluster.hosts()[0])
+        isolated_at = cluster.now()
+    assert zk.state != "connected" and cluster.now() - isolated_at < 2
 
 
 async def lock_in_a_task(zk):
