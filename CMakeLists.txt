@@ -6,6 +6,7 @@ endif()
 project(quorate VERSION 0.2.0 LANGUAGES C CXX)
 # The C++ ABI may change with each minor version. The sonames and the library packages' names carry this version.
 set(quorate_abi ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
+set(quorate_c_abi 1)  # the soname of libquorate-c, which stays the same across releases
 
 # When Quorate is a subproject, only the libraries that the parent links are built by default.
 option(QUORATE_BUILD_EXECUTABLE "Build the quorate executable and its benchmarks" ${PROJECT_IS_TOP_LEVEL})
@@ -32,6 +33,7 @@ endif()
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(QuorateCompiler)
 include(QuorateDependencies)
+option(QUORATE_BUILD_C "Build libquorate-c.so, which needs position-independent code" ${CMAKE_POSITION_INDEPENDENT_CODE})
 
 if(QUORATE_FUZZ)
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-include${PROJECT_SOURCE_DIR}/tests/fuzz/capnp_for_clang.h>)

@@ -1,5 +1,6 @@
 # The benchmarks of `quorate bench`, and their baselines: the same message patterns on bare libzmq.
-# Like the executable, this library uses only the public headers in include/quorate.
+# Like the executable, this library uses only the public headers in include/quorate. The exception is c/handles.h, with
+# which control-loop calls one member through both C++ and C.
 file(GLOB measurements CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 file(GLOB processes CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bare/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/member/*.cpp)
 add_library(quorate_bench STATIC ${measurements} ${processes})
@@ -28,7 +29,7 @@ add_dependencies(quorate_bench quorate_bench_disk)
 
 target_include_directories(quorate_bench PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_bench PUBLIC quorate::quorate quorate_hosts
-                                    PRIVATE PkgConfig::QUORATE_ZMQ Threads::Threads quorate_flags)
+                                    PRIVATE PkgConfig::QUORATE_ZMQ Threads::Threads quorate_flags quorate_c)
 
 # The ZooKeeper client of the registry-zookeeper and serve benchmarks. Built only if libzookeeper-mt-dev is installed.
 find_library(ZOOKEEPER zookeeper_mt)

@@ -1,4 +1,5 @@
-// control-loop: the time of each call that a 1 kHz loop makes at the leader of 3 members.
+// control-loop: the time of each call that a 1 kHz loop makes at the leader of 3 members,
+// in C++ and in C.
 #include "bench/member/control_loop.h"
 
 #include "bench/measurements.h"
@@ -15,17 +16,21 @@ void measure_control_loop(const Profile& profile, const Report& report) {
     loop.say("cycles " + std::to_string(cycles));
     const bool real_time = loop.expect("scheduling", burst_bound) == "fifo";
 
-    std::optional<double> empty_us;
-    for (const std::string_view call : loop_calls) {
-        const Samples samples = Samples::parse(loop.expect(call, burst_bound));
-        Figure figure{
-            .name = (real_time ? "control-loop/" : "control-loop/no-rt/") + std::string(call),
-            .baseline = empty_us ? "an empty loop body" : "none: this is the baseline",
-            .baseline_p50_us = empty_us};
+    const auto report_row = [&](const std::string& row, const char* baseline,
+                                std::optional<double> baseline_us) {
+        const Samples samples = Samples::parse(loop.expect(row, burst_bound));
+        Figure figure{.name = (real_time ? "control-loop/" : "control-loop/no-rt/") + row,
+                      .baseline = baseline,
+                      .baseline_p50_us = baseline_us};
         samples.describe(figure);
         figure.p999_us = samples.quantile_us(0.999);
         report(figure);
-        if (call == "empty") empty_us = figure.p50_us;
+        return figure.p50_us;
+    };
+    const auto empty_us = report_row("empty", "none: this is the baseline", std::nullopt);
+    for (const std::string_view call : std::span(loop_calls).subspan(1)) {
+        const auto cpp_us = report_row(std::string(call), "an empty loop body", empty_us);
+        report_row("c/" + std::string(call), "the same call in C++", cpp_us);
     }
 }
 

@@ -22,7 +22,7 @@ endif()
 # The interface target quorate_flags carries the flags for every target of the project.
 add_library(quorate_flags INTERFACE)
 target_link_libraries(quorate_flags INTERFACE ${quorate_overrides})
-target_compile_options(quorate_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
+target_compile_options(quorate_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor>)
 target_include_directories(quorate_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
 if(QUORATE_WERROR)
   target_compile_options(quorate_flags INTERFACE -Werror)
@@ -34,7 +34,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
 endif()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # In a unity build, g++ treats the included source files as headers and warns about their anonymous namespaces.
-  target_compile_options(quorate_flags INTERFACE -Wno-subobject-linkage)
+  target_compile_options(quorate_flags INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
 endif()
 if(CMAKE_SIZEOF_VOID_P EQUAL 4)
   # Support files over 2 GiB and times after 2038. The public headers use neither off_t nor time_t, so programs need not

@@ -44,6 +44,10 @@ function(quorate_describe_libraries folder kind libdir prefix)
   set(description "A simulated cluster for testing components that use Quorate")
   set(libraries -lquorate_testing)
   configure_file(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/quorate.pc.in ${folder}/quorate-testing.pc @ONLY)
+  set(description "The C interface of Quorate")
+  set(libraries -lquorate-c)
+  set(needs "")
+  configure_file(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/quorate.pc.in ${folder}/quorate-c.pc @ONLY)
 endfunction()
 
 set_target_properties(quorate_observability PROPERTIES EXPORT_NAME observe)
@@ -78,6 +82,12 @@ install(FILES ${described}/quorate.pc ${described}/quorate-observe.pc ${describe
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 if(ensemble)
   install(FILES ${described}/quorate-ensemble.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endif()
+if(QUORATE_BUILD_C)
+  add_dependencies(quorate_to_install quorate_c_shared)
+  install(TARGETS quorate_c_shared EXPORT quorateCTargets LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})
+  install(EXPORT quorateCTargets NAMESPACE quorate:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/quorate)
+  install(FILES ${described}/quorate-c.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endif()
 
 # QuoratePackages.cmake maps these install components to Debian packages.

@@ -1,6 +1,7 @@
 # Defines the Debian packages. `cpack -G DEB` in the build folder packages what is already built. The target `packages`
 # first builds exactly the files that the packages contain.
 #   libquorateABI    libquorate.so.ABI and libquorate_observe.so.ABI, where ABI is a version such as 0.2
+#   libquorate-c1    libquorate-c.so.1, the C interface; it contains its own copy of the library
 #   libquorate-dev   the headers, and the package files for CMake and pkg-config
 #   libquorate-testingABI  libquorate_testing.so.ABI; only libquorate-dev depends on it
 #   quorate          the executable with its benchmarks, systemd units, alert rules, tab completion and manual pages
@@ -69,6 +70,7 @@ set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${folder})
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
+set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")  # dependent packages accept later versions of the same soname
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 # quorate_package(COMPONENT NAME SECTION SUMMARY WHAT) defines the package NAME for an install component. WHAT is the
@@ -108,6 +110,16 @@ set(same_version "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
     "${library_package} ${same_version}, ${testing_package} ${same_version}, libcapnp-dev")
 set(CPACK_DEBIAN_TESTING_PACKAGE_DEPENDS "${library_package} ${same_version}")
+if(QUORATE_BUILD_C)
+  quorate_package(c libquorate-c${quorate_c_abi} libs "Raft-based coordination for real-time components (C library)"
+                  "This package contains the shared library of the C interface.")
+  install(TARGETS quorate_c_shared EXPORT quorateCPackageTargets
+          LIBRARY DESTINATION ${libdir} COMPONENT c NAMELINK_COMPONENT development EXCLUDE_FROM_ALL)
+  install(EXPORT quorateCPackageTargets NAMESPACE quorate:: FILE quorateCTargets.cmake DESTINATION ${libdir}/cmake/quorate
+          COMPONENT development EXCLUDE_FROM_ALL)
+  install(FILES ${folder}/quorate-c.pc DESTINATION ${libdir}/pkgconfig COMPONENT development EXCLUDE_FROM_ALL)
+  string(APPEND CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS ", libquorate-c${quorate_c_abi} ${same_version}")
+endif()
 if(ensemble)
   set(ensemble_package libquorate-ensemble${quorate_abi})
   quorate_package(ensemble ${ensemble_package} libs "Quorate's registry and lock API on a ZooKeeper ensemble"
@@ -153,7 +165,7 @@ endif()
 # A dpkg trigger runs ldconfig. Naming a postinst and a postrm script stops CPack from generating its own scripts for
 # that. The named scripts deliberately do not exist, and CPack warns about them.
 file(WRITE ${folder}/triggers "activate-noawait ldconfig\n")
-foreach(prefix IN ITEMS LIBRARY TESTING ENSEMBLE)
+foreach(prefix IN ITEMS LIBRARY C TESTING ENSEMBLE)
   set(CPACK_DEBIAN_${prefix}_PACKAGE_CONTROL_EXTRA ${folder}/triggers ${folder}/none/postinst ${folder}/none/postrm)
 endforeach()
 set(CPACK_DEBIAN_COMMAND_PACKAGE_SUGGESTS "bash-completion, quorate-doc")

@@ -28,6 +28,10 @@ if(Boost_FOUND)
   target_link_libraries(example_coroutines PRIVATE Boost::headers)
 endif()
 
+if(TARGET quorate::c)
+  add_subdirectory(c)
+endif()
+
 # Tests of three examples in a simulated cluster. Within Quorate's own build, tests/kit builds them.
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   find_package(GTest QUIET)

@@ -94,3 +94,23 @@ add_library(quorate::testing ALIAS quorate_test_kit)
 if(TARGET quorate_on_ensembles)
   add_library(quorate::ensemble ALIAS quorate_on_ensembles)
 endif()
+
+# The C interface. libquorate-c.so is shared in every build and contains its own hidden copy of the modules, so its
+# users need neither a C++ compiler nor a particular version of libquorate.
+quorate_module(c)
+quorate_public_headers(quorate_c PRIVATE)
+# Otherwise g++ moves the halves of an id into one vector through the stack, which stalls longer than a query takes.
+target_compile_options(quorate_c PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-tree-slp-vectorize>)
+target_link_libraries(quorate_c INTERFACE quorate::observe)
+if(QUORATE_BUILD_C)
+  add_library(quorate_c_shared SHARED $<TARGET_OBJECTS:quorate_c>)
+  add_library(quorate::c ALIAS quorate_c_shared)
+  target_link_libraries(quorate_c_shared PRIVATE quorate_observe $<BUILD_INTERFACE:quorate_flags>)
+  target_include_directories(quorate_c_shared INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
+                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include> $<INSTALL_INTERFACE:include>)
+  set(exports ${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
+  # nodelete: a host name lookup may still be running on its thread when the program calls dlclose().
+  target_link_options(quorate_c_shared PRIVATE LINKER:--version-script=${exports},-z,nodelete)
+  set_target_properties(quorate_c_shared PROPERTIES OUTPUT_NAME quorate-c EXPORT_NAME c LINKER_LANGUAGE CXX
+                        LINK_DEPENDS ${exports} SOVERSION ${quorate_c_abi} VERSION ${quorate_c_abi}.${PROJECT_VERSION})
+endif()

@@ -51,10 +51,12 @@ function(quorate_test name)
   gtest_discover_tests(${name} ${discovery} PROCESSORS ${arg_SLOTS})
 endfunction()
 
+include(rtsan.cmake)
+
 set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")
 
 add_subdirectory(unit)
-set(rooms house compatibility scenarios sim model kit api exploration integration blackbox run page examples tutorial fuzz install zookeeper python)
+set(rooms house compatibility scenarios sim model kit api exploration integration blackbox run page examples c tutorial fuzz install zookeeper python)
 if(QUORATE_ARCHITECTURE)
   set(rooms sim arm)  # the other tests would start programs without the emulator
 endif()

@@ -16,8 +16,9 @@ inline constexpr auto loop_calls = std::to_array<std::string_view>(
      "send_to_member", "publish", "answer", "send_vote", "dispatch"});
 
 /// Runs `cycles` cycles of 1 ms after a warm-up. Prints `scheduling fifo` or `scheduling other`,
-/// then `CALL NS…` for each of loop_calls. Replaces the group's handlers, and leaves the calling
-/// thread under SCHED_FIFO. Throws Failed if a request is refused.
+/// then `CALL NS…` for each of loop_calls, each but the first followed by `c/CALL NS…`. Replaces
+/// the group's handlers, and leaves the calling thread under SCHED_FIFO. Throws Failed if a request
+/// is refused.
 void run_control_loop(Coordinator& coordinator, Group& group, std::uint64_t cycles);
 
 }  // namespace quorate::bench

@@ -3,6 +3,7 @@
 # Headers, classes and functions that are not bound, each with the reason.
 LEFT_OUT = {
     "typed.h": "templates for Cap'n Proto's generated C++; pycapnp reads and writes the same encoding",
+    "c.h": "the C interface, which wraps the same C++ API",
     "bytes.h": "C++ views of bytes; Python passes bytes or str",
     "ensemble.h": "needs the ZooKeeper C client; Python programs can use kazoo instead",
     "registry_copy.h": "blocks for minutes and Ctrl-C could not interrupt it; use `quorate registry copy` instead",

@@ -8,7 +8,8 @@ from machines import SOURCES, Machine, output_of
 CORE = {"libc6", "libstdc++6", "libzmq5", "libsodium23", "libssl3", "libcapnp-0.9.2"}
 NEEDS = {
     "libquorate0.2": CORE,
-    "libquorate-dev": {"libquorate0.2", "libquorate-testing0.2", "libcapnp-dev"},
+    "libquorate-c1": CORE,
+    "libquorate-dev": {"libquorate0.2", "libquorate-c1", "libquorate-testing0.2", "libcapnp-dev"},
     "libquorate-testing0.2": {"libquorate0.2"},
     "libquorate-ensemble0.2": {"libquorate0.2", "libzookeeper-mt2"},
     "libquorate-ensemble-dev": {"libquorate-ensemble0.2", "libquorate-dev"},
@@ -42,6 +43,14 @@ def test_a_program_builds_against_the_packages_and_runs(target: Machine, tmp_pat
               f"-DCMAKE_FIND_ROOT_PATH={target.root}", "-DCMAKE_CXX_FLAGS=-Wno-psabi")
     output_of("cmake", "--build", tmp_path, "--target", "component")
     output_of(*target.qemu, tmp_path / "component")
+
+
+def test_a_c_program_builds_against_the_packages_and_runs(target: Machine, tmp_path: Path) -> None:
+    output_of("cmake", "-S", SOURCES / "tests/install/c_only", "-B", tmp_path, "-G", "Ninja",
+              "--toolchain", SOURCES / "cmake/cross.cmake", f"-DQUORATE_ARCHITECTURE={target.architecture}",
+              f"-DCMAKE_FIND_ROOT_PATH={target.root}")
+    output_of("cmake", "--build", tmp_path)
+    output_of(*target.qemu, tmp_path / "hello")
 
 
 def test_the_targets_python_takes_part_in_a_group(target: Machine) -> None:

@@ -31,6 +31,10 @@ TEST(BenchControlLoop, reports_p50_p999_and_maximum_of_each_call_beside_an_empty
         EXPECT_LE(figure.at("p99_us"), figure.at("p999_us"));
         EXPECT_LE(figure.at("p999_us"), figure.at("max_us"));
         EXPECT_EQ(figure.at("baseline_p50_us"), empty.at("p50_us"));
+        const Json in_c = figures[prefix + "c/" + call];
+        ASSERT_TRUE(in_c.is_object());
+        EXPECT_GE(in_c.at("samples"), 100);
+        EXPECT_EQ(in_c.at("baseline_p50_us"), figure.at("p50_us"));
     }
     EXPECT_GT(figures[prefix + "send"].at("p50_us"), empty.at("p50_us"));
 }

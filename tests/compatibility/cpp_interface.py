@@ -63,6 +63,8 @@ def declarations(scope: str, text: str, is_public: bool = True) -> Iterator[list
 def interface(include: Path) -> Iterator[list[str]]:
     for header in sorted([*include.rglob("*.h"), *include.rglob("*.h.in")]):
         yield [f"#include <{header.relative_to(include).as_posix().removesuffix('.in')}>"]
+        if header.name == "c.h":  # tests/c/check_abi.py checks its declarations
+            continue
         text = re.sub(r"(?s)//[^\n]*|/\*.*?\*/|(\"(?:[^\"\\\n]|\\.)*\")|\\\n", r"\1", header.read_text())
         yield from ([macro] for macro in re.findall(r"(?m)^#define \w+", text))
         # The tokenizer recognises a function's body only directly after its parameters and qualifiers.

@@ -1,4 +1,4 @@
-// Linked into control_loop_rtsan with the linker's --wrap.
+// Linked into the programs of tests/rtsan.cmake with the linker's --wrap.
 //
 // A suppression can only permit all mutexes or none. These wrappers hide just the mutexes with
 // priority inheritance from RealtimeSanitizer. They also inject the fault that QUORATE_CYCLE_FAULT
@@ -43,7 +43,7 @@ extern "C" int __wrap_pthread_mutex_unlock(pthread_mutex_t* mutex) {
     return hide_if_inheriting(__real_pthread_mutex_unlock, mutex);
 }
 
-/// Wraps Group::has_quorum(), which the example calls in every cycle and nowhere else.
+/// Wraps Group::has_quorum(), which each program calls in every cycle and nowhere else.
 extern "C" bool __wrap__ZNK7quorate5Group10has_quorumEv(const quorate::Group* group) {
     const std::string_view fault = injected_fault != nullptr ? injected_fault : "";
     if (fault == "malloc") heap_block = std::malloc(1);

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks that the table in docs/reference/errors.md has exactly one row for each ErrorCode, and no other rows.
+Also checks that the C interface has the same codes in the same order.
 
 Usage: check_error_codes.py REPOSITORY; prints each difference and exits 1 if there are any."""
 
@@ -8,6 +9,7 @@ import re
 import sys
 
 HEADER = "include/quorate/result.h"
+C_HEADER = "include/quorate/c.h"
 PAGE = "docs/reference/errors.md"
 
 
@@ -30,6 +32,10 @@ def main(root: pathlib.Path) -> int:
     problems += [f"{PAGE}: add a row for `{code}`" for code in declared if code not in documented]
     problems += [f"{PAGE}: `{code}` is not an ErrorCode in {HEADER}" for code in documented if code not in declared]
     problems += [f"{PAGE}: `{code}` has more than one row" for code in declared if documented.count(code) > 1]
+    in_c = (root / C_HEADER).read_text(encoding="utf-8")
+    enumerators = [f"QUORATE_{code.upper()} = {value}" for value, code in enumerate(declared, 1)]
+    problems += [f"{C_HEADER}: add {each}, and extend quorate_error_name()" for each in enumerators
+                 if not re.search(rf"{each}\b", in_c)]
     print("\n".join(problems) or f"all {len(declared)} error codes are documented")
     return 1 if problems else 0
 

@@ -34,6 +34,8 @@ ALLOWED = {
     "testing": {"base", "raft", "registry", "consensus", "codec", "io", "channel", "storage", "group"},
     # Recipes use only the public headers, as user code does.
     "recipes": set(),
+    # The C interface wraps the public headers.
+    "c": set(),
     # Queries members over the network, and presents the results of Group's queries.
     "observe": {"base", "registry", "io", "wire", "net", "http"},
     # A client of two ensembles, which copies a tree from one to the other.

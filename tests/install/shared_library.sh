@@ -22,5 +22,6 @@ if [ -e "$room/build/on_an_ensemble" ]; then "$room/build/on_an_ensemble"; fi
 PKG_CONFIG_PATH=$(dirname "$(find "$room/prefix" -name quorate.pc)")
 export PKG_CONFIG_PATH LD_LIBRARY_PATH="$PKG_CONFIG_PATH/.."
 "$(dirname "$0")/make_and_run.sh" "$room/make"
+"$(dirname "$0")/use_from_c.sh" "$room/prefix" "$room/c"
 
 "$(dirname "$0")/shown_symbols.sh" "$room/prefix"

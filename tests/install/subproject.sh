@@ -23,16 +23,22 @@ cmake -S parent -B build -G Ninja -DREPOSITORY="file://$PWD/repository" --no-war
 
 ninja -C build -t commands all >steps
 grep -q 'quorate_group.dir/Unity' steps || fail "each source would be compiled by itself, which takes three times as long"
-! grep -oE 'quorate_(http|observe|testing|ensemble)\.dir|quorate-build/(apps|bench|examples|python|tests)' steps ||
+! grep -oE 'quorate_(c|http|observe|testing|ensemble)\.dir|quorate-build/(apps|bench|examples|python|tests)' steps ||
     fail "the parent would build more than the core"
 ninja -C build -t commands relay optional | grep -e '-c .*parent/relay.cpp' >own_steps
 ! grep -E 'quorate-src/src|quorate-build/schema|-Wall| -w | -fexceptions' own_steps || fail "the parent got a private path or flag"
 cmake --install build --prefix "$PWD/prefix"
 [[ ! -e prefix && ! -e build/compile_commands.json ]] || fail "Quorate added files to the parent's installation or build"
 
+# A parent that enables only C compiles and links its program as C.
+cmake -S "$here/c_only" -B c_build -G Ninja -DQUORATE_SOURCES="$PWD/repository" "${@:3}" >/dev/null
+ninja -C c_build CMakeFiles/hello.dir/hello.c.o
+ninja -C c_build -t commands hello | tail -n 1 | grep 'libquorate-c\.so' | grep -v 'libquorate_' >/dev/null ||
+    fail "a C program would link more than libquorate-c.so"
+
 case $depth in
     plan) targets=(quorate_base) ;;
-    compile) targets=(quorate_serving quorate_recipes CMakeFiles/relay.dir/relay.cpp.o) ;;
+    compile) targets=(quorate_c quorate_serving quorate_recipes CMakeFiles/relay.dir/relay.cpp.o) ;;
     run) targets=(all optional) ;;
 esac
 ninja -C build -j "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" -k 0 "${targets[@]}"

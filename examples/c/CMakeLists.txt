@@ -1,0 +1,18 @@
+# The examples in C. The parent folder's project builds them.
+function(c_example name)
+  add_executable(example_c_${name} ${name}.c)
+  target_link_libraries(example_c_${name} PRIVATE quorate::c ${ARGN})
+  set_target_properties(example_c_${name} PROPERTIES C_STANDARD 99 OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${programs}/c)
+  add_dependencies(quorate_examples example_c_${name})
+endfunction()
+
+c_example(controller)
+find_package(PkgConfig QUIET)
+if(PKG_CONFIG_FOUND)
+  pkg_check_modules(QUORATE_UV QUIET IMPORTED_TARGET libuv)
+endif()
+if(QUORATE_UV_FOUND)
+  c_example(relay PkgConfig::QUORATE_UV)
+else()
+  message(STATUS "The example c/relay is not built: it needs libuv (libuv1-dev)")
+endif()

@@ -1,0 +1,457 @@
+// The C interface of Quorate, valid as C99 and C++11. Its ABI is stable across releases.
+// docs/how-to/c.md is the guide. Each function behaves like its C++ counterpart.
+//
+// Errors. A function that returns int returns QUORATE_OK or an error code, and quorate_error_message()
+// describes the failure. A pointer must not be NULL unless it is optional or its size is 0.
+//
+// Ownership. The library copies what it needs from the arguments before a function returns. It keeps
+// only callbacks and their `context`, which it never reads or frees. The arguments of a callback are
+// valid until the callback returns.
+//
+// Threads. The dispatch thread is the one thread that calls quorate_dispatch() for a coordinator. All
+// callbacks run inside that call. No other thread may use a handle while it is being destroyed.
+//
+// Real time. Each function states one of these rules:
+// - lock-free: it neither allocates nor waits.
+// - real-time: it does not allocate for up to 4,000 bytes of data, and locks only mutexes with priority
+//   inheritance. An invalid argument may allocate; QUORATE_WOULD_BLOCK and QUORATE_LEFT do not.
+// - allocates: it may also lock a mutex, but does not wait for the network or the disk.
+// - blocks: it may wait.
+#ifndef QUORATE_C_H
+#define QUORATE_C_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct quorate_options quorate_options;          ///< the options for joining a group
+typedef struct quorate_coordinator quorate_coordinator;  ///< a component, which owns its groups
+typedef struct quorate_group quorate_group;              ///< a component's membership of one group
+typedef struct quorate_mirror quorate_mirror;            ///< a block of state that the lease holder publishes
+typedef struct quorate_replica quorate_replica;          ///< a replica of a state machine
+typedef struct quorate_buffer quorate_buffer;            ///< the output of a state machine's callback
+
+#ifdef __GNUC__
+#pragma GCC visibility push(default)
+#endif
+
+/// One millisecond. All times are in nanoseconds.
+#define QUORATE_MS INT64_C(1000000)
+
+// ---- errors ----
+
+/// The return codes, which docs/reference/errors.md explains.
+enum quorate_code {
+    QUORATE_OK = 0,
+    QUORATE_NO_LEADER = 1,
+    QUORATE_NO_QUORUM = 2,
+    QUORATE_UNKNOWN_OUTCOME = 3,
+    QUORATE_NOT_COORDINATED = 4,
+    QUORATE_NOT_LEADER = 5,
+    QUORATE_UNKNOWN_MEMBER = 6,
+    QUORATE_UNKNOWN_POLL = 7,
+    QUORATE_ALREADY_VOTED = 8,
+    QUORATE_TOO_LATE = 9,
+    QUORATE_TOO_LARGE = 10,  ///< also: the caller's buffer is too short
+    QUORATE_WOULD_BLOCK = 11,
+    QUORATE_CLOCK_UNSYNCHRONISED = 12,
+    QUORATE_BAD_ARGUMENT = 13,  ///< also: a NULL pointer or an invalid enumerator
+    QUORATE_REFUSED = 14,
+    QUORATE_CANNOT_BIND = 15,
+    QUORATE_LEFT = 16,
+    QUORATE_LOST = 17,
+    QUORATE_INTERNAL = 18,  ///< also: a callback threw a C++ exception
+    QUORATE_NO_ANSWER = 19,
+    QUORATE_NOT_PERMITTED = 20,  ///< also: out of memory
+    QUORATE_TIMEOUT = 21,
+    QUORATE_NO_NODE = 22,
+    QUORATE_NODE_EXISTS = 23,
+    QUORATE_NOT_EMPTY = 24,
+    QUORATE_BAD_VERSION = 25,
+    QUORATE_NO_ACCESS = 26,
+    QUORATE_SESSION_LOST = 27,
+    QUORATE_EPHEMERAL_PARENT = 28,
+    QUORATE_ROLLED_BACK = 29,
+    QUORATE_UNUSABLE_DATA = 30,
+    QUORATE_MACHINE_FAILED = 31,
+    QUORATE_DIVERGED = 32,
+    QUORATE_REPLY_LOST = 33
+};
+
+/// Returns the message of this thread's last failed call, or "". The library owns the text, and the
+/// thread's next failure overwrites it. Any thread; lock-free.
+const char* quorate_error_message(void);
+/// Returns a static string such as "ok" or "no_leader", or "unknown" for an invalid code. Any thread; lock-free.
+const char* quorate_error_name(int code);
+/// Returns the version of the loaded library as a static string, such as "0.2.0". Any thread; lock-free.
+const char* quorate_version(void);
+
+// ---- values ----
+
+/// Identifies a member, a poll or a question. All zero means none.
+typedef struct quorate_id {
+    uint64_t high;
+    uint64_t low;
+} quorate_id;
+
+/// A fencing token, which identifies one leadership of a group.
+typedef struct quorate_token {
+    uint64_t epoch;
+    uint64_t term;
+} quorate_token;
+
+/// Returns true if the ids are equal. Any thread; lock-free.
+static inline bool quorate_id_equal(quorate_id a, quorate_id b) { return a.high == b.high && a.low == b.low; }
+/// Returns true if `a` belongs to an earlier leadership than `b`. Any thread; lock-free.
+static inline bool quorate_token_older(quorate_token a, quorate_token b) {
+    return a.epoch != b.epoch ? a.epoch < b.epoch : a.term < b.term;
+}
+
+enum quorate_role { QUORATE_ROLE_MEMBER = 0, QUORATE_ROLE_OBSERVER = 1, QUORATE_ROLE_WITNESS = 2 };
+enum quorate_voting { QUORATE_VOTING_MAJORITY = 0, QUORATE_VOTING_CONSENSUS = 1 };
+/// The outcome of a poll. No outcome is 0.
+enum quorate_outcome {
+    QUORATE_OUTCOME_YES = 1,
+    QUORATE_OUTCOME_NO = 2,
+    QUORATE_OUTCOME_TIMEOUT = 3,
+    QUORATE_OUTCOME_LOST = 4
+};
+
+/// An entry of the roster.
+typedef struct quorate_member {
+    quorate_id id;
+    int role;        ///< a quorate_role
+    bool voter;      ///< whether the member holds a Raft seat
+    bool alive;      ///< whether the member was heard recently
+    char name[258];  ///< the component's name in UTF-8, zero-terminated
+} quorate_member;
+
+// ---- events ----
+
+/// The kinds of event, each with the fields of quorate_event that it sets.
+enum quorate_event_kind {
+    QUORATE_EVENT_STARTED = 1,          ///< This member is listening: member, name, text (its endpoint).
+    QUORATE_EVENT_JOINED = 2,           ///< This member is in the roster: count; see quorate_event_member().
+    QUORATE_EVENT_REFUSED = 3,          ///< The group has rejected this member, which leaves: text.
+    QUORATE_EVENT_LEFT = 4,             ///< This member has left. No event follows.
+    QUORATE_EVENT_EVICTED = 5,          ///< The group has removed this member, which joins again.
+    QUORATE_EVENT_GROUP_RESET = 6,      ///< The group starts again: member (this one's new id), carries_state.
+    QUORATE_EVENT_STATE_RESTORED = 7,   ///< A snapshot replaced missed events: index, count (as for JOINED).
+    QUORATE_EVENT_SPLIT = 8,            ///< Another incarnation of the group exists.
+    QUORATE_EVENT_MEMBER_JOINED = 9,    ///< member, name
+    QUORATE_EVENT_MEMBER_LEFT = 10,     ///< member, name, lost
+    QUORATE_EVENT_MEMBER_CHANGED = 11,  ///< A property has changed: member, name.
+    QUORATE_EVENT_SEATS = 12,           ///< count (the voters that may fail without the loss of the quorum)
+    QUORATE_EVENT_QUORUM_LOST = 13,     ///< count (the members that are alive)
+    QUORATE_EVENT_QUORUM_REGAINED = 14,    ///< count (the members that are alive)
+    QUORATE_EVENT_LEADER_ELECTED = 15,     ///< member, name, token. The leader may not hold the lease yet.
+    QUORATE_EVENT_LEADER_LOST = 16,        ///< member, token
+    QUORATE_EVENT_LEASE = 17,              ///< This member has gained or lost the lease: held, token.
+    QUORATE_EVENT_MESSAGE = 18,            ///< member, data, sent_ns, received_ns, from_leader, token, index (0 if unordered)
+    QUORATE_EVENT_MESSAGE_TO_LEADER = 19,  ///< member, data, sent_ns, received_ns
+    QUORATE_EVENT_MESSAGE_TO_MEMBER = 20,  ///< member, data, sent_ns, received_ns, from_leader, token
+    QUORATE_EVENT_NEWS = 21,               ///< A published message: member, topic, data, sent_ns, received_ns.
+    QUORATE_EVENT_QUESTION = 22,           ///< member, data, id (for quorate_answer())
+    QUORATE_EVENT_MESSAGES_LOST = 23,      ///< member, count
+    QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
+    QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
+    QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate), index, request, error
+    QUORATE_EVENT_ACTION_DUE = 27,         ///< id, topic, scheduled_ns
+    QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
+    QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
+    QUORATE_EVENT_REQUEST_DONE = 30,       ///< request, error; depending on the request, index, id or data
+    QUORATE_EVENT_REPLAY = 31,             ///< Stored ordered messages follow: index (the first).
+    QUORATE_EVENT_DISK_CHANGED = 32,       ///< text, error (QUORATE_UNUSABLE_DATA if the disk is full or has failed)
+    QUORATE_EVENT_SECURITY_NOTICE = 33     ///< text
+};
+
+/// An event. Fields that its kind does not set are 0 or "". Later releases may append fields.
+typedef struct quorate_event {
+    int kind;           ///< a quorate_event_kind
+    int error;          ///< a quorate_code; `text` has the message
+    quorate_id member;  ///< the sender, or the member that the event concerns
+    quorate_id id;      ///< the poll or the question
+    quorate_token token;
+    const char* name;   ///< the name of `member`
+    const char* text;
+    const char* topic;  ///< `topic_size` bytes, followed by a zero byte
+    size_t topic_size;
+    const void* data;   ///< `size` bytes, neither aligned nor zero-terminated
+    size_t size;
+    uint64_t request;   ///< the request's number, for a retry
+    uint64_t index;     ///< a position in the group's log
+    uint64_t count;
+    int64_t sent_ns;       ///< on the sender's CLOCK_REALTIME
+    int64_t received_ns;   ///< on this host's CLOCK_REALTIME
+    int64_t scheduled_ns;  ///< on the clock of quorate_action_time()
+    int outcome;           ///< a quorate_outcome
+    uint32_t yes_votes;
+    uint32_t no_votes;
+    bool held;             ///< whether this member holds the lease
+    bool from_leader;      ///< whether the sender was the leader, with the fencing token `token`
+    bool lost;             ///< whether the member was evicted instead of leaving
+    bool carries_state;    ///< whether this member offers its state machines to the new incarnation
+    const void* internal;  ///< private to the library
+} quorate_event;
+
+/// Handles an event. It may call any function except quorate_coordinator_destroy(), and must not use longjmp().
+typedef void (*quorate_callback)(void* context, const quorate_event* event);
+
+/// Replaces the callback for a quorate_event_kind; NULL removes it. Events without a callback are dropped.
+/// `context` must stay valid while the callback is set. Dispatch thread; allocates.
+int quorate_on(quorate_group* group, int kind, quorate_callback callback, void* context);
+/// Copies the entry `index` (below `count`) of the roster in a JOINED or STATE_RESTORED event.
+/// Dispatch thread, in the event's callback; lock-free.
+int quorate_event_member(const quorate_event* event, size_t index, quorate_member* member);
+
+// ---- options: docs/how-to/c.md lists the names ----
+
+/// Creates default options, which the caller must destroy. Any thread; allocates.
+int quorate_options_create(quorate_options** options);
+/// Frees the options. Ignores NULL. Any thread; allocates.
+void quorate_options_destroy(quorate_options* options);
+/// Sets a number, a time or a switch (0 or 1), such as "size". quorate_join() checks the limits.
+/// One thread at a time; allocates.
+int quorate_options_set_int(quorate_options* options, const char* name, int64_t value);
+/// Sets an option such as "listen" or "data_dir" to a copy of `value`. One thread at a time; blocks to read key files.
+int quorate_options_set_string(quorate_options* options, const char* name, const char* value);
+
+// ---- coordinator ----
+
+/// Creates a coordinator, which the caller must destroy. `component` is the name that other members see;
+/// "" selects the host name and process id. Any thread; blocks.
+int quorate_coordinator_create(const char* component, quorate_coordinator** coordinator);
+/// Stops all groups like quorate_stop(), and frees them and the coordinator. Pending callbacks never run.
+/// Ignores NULL. Dispatch thread, outside callbacks; blocks for up to about 2 s.
+void quorate_coordinator_destroy(quorate_coordinator* coordinator);
+/// Starts to join the group TYPE.INSTANCE; QUORATE_EVENT_JOINED reports success. `options` is optional and
+/// is copied. The coordinator owns `*group`, which stays valid even after leaving. Any thread; blocks.
+int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
+                 const quorate_options* options, quorate_group** group);
+/// Gets the handle that quorate_join() will return, so that the callbacks can be set before another thread
+/// joins. The coordinator owns it. Any thread; allocates.
+int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
+/// Starts to leave the group; QUORATE_EVENT_LEFT follows. Any thread; real-time.
+int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
+/// Like quorate_leave(), but a durable member keeps its seat for a restart. Any thread; real-time.
+int quorate_stop(quorate_coordinator* coordinator, quorate_group* group);
+/// Runs the callbacks of up to `max_events` events (SIZE_MAX: all), and stores their number in the optional
+/// `handled`. If none is queued and `timeout_ns` is positive, blocks for up to that time or until a signal
+/// arrives. Does nothing inside a callback.
+/// Dispatch thread; real-time without a timeout, except that replicas and QUORATE_EVENT_LEFT allocate.
+int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_t max_events, size_t* handled);
+/// Gets a file descriptor that is readable (level-triggered) while events are queued. The coordinator owns
+/// it: poll it, but do not read or close it. Dispatch thread; real-time.
+int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
+
+// ---- queries: they write to the caller's memory, and store zero or false on failure ----
+
+/// Gets the token of this member's lease, or fails with QUORATE_NOT_LEADER. Call it before each output, and
+/// send the token along. Any thread; lock-free.
+int quorate_fencing_token(const quorate_group* group, quorate_token* token);
+/// Gets whether this member holds the lease. Any thread; lock-free.
+int quorate_am_leader(const quorate_group* group, bool* held);
+/// Gets the CLOCK_MONOTONIC time until which the lease lasts with the option "keeps_lease", or fails with
+/// QUORATE_NOT_LEADER. Any thread; allocates.
+int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
+/// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
+int quorate_leader(const quorate_group* group, quorate_id* leader);
+/// Gets this member's id, which changes after a reset or a new join. Any thread; lock-free.
+int quorate_own_id(const quorate_group* group, quorate_id* id);
+/// Gets whether this member is in contact with a quorum. Any thread; lock-free.
+int quorate_has_quorum(const quorate_group* group, bool* quorum);
+/// Gets the number of members in the roster. Any thread; lock-free.
+int quorate_size(const quorate_group* group, size_t* count);
+/// Copies the roster. If it has more than `capacity` entries, fails with QUORATE_TOO_LARGE but still sets
+/// `count`. Any thread; allocates.
+int quorate_members(const quorate_group* group, quorate_member* members, size_t capacity, size_t* count);
+/// Copies a member's property, which is empty if it is not set. If it exceeds `capacity` bytes, fails with
+/// QUORATE_TOO_LARGE but still sets `size`. Any thread; allocates.
+int quorate_property(const quorate_group* group, quorate_id member, const char* name, void* value, size_t capacity,
+                     size_t* size);
+/// Gets the time on the clock of timed actions, which the option "clock" selects. Any thread; lock-free.
+int quorate_action_time(const quorate_group* group, int64_t* time_ns);
+/// Gets the error bound of that clock, or fails with QUORATE_CLOCK_UNSYNCHRONISED. Any thread; real-time.
+int quorate_action_time_error(const quorate_group* group, int64_t* error_ns);
+
+// ---- requests ----
+// A request copies its data and returns at once. After QUORATE_OK, the optional callback `done` runs exactly
+// once with a QUORATE_EVENT_REQUEST_DONE, whose `error` is the outcome, and `context` must stay valid until
+// then. After any other return code, no callback runs.
+
+/// Sends a copy of `data` to every member, including this one. Any thread; real-time.
+int quorate_send(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
+/// Sends a copy of `data` through the log, so that all members receive one order. Completes when it is
+/// committed at `index`. Any thread; real-time.
+int quorate_send_ordered(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
+/// Like quorate_send_ordered(), but completes with QUORATE_NOT_LEADER on a follower. Any thread; real-time.
+int quorate_send_ordered_as_leader(quorate_group* group, const void* data, size_t size, quorate_callback done,
+                                   void* context);
+/// Repeats an ordered message after QUORATE_UNKNOWN_OUTCOME, without delivering it twice. Any thread; real-time.
+int quorate_retry(quorate_group* group, uint64_t request, quorate_callback done, void* context);
+/// Sends a copy of `data` to the leader. Any thread; real-time.
+int quorate_send_to_leader(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
+/// Sends a copy of `data` to one member. The zero id means the sender of the last direct message.
+/// Any thread; real-time.
+int quorate_send_to_member(quorate_group* group, quorate_id member, const void* data, size_t size,
+                           quorate_callback done, void* context);
+/// Sends a copy of `data` as a question. Completes with the answer in `data`, or with QUORATE_TIMEOUT.
+/// Any thread; real-time.
+int quorate_ask(quorate_group* group, quorate_id member, const void* data, size_t size, int64_t timeout_ns,
+                quorate_callback done, void* context);
+/// Answers a QUORATE_EVENT_QUESTION with a copy of `data`. Any thread; real-time.
+int quorate_answer(quorate_group* group, quorate_id question, const void* data, size_t size, quorate_callback done,
+                   void* context);
+/// Sends a copy of `data` to the members that have subscribed to a prefix of `topic`. Any thread; real-time.
+int quorate_publish(quorate_group* group, const char* topic, const void* data, size_t size, quorate_callback done,
+                    void* context);
+/// Subscribes to QUORATE_EVENT_NEWS for the topics that begin with `prefix`. Any thread; allocates.
+int quorate_subscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
+/// Cancels a subscription. Any thread; allocates.
+int quorate_unsubscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
+/// Sets a property of this member to a copy of up to 1 KiB. An empty value removes it. Any thread; allocates.
+int quorate_set_property(quorate_group* group, const char* name, const void* value, size_t size,
+                         quorate_callback done, void* context);
+/// Completes when this member has applied everything that was committed before the call. Any thread; real-time.
+int quorate_sync(quorate_group* group, quorate_callback done, void* context);
+/// Releases the lease, transfers leadership, and takes no lease for `pause_ns`. Any thread; real-time.
+int quorate_resign(quorate_group* group, int64_t pause_ns, quorate_callback done, void* context);
+/// Transfers leadership from this member to another voter. Any thread; real-time.
+int quorate_transfer_leadership(quorate_group* group, quorate_id member, quorate_callback done, void* context);
+/// Changes this member's election priority (0 to 255). Any thread; real-time.
+int quorate_set_priority(quorate_group* group, int priority, quorate_callback done, void* context);
+
+/// The options of a vote or an action. A field that is 0 has its default. Later releases may append fields.
+typedef struct quorate_poll_options {
+    uint64_t struct_size;  ///< must be sizeof(quorate_poll_options)
+    int voting;            ///< a quorate_voting
+    uint32_t min_yes;      ///< the fewest yes votes with which the poll passes
+    int64_t timeout_ns;    ///< how long the poll stays open; the default is 1 s
+    int64_t tolerance_ns;  ///< an action's limit for clock error and lateness; the default is 100 ms
+    int64_t margin_ns;     ///< how long before its time an action must be decided; the default is one heartbeat
+} quorate_poll_options;
+
+/// Asks all members to vote on a copy of `topic`. Completes when the poll `id` is open. `options` and `on_result`
+/// are optional. `on_result` runs exactly once after `done`, with a QUORATE_EVENT_VOTE_RESULT and the same
+/// `context`, even if `done` reports an error. Any thread; real-time.
+int quorate_request_vote(quorate_group* group, const void* topic, size_t size, const quorate_poll_options* options,
+                         quorate_callback done, quorate_callback on_result, void* context);
+/// Casts this member's vote on a QUORATE_EVENT_VOTE_REQUEST. Any thread; real-time.
+int quorate_send_vote(quorate_group* group, quorate_id poll, bool yes, quorate_callback done, void* context);
+/// Like quorate_request_vote(), but if the vote passes, the voters get QUORATE_EVENT_ACTION_DUE when
+/// quorate_action_time() reaches `at_ns`, which must be after the vote's timeout. Any thread; real-time.
+int quorate_request_action(quorate_group* group, const void* topic, size_t size, int64_t at_ns,
+                           const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
+                           void* context);
+/// Like quorate_request_action(), for the time `delay_ns` after this call. Any thread; real-time.
+int quorate_request_action_in(quorate_group* group, const void* topic, size_t size, int64_t delay_ns,
+                              const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
+                              void* context);
+/// Cancels an action, or completes with QUORATE_TOO_LATE within its margin. Any thread; real-time.
+int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callback done, void* context);
+
+// ---- mirrors ----
+
+/// Describes a block of a mirror.
+typedef struct quorate_block {
+    quorate_token token;  ///< the lease under which the block was published
+    uint64_t sequence;    ///< counts the blocks from 1
+    int64_t age_ns;       ///< the time since the block was published
+    size_t size;
+} quorate_block;
+
+/// Creates this member's copy of a named block of up to `capacity` bytes (at most 1 MiB). The caller must
+/// destroy it, before or after the coordinator. Dispatch thread; allocates.
+int quorate_mirror_create(quorate_group* group, const char* name, size_t capacity, quorate_mirror** mirror);
+/// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
+void quorate_mirror_destroy(quorate_mirror* mirror);
+/// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease, and with
+/// QUORATE_TOO_LARGE beyond the capacity. Any thread; real-time for any size.
+int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
+/// Copies the newest block to `data`, and describes it in `block`, which is all zero if there is none. If it
+/// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`. Any thread; lock-free.
+int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
+/// Gets whether this member has the newest block, or knows that none exists. Call it after
+/// quorate_fencing_token(). Any thread; lock-free.
+int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
+/// Returns the reason why the mirror cannot work, such as another member's larger block, or QUORATE_OK.
+/// Any thread; allocates.
+int quorate_mirror_problem(const quorate_mirror* mirror);
+
+// ---- replicated state machines ----
+
+/// A committed command, which is the same at all replicas. Later releases may append fields.
+typedef struct quorate_command {
+    const void* data;  ///< `size` bytes, neither aligned nor zero-terminated
+    size_t size;
+    uint64_t index;    ///< the position in the group's log
+    quorate_id sender;
+    int64_t timestamp_ns;  ///< the leader's CLOCK_REALTIME when it accepted the command
+} quorate_command;
+
+/// A state machine and its options. `apply`, `snapshot` and `restore` are required. They return 0, or any other
+/// value to report a fault (QUORATE_MACHINE_FAILED). Any other field that is 0 has its default. Later releases
+/// may append fields.
+typedef struct quorate_machine {
+    size_t struct_size;  ///< must be sizeof(quorate_machine)
+    /// Applies a command deterministically. It rejects an invalid command through the reply, not as a fault.
+    int (*apply)(void* context, const quorate_command* command, quorate_buffer* reply);
+    /// Writes the whole state. Equal states must give equal bytes, so leave out the padding of structs.
+    int (*snapshot)(void* context, quorate_buffer* state);
+    /// Replaces the whole state with a snapshot, which is not aligned.
+    int (*restore)(void* context, const void* state, size_t size);
+    /// Reports a change of quorate_replica_is_current().
+    void (*on_current)(void* context, bool current);
+    /// Reports an error such as QUORATE_MACHINE_FAILED, QUORATE_DIVERGED or QUORATE_LOST.
+    void (*on_error)(void* context, int code, const char* message);
+    uint64_t snapshot_after_bytes;  ///< the size of the commands between snapshots; the default is 1 MiB
+    int64_t snapshot_interval_ns;   ///< the time between snapshots; the default is 5 s, and -1 means no limit
+    uint32_t version;               ///< the version of your commands and snapshots
+    uint32_t flags;                 ///< a bitwise or of quorate_machine_flag values
+} quorate_machine;
+
+enum quorate_machine_flag {
+    QUORATE_REQUIRED_FOR_LEASE = 1,      ///< The member holds the lease only while the replica is current.
+    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2  ///< Equal states may give different bytes, so divergence is not detected.
+};
+
+/// Appends a copy of `data` to a reply or snapshot. A failure is a fault of the machine, whatever its callback
+/// returns. Dispatch thread, in the callback that received `buffer`; allocates.
+int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
+
+/// Creates this member's replica of a named machine, which must be in its initial state. Copies `*machine`.
+/// The caller must destroy the replica, before or after the coordinator, and keep `context` valid until then.
+/// Dispatch thread; allocates.
+int quorate_replica_create(quorate_group* group, const char* name, const quorate_machine* machine, void* context,
+                           quorate_replica** replica);
+/// Stops and frees the replica. Its pending requests still complete. Ignores NULL. Dispatch thread; allocates.
+void quorate_replica_destroy(quorate_replica* replica);
+/// Submits a copy of `data` as a command. Completes with the reply in `data` when this replica has applied it.
+/// Any thread; real-time.
+int quorate_replica_submit(quorate_replica* replica, const void* data, size_t size, quorate_callback done,
+                           void* context);
+/// Repeats a command after QUORATE_UNKNOWN_OUTCOME, without applying it twice. Any thread; real-time.
+int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_callback done, void* context);
+/// Completes when this replica has applied every earlier command, so a read in `done` is linearizable.
+/// Any thread; real-time.
+int quorate_replica_sync(quorate_replica* replica, quorate_callback done, void* context);
+/// Deletes the machine from the group. The caller must still destroy the replica. Any thread; allocates.
+int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void* context);
+/// Gets whether the replica has caught up, has no fault and is in contact with a quorum. Any thread; lock-free.
+int quorate_replica_is_current(const quorate_replica* replica, bool* current);
+/// Gets the lowest version among the group's replicas, or 0 if it is unknown. Any thread; lock-free.
+int quorate_replica_common_version(const quorate_replica* replica, uint32_t* version);
+
+#ifdef __GNUC__
+#pragma GCC visibility pop
+#endif
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

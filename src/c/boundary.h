@@ -1,0 +1,109 @@
+// Checks the arguments of C functions, and turns C++ results and exceptions into return codes.
+//
+// The checks throw, so they must run inside guarded(). Failures that a correct control loop can
+// meet use fail() instead, which does not allocate.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "c/handles.h"
+
+namespace quorate::c {
+
+/// Stores the calling thread's error message, and returns `code`.
+/// It is not inlined, so that each C function spans few cache lines.
+[[gnu::noinline]] int fail(int code, std::string_view message);
+/// Stores the message of the exception that is being handled, and returns its code.
+[[gnu::cold]] int fail_with_exception(const char* function);
+/// Throws an exception that guarded() turns into QUORATE_BAD_ARGUMENT.
+[[noreturn, gnu::cold]] void reject(const std::string& message);
+[[noreturn, gnu::cold]] void reject_null(const char* parameter);
+[[noreturn, gnu::cold]] void reject_bytes(const void* data, std::size_t size);
+[[noreturn, gnu::cold]] void reject_range(std::string_view name, std::int64_t value,
+                                          std::uint64_t max);
+
+inline int fail(const Error& error) {
+    return fail(to_c(error.code), error.message);
+}
+
+/// Runs the body of the C function `function`. The body returns nothing, a Request or a code.
+template <class Body>
+[[gnu::always_inline]] inline int guarded(const char* function, Body body) {
+    try {
+        if constexpr (std::is_void_v<decltype(body())>) {
+            body();
+            return QUORATE_OK;
+        } else if constexpr (std::is_same_v<decltype(body()), Request>) {
+            const Request request = body();
+            return request ? QUORATE_OK : fail(request.error());
+        } else {
+            return body();
+        }
+    } catch (...) {
+        return fail_with_exception(function);
+    }
+}
+
+template <class T>
+T* required(T* pointer, const char* parameter) {
+    if (pointer == nullptr) reject_null(parameter);
+    return pointer;
+}
+
+/// Zeroes and returns an output parameter, so that a caller who ignores a failure sees no lease.
+template <class T>
+T& output(T* pointer) {
+    return *required(pointer, "the output parameter") = T{};
+}
+
+/// Implements a C function that stores the result of `read`.
+template <class T, class Read>
+[[gnu::always_inline]] inline int query(const char* function, T* result, Read read) {
+    return guarded(function, [&] {
+        output(result);
+        *result = read();
+    });
+}
+
+inline Coordinator& cpp(quorate_coordinator* handle) {
+    return *reinterpret_cast<Coordinator*>(required(handle, "coordinator"));
+}
+inline const Coordinator& cpp(const quorate_coordinator* handle) {
+    return *reinterpret_cast<const Coordinator*>(required(handle, "coordinator"));
+}
+inline Group& cpp(quorate_group* handle) {
+    return *reinterpret_cast<Group*>(required(handle, "group"));
+}
+inline const Group& cpp(const quorate_group* handle) {
+    return *reinterpret_cast<const Group*>(required(handle, "group"));
+}
+
+/// Returns a view whose pointer is never null. Rejects a negative size, as from a failed read().
+inline std::string_view bytes(const void* data, std::size_t size) {
+    if (size == 0) return "";
+    if (data == nullptr || size > PTRDIFF_MAX) reject_bytes(data, size);
+    return {static_cast<const char*>(data), size};
+}
+
+/// Returns `value` if it is between 0 and `max`.
+inline std::int64_t in_range(std::string_view name, std::int64_t value, std::uint64_t max) {
+    if (value < 0 || std::cmp_greater(value, max)) reject_range(name, value, max);
+    return value;
+}
+
+/// Rejects a struct unless it comes from a later header and its bytes after `known` are zero.
+void check_later_struct(const void* given, std::uint64_t size, std::size_t known);
+
+/// Checks and returns a struct that begins with struct_size. Once a struct has grown, this function
+/// must accept its earlier sizes too, and zero the missing fields.
+template <class T>
+const T& sized(const T& given) {
+    if (given.struct_size != sizeof(T)) check_later_struct(&given, given.struct_size, sizeof(T));
+    return given;
+}
+
+}  // namespace quorate::c

@@ -1,0 +1,77 @@
+// Implements the C functions of Coordinator.
+#include "c/boundary.h"
+#include "c/options.h"
+
+using namespace quorate;
+using namespace quorate::c;
+
+namespace {
+
+int store_group(const JoinResult& joined, quorate_group*& handle) {
+    if (!joined) return fail(joined.error());
+    handle = to_c(*joined);
+    return QUORATE_OK;
+}
+
+}  // namespace
+
+int quorate_coordinator_create(const char* component, quorate_coordinator** coordinator) {
+    return query(__func__, coordinator, [&] {
+        CoordinatorOptions options;
+        options.component = required(component, "component");
+        return to_c(*new Coordinator(std::move(options)));
+    });
+}
+
+void quorate_coordinator_destroy(quorate_coordinator* coordinator) {
+    delete reinterpret_cast<Coordinator*>(coordinator);
+}
+
+int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
+                 const quorate_options* options, quorate_group** group) {
+    return guarded(__func__, [&] {
+        output(group);
+        const auto [spec, member] = options != nullptr ? *options : quorate_options{};
+        const JoinResult joined =
+            cpp(coordinator)
+                .join_group(required(type, "type"), required(instance, "instance"), spec, member);
+        return store_group(joined, *group);
+    });
+}
+
+int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance,
+                    quorate_group** group) {
+    return guarded(__func__, [&] {
+        output(group);
+        const JoinResult prepared =
+            cpp(coordinator).prepare_group(required(type, "type"), required(instance, "instance"));
+        return store_group(prepared, *group);
+    });
+}
+
+int quorate_leave(quorate_coordinator* coordinator, quorate_group* group) {
+    return guarded(__func__, [&] { return cpp(coordinator).leave_group(cpp(group)); });
+}
+
+int quorate_stop(quorate_coordinator* coordinator, quorate_group* group) {
+    return guarded(__func__, [&] { return cpp(coordinator).stop_group(cpp(group)); });
+}
+
+int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_t max_events,
+                     size_t* handled) {
+    return guarded(__func__, [&] {
+        const size_t count = cpp(coordinator).dispatch(Duration(timeout_ns), max_events);
+        if (handled != nullptr) *handled = count;
+    });
+}
+
+int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor) {
+    return guarded(__func__, [&]() -> int {
+        output(descriptor) = -1;
+        *descriptor = cpp(coordinator).descriptor();
+        if (*descriptor >= 0) return QUORATE_OK;
+        return fail(QUORATE_NOT_PERMITTED,
+                    "the coordinator has no file descriptor: it belongs to the parent of this "
+                    "process, or RLIMIT_NOFILE is too low");
+    });
+}

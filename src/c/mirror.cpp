@@ -1,0 +1,74 @@
+// Implements the C functions of Mirror.
+#include "quorate/mirror.h"
+
+#include "c/boundary.h"
+
+using namespace quorate;
+using namespace quorate::c;
+
+struct quorate_mirror {
+    Mirror mirror;
+    size_t capacity;
+};
+
+int quorate_mirror_create(quorate_group* group, const char* name, size_t capacity,
+                          quorate_mirror** mirror) {
+    return guarded(__func__, [&]() -> int {
+        output(mirror);
+        Mirror created(cpp(group), required(name, "name"), capacity);
+        // Whether another member's larger block has already arrived must not decide the result.
+        const auto problem = created.problem();
+        if (problem && problem->code != ErrorCode::too_large) return fail(*problem);
+        *mirror = new quorate_mirror{std::move(created), capacity};
+        return QUORATE_OK;
+    });
+}
+
+void quorate_mirror_destroy(quorate_mirror* mirror) {
+    delete mirror;
+}
+
+int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size) {
+    return guarded(__func__, [&]() -> int {
+        const std::string_view block = bytes(data, size);
+        if (required(mirror, "mirror")->mirror.publish(std::as_bytes(std::span(block)))) {
+            return QUORATE_OK;
+        }
+        return size > mirror->capacity
+                   ? fail(QUORATE_TOO_LARGE, "the block exceeds the mirror's capacity")
+                   : fail(QUORATE_NOT_LEADER, "only the lease holder can publish a block");
+    });
+}
+
+int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity,
+                        quorate_block* block) {
+    return guarded(__func__, [&]() -> int {
+        output(block);
+        const Mirror& source = required(mirror, "mirror")->mirror;
+        if (capacity != 0) required(data, "data");
+        std::optional<MirrorInfo> info;
+        // read() fails both without a block and for a large one. If info() then finds a block that
+        // fits, it has just arrived.
+        while (!(info = source.read({static_cast<std::byte*>(data), capacity}))) {
+            info = source.info();
+            if (!info) return QUORATE_OK;
+            if (info->size > capacity) break;
+        }
+        *block = {
+            {info->token.epoch, info->token.term}, info->sequence, info->age.count(), info->size};
+        if (info->size <= capacity) return QUORATE_OK;
+        return fail(QUORATE_TOO_LARGE, "the block exceeds the buffer: provide block->size bytes");
+    });
+}
+
+int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current) {
+    return query(__func__, current,
+                 [&] { return required(mirror, "mirror")->mirror.is_current(); });
+}
+
+int quorate_mirror_problem(const quorate_mirror* mirror) {
+    return guarded(__func__, [&] {
+        const auto problem = required(mirror, "mirror")->mirror.problem();
+        return problem ? fail(*problem) : QUORATE_OK;
+    });
+}

@@ -1,0 +1,10 @@
+// Defines the object behind the handle quorate_options.
+#pragma once
+
+#include "quorate/c.h"
+#include "quorate/spec.h"
+
+struct quorate_options {
+    quorate::GroupSpec spec;
+    quorate::MemberOptions member;
+};

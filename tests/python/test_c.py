@@ -1,0 +1,119 @@
+"""Runs the programs of examples/c, also in one group with members in C++ and Python."""
+
+import ctypes
+import os
+import signal
+import socket
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from members import Program, until
+
+import quorate
+
+QUORATE = os.environ["QUORATE"]
+EXAMPLES = Path(QUORATE).parent / "examples" / "c"
+CLONE_NEWNET = 0x40000000
+
+
+class Processes:
+    """Starts members, each with the earlier ones as seeds. The first gets a dead seed, which disables its beacon."""
+
+    def __init__(self, dead_seed: str) -> None:
+        self.seeds = [dead_seed]
+        self.started: list[Program] = []
+
+    def start(self, *command: str | Path) -> Program:
+        # Unlike the interpreter, these programs are checked for leaks under AddressSanitizer.
+        self.started.append(Program("env", "-u", "LD_PRELOAD", "-u", "ASAN_OPTIONS", *command))
+        return self.started[-1]
+
+    def example(self, name: str, *arguments: str | Path) -> Program:
+        if not (EXAMPLES / name).exists():
+            pytest.skip(f"the example c/{name} is not built")
+        member = self.start(EXAMPLES / name, *arguments, *self.seeds)
+        self.seeds.append(member.first(r"\w+ listens at (.*)"))
+        return member
+
+    def one_may_fail(self) -> bool:
+        ask = [QUORATE, "status", "--json", "--connect"]
+        return all(b'"may_fail":1' in subprocess.run([*ask, at], capture_output=True).stdout for at in self.seeds[1:])
+
+
+@pytest.fixture
+def processes() -> Iterator[Processes]:
+    # Other tests use the relay's group name too, so use a separate network where that is permitted.
+    enable_loopback = ["ip", "link", "set", "lo", "up"]
+    if subprocess.run(["unshare", "--net", *enable_loopback], capture_output=True).returncode == 0:
+        assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
+        subprocess.run(enable_loopback, check=True)
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        processes = Processes(f"tcp://127.0.0.1:{unused.getsockname()[1]}")
+        yield processes
+        for member in processes.started:
+            member.end(signal.SIGKILL)
+
+
+def test_three_relays_vote_and_exit_cleanly(processes: Processes) -> None:
+    relays = [processes.example("relay", name) for name in ("anna", "bert", "carl")]
+    for relay in relays:
+        relay.says("open breaker 7: yes")
+    assert [relay.end(signal.SIGTERM) for relay in relays] == [0, 0, 0]
+
+
+@pytest.mark.parametrize("victim", ["c", "cpp"])
+def test_c_cpp_and_python_vote_before_and_after_the_leader_is_killed(processes: Processes, victim: str) -> None:
+    programs = {"c": processes.example("relay", "c")}
+    programs["cpp"] = processes.start(QUORATE, "member", "--json", "--group=feeder.A", "--size=3", "--name=cpp",
+                                      "--vote=yes", "--beacon=off", f"--seed={processes.seeds[1]}")
+    with quorate.Coordinator(component="python", beacon="", seeds=processes.seeds) as coordinator:
+        feeder = coordinator.join_group("feeder", "A", size=3)
+        feeder.on_vote_request(lambda request: feeder.send_vote(request.poll, True))
+
+        def vote(topic: str) -> tuple[str, int]:
+            """Returns the outcome and the electorate. On a busy machine, an election may fail an attempt."""
+            results: list[quorate.VoteResult] = []
+            feeder.request_vote(topic, kind="consensus", timeout=10, on_result=results.append)
+            result = until(lambda: results, coordinator)[0]
+            return result.outcome, result.electorate
+
+        def victim_leads() -> bool:
+            """Takes the leadership through a higher priority, in order to transfer it."""
+            ids = {member.name: member.id for member in feeder.members()}
+            leader = feeder.leader()
+            if feeder.am_leader() and victim in ids:
+                feeder.set_priority(0)
+                feeder.transfer_leadership(ids[victim])
+            elif leader and leader not in (ids.get(victim), feeder.id()):
+                feeder.set_priority(1)
+            return victim in ids and leader == ids[victim]
+
+        until(lambda: feeder.status().may_fail == 1, coordinator)
+        until(lambda: vote("open breaker 7") == ("yes", 3))
+        until(lambda: vote("open breaker 8") == ("no", 3))  # Only the C member objects.
+        programs["c"].says("open breaker 8: no")
+        programs["cpp"].says('"outcome":"no"')
+
+        until(victim_leads, coordinator)
+        assert programs.pop(victim).end(signal.SIGKILL) == -signal.SIGKILL
+        until(lambda: feeder.size() == 2, coordinator)
+        until(lambda: vote("open breaker 7") == ("yes", 2))
+        until(lambda: vote("open breaker 8") == ("yes" if victim == "c" else "no", 2))
+        assert programs.popitem()[1].end(signal.SIGTERM) == 0
+
+
+def test_a_controller_takes_over_without_a_jump(processes: Processes, tmp_path: Path) -> None:
+    controllers = [processes.example("controller", tmp_path / "motor", name) for name in ("anna", "bert", "carl")]
+    until(processes.one_may_fail)
+
+    def next_to_print(pattern: str, since: dict[Program, int]) -> Program:
+        return until(lambda: next((each for each in controllers if each.all(pattern, since[each])), None))
+
+    since = {each: len(each.lines) for each in controllers}
+    controllers.remove(active := next_to_print(r"(output 60\.0 speed 50\.0)", since))
+    active.end(signal.SIGKILL)
+    next_to_print(r"takeover: output (59|60)\.\d+ -> (59|60)\.\d+", since)  # A cold start would give 0.
+    assert [each.end(signal.SIGTERM) for each in controllers] == [0, 0]
