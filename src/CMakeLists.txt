@@ -110,7 +110,11 @@ if(QUORATE_BUILD_C)
                              $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include> $<INSTALL_INTERFACE:include>)
   set(exports ${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
   # nodelete: a host name lookup may still be running on its thread when the program calls dlclose().
-  target_link_options(quorate_c_shared PRIVATE LINKER:--version-script=${exports},-z,nodelete)
+  # now: lazy binding would run the dynamic linker inside a control loop.
+  target_link_options(quorate_c_shared PRIVATE LINKER:--version-script=${exports},-z,nodelete,-z,now)
+  if(NOT QUORATE_SANITIZE)  # clang leaves a sanitizer's symbols to the executable
+    target_link_options(quorate_c_shared PRIVATE LINKER:--no-undefined)
+  endif()
   set_target_properties(quorate_c_shared PROPERTIES OUTPUT_NAME quorate-c EXPORT_NAME c LINKER_LANGUAGE CXX
                         LINK_DEPENDS ${exports} SOVERSION ${quorate_c_abi} VERSION ${quorate_c_abi}.${PROJECT_VERSION})
 endif()

@@ -205,7 +205,7 @@ private:
             case slot("leader"):
                 return timed(call, [&] { return quorate_leader(group, &id); });
             case slot("size"):
-                return timed(call, [&] { return quorate_size(group, &count); });
+                return timed(call, [&] { return quorate_member_count(group, &count); });
             case slot("has_quorum"):
                 return timed(call, [&] { return quorate_has_quorum(group, &flag); });
             case slot("id"):

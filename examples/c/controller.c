@@ -3,11 +3,12 @@
 //
 // To try it, run `controller /tmp/motor anna`, and the same for bert and carl. Then kill the one
 // that prints. Further arguments are seeds. Use `chrt -f 45` for real-time scheduling.
+#define _POSIX_C_SOURCE 200809L
+#include <err.h>
 #include <fcntl.h>
 #include <quorate/c.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
@@ -27,9 +28,7 @@ static void stop(int number) {
 }
 
 static void check(int code) {
-    if (code == QUORATE_OK) return;
-    fprintf(stderr, "controller: %s: %s\n", quorate_error_name(code), quorate_error_message());
-    exit(1);
+    if (code != QUORATE_OK) errx(1, "%s: %s", quorate_error_name(code), quorate_error_message());
 }
 
 /// Simulates one cycle of the motor under load. A real control loop would not print.
@@ -61,6 +60,11 @@ static void cycle(const quorate_group* group, quorate_mirror* mirror, Motor* mot
     quorate_mirror_publish(mirror, &integral, sizeof integral);  // fails if the lease has ended
 }
 
+static void on_refused(void* context, const quorate_event* event) {
+    (void)context;
+    errx(1, "%s", event->text);
+}
+
 static void on_started(void* context, const quorate_event* event) {
     (void)context;
     printf("%s listens at %s\n", event->name, event->text);
@@ -72,15 +76,11 @@ static Motor* open_motor(const char* path) {
         void* motor = mmap(NULL, sizeof(Motor), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
         if (motor != MAP_FAILED) return motor;
     }
-    fprintf(stderr, "controller: cannot map %s\n", path);
-    exit(1);
+    errx(1, "cannot map %s", path);
 }
 
 int main(int argc, char** argv) {
-    if (argc < 3) {
-        fputs("usage: controller MOTOR_FILE NAME [SEED...]\n", stderr);
-        return 64;
-    }
+    if (argc < 3) errx(64, "expected the arguments MOTOR_FILE NAME [SEED...]");
     setvbuf(stdout, NULL, _IOLBF, 0);
     signal(SIGINT, stop);
     signal(SIGTERM, stop);
@@ -98,18 +98,16 @@ int main(int argc, char** argv) {
     check(quorate_coordinator_create(argv[2], &coordinator));
     check(quorate_join(coordinator, "motor", "A", options, &group));
     quorate_options_destroy(options);
+    check(quorate_on(group, QUORATE_EVENT_REFUSED, on_refused, NULL));
     check(quorate_on(group, QUORATE_EVENT_STARTED, on_started, NULL));
     check(quorate_mirror_create(group, "pi", sizeof(double), &mirror));
 
-    struct timespec next;
-    clock_gettime(CLOCK_MONOTONIC, &next);
     while (!stopping) {
         cycle(group, mirror, motor);
         check(quorate_dispatch(coordinator, 0, 16, NULL));
-        next.tv_nsec += QUORATE_MS;
-        next.tv_sec += next.tv_nsec / 1000000000;
-        next.tv_nsec %= 1000000000;
-        clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
+        struct timespec now;  // Sleep until the next full millisecond, which skips missed cycles.
+        clock_gettime(CLOCK_MONOTONIC, &now);
+        nanosleep(&(struct timespec){.tv_nsec = QUORATE_MS - now.tv_nsec % QUORATE_MS}, NULL);
     }
     quorate_mirror_destroy(mirror);
     quorate_coordinator_destroy(coordinator);

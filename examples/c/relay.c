@@ -3,18 +3,22 @@
 //
 // To try it, run `relay anna`, `relay bert` and `relay carl`. Further arguments are seeds. Without
 // seeds, the members discover each other through the beacon.
+#define _POSIX_C_SOURCE 200809L
+#include <err.h>
 #include <quorate/c.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 
 static const char proposal[] = "open breaker 7";
 
 static void check(int code) {
-    if (code == QUORATE_OK) return;
-    fprintf(stderr, "relay: %s: %s\n", quorate_error_name(code), quorate_error_message());
-    exit(1);
+    if (code != QUORATE_OK) errx(1, "%s: %s", quorate_error_name(code), quorate_error_message());
+}
+
+static void on_refused(void* context, const quorate_event* event) {
+    (void)context;
+    errx(1, "%s", event->text);
 }
 
 static void on_started(void* feeder, const quorate_event* event) {
@@ -28,7 +32,8 @@ static void propose(void* feeder, const quorate_event* event) {
     check(quorate_leader(feeder, &leader));
     check(quorate_own_id(feeder, &self));
     if (!quorate_id_equal(leader, self)) return;
-    check(quorate_request_vote(feeder, proposal, strlen(proposal), NULL, NULL, NULL, NULL));
+    const quorate_poll_options poll = {.struct_size = sizeof poll, .timeout_ns = 9000 * QUORATE_MS};
+    check(quorate_request_vote(feeder, proposal, strlen(proposal), &poll, NULL, NULL, NULL));
 }
 
 static void vote(void* feeder, const quorate_event* request) {
@@ -76,6 +81,7 @@ int main(int argc, char** argv) {
     check(quorate_coordinator_create(argc > 1 ? argv[1] : "relay", &coordinator));
     check(quorate_join(coordinator, "feeder", "A", options, &feeder));
     quorate_options_destroy(options);
+    check(quorate_on(feeder, QUORATE_EVENT_REFUSED, on_refused, NULL));
     check(quorate_on(feeder, QUORATE_EVENT_STARTED, on_started, feeder));
     check(quorate_on(feeder, QUORATE_EVENT_MEMBER_JOINED, propose, feeder));
     check(quorate_on(feeder, QUORATE_EVENT_LEADER_ELECTED, propose, feeder));

@@ -9,12 +9,15 @@
 // valid until the callback returns.
 //
 // Threads. The dispatch thread is the one thread that calls quorate_dispatch() for a coordinator. All
-// callbacks run inside that call. No other thread may use a handle while it is being destroyed.
+// callbacks run inside that call. No other thread may use a handle while it or its coordinator is being
+// destroyed. Do not call the library from a signal handler, or cancel a thread inside it. A coordinator
+// does not work in a child process, so create it after fork() or daemon().
 //
-// Real time. Each function states one of these rules:
+// Real time. Each function states one of these rules, which hold for valid arguments:
 // - lock-free: it neither allocates nor waits.
-// - real-time: it does not allocate for up to 4,000 bytes of data, and locks only mutexes with priority
-//   inheritance. An invalid argument may allocate; QUORATE_WOULD_BLOCK and QUORATE_LEFT do not.
+// - real-time: it does not allocate for up to 4,000 bytes of data and 4,096 outstanding requests, and locks
+//   only mutexes with priority inheritance. A request that fails at once may allocate, except with
+//   QUORATE_WOULD_BLOCK or QUORATE_LEFT.
 // - allocates: it may also lock a mutex, but does not wait for the network or the disk.
 // - blocks: it may wait.
 #ifndef QUORATE_C_H
@@ -113,7 +116,7 @@ static inline bool quorate_token_older(quorate_token a, quorate_token b) {
 
 enum quorate_role { QUORATE_ROLE_MEMBER = 0, QUORATE_ROLE_OBSERVER = 1, QUORATE_ROLE_WITNESS = 2 };
 enum quorate_voting { QUORATE_VOTING_MAJORITY = 0, QUORATE_VOTING_CONSENSUS = 1 };
-/// The outcome of a poll. No outcome is 0.
+/// The outcome of a poll. The values start at 1.
 enum quorate_outcome {
     QUORATE_OUTCOME_YES = 1,
     QUORATE_OUTCOME_NO = 2,
@@ -150,7 +153,7 @@ enum quorate_event_kind {
     QUORATE_EVENT_QUORUM_REGAINED = 14,    ///< count (the members that are alive)
     QUORATE_EVENT_LEADER_ELECTED = 15,     ///< member, name, token. The leader may not hold the lease yet.
     QUORATE_EVENT_LEADER_LOST = 16,        ///< member, token
-    QUORATE_EVENT_LEASE = 17,              ///< This member has gained or lost the lease: held, token.
+    QUORATE_EVENT_LEASE = 17,              ///< held, token. It may be stale: only quorate_fencing_token() permits an output.
     QUORATE_EVENT_MESSAGE = 18,            ///< member, data, sent_ns, received_ns, from_leader, token, index (0 if unordered)
     QUORATE_EVENT_MESSAGE_TO_LEADER = 19,  ///< member, data, sent_ns, received_ns
     QUORATE_EVENT_MESSAGE_TO_MEMBER = 20,  ///< member, data, sent_ns, received_ns, from_leader, token
@@ -160,7 +163,7 @@ enum quorate_event_kind {
     QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
     QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
     QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate), index, request, error
-    QUORATE_EVENT_ACTION_DUE = 27,         ///< id, topic, scheduled_ns
+    QUORATE_EVENT_ACTION_DUE = 27,         ///< id, topic, scheduled_ns. The tolerance excludes the time until dispatch.
     QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
     QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
     QUORATE_EVENT_REQUEST_DONE = 30,       ///< request, error; depending on the request, index, id or data
@@ -171,6 +174,7 @@ enum quorate_event_kind {
 
 /// An event. Fields that its kind does not set are 0 or "". Later releases may append fields.
 typedef struct quorate_event {
+    size_t struct_size;  ///< the size in the loaded library; check it before you read a field added after 0.2.0
     int kind;           ///< a quorate_event_kind
     int error;          ///< a quorate_code; `text` has the message
     quorate_id member;  ///< the sender, or the member that the event concerns
@@ -222,27 +226,29 @@ int quorate_options_set_string(quorate_options* options, const char* name, const
 
 // ---- coordinator ----
 
-/// Creates a coordinator, which the caller must destroy. `component` is the name that other members see;
-/// "" selects the host name and process id. Any thread; blocks.
+/// Creates a coordinator, which the caller must destroy. `component` is the name that other members see:
+/// up to 64 printable characters, which quorate_join() checks, or "" for the host name and process id.
+/// Any thread; blocks.
 int quorate_coordinator_create(const char* component, quorate_coordinator** coordinator);
 /// Stops all groups like quorate_stop(), and frees them and the coordinator. Pending callbacks never run.
 /// Ignores NULL. Dispatch thread, outside callbacks; blocks for up to about 2 s.
 void quorate_coordinator_destroy(quorate_coordinator* coordinator);
 /// Starts to join the group TYPE.INSTANCE; QUORATE_EVENT_JOINED reports success. `options` is optional and
-/// is copied. The coordinator owns `*group`, which stays valid even after leaving. Any thread; blocks.
+/// is copied. If the group is already joined, it keeps its options. The optional `group` is written only on
+/// success. The coordinator owns that handle, which stays valid even after leaving. Any thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
 /// Gets the handle that quorate_join() will return, so that the callbacks can be set before another thread
-/// joins. The coordinator owns it. Any thread; allocates.
+/// joins with a NULL `group`. The coordinator owns it. Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
-/// Starts to leave the group; QUORATE_EVENT_LEFT follows. Any thread; real-time.
+/// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
 /// Like quorate_leave(), but a durable member keeps its seat for a restart. Any thread; real-time.
 int quorate_stop(quorate_coordinator* coordinator, quorate_group* group);
 /// Runs the callbacks of up to `max_events` events (SIZE_MAX: all), and stores their number in the optional
-/// `handled`. If none is queued and `timeout_ns` is positive, blocks for up to that time or until a signal
+/// `handled`. If none is queued, blocks for up to `timeout_ns` (0 or more; -1: forever) or until a signal
 /// arrives. Does nothing inside a callback.
-/// Dispatch thread; real-time without a timeout, except that replicas and QUORATE_EVENT_LEFT allocate.
+/// Dispatch thread; real-time with a timeout of 0, except that replicas and QUORATE_EVENT_LEFT allocate.
 int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_t max_events, size_t* handled);
 /// Gets a file descriptor that is readable (level-triggered) while events are queued. The coordinator owns
 /// it: poll it, but do not read or close it. Dispatch thread; real-time.
@@ -255,8 +261,8 @@ int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
 int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 /// Gets whether this member holds the lease. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
-/// Gets the CLOCK_MONOTONIC time until which the lease lasts with the option "keeps_lease", or fails with
-/// QUORATE_NOT_LEADER. Any thread; allocates.
+/// Gets the CLOCK_MONOTONIC time until which the lease lasts, or fails with QUORATE_NOT_LEADER. Without the
+/// option "keeps_lease", a leadership transfer can end it earlier. Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);
@@ -265,7 +271,7 @@ int quorate_own_id(const quorate_group* group, quorate_id* id);
 /// Gets whether this member is in contact with a quorum. Any thread; lock-free.
 int quorate_has_quorum(const quorate_group* group, bool* quorum);
 /// Gets the number of members in the roster. Any thread; lock-free.
-int quorate_size(const quorate_group* group, size_t* count);
+int quorate_member_count(const quorate_group* group, size_t* count);
 /// Copies the roster. If it has more than `capacity` entries, fails with QUORATE_TOO_LARGE but still sets
 /// `count`. Any thread; allocates.
 int quorate_members(const quorate_group* group, quorate_member* members, size_t capacity, size_t* count);
@@ -275,13 +281,14 @@ int quorate_property(const quorate_group* group, quorate_id member, const char* 
                      size_t* size);
 /// Gets the time on the clock of timed actions, which the option "clock" selects. Any thread; lock-free.
 int quorate_action_time(const quorate_group* group, int64_t* time_ns);
-/// Gets the error bound of that clock, or fails with QUORATE_CLOCK_UNSYNCHRONISED. Any thread; real-time.
+/// Gets the error bound of that clock, or stores INT64_MAX and fails with QUORATE_CLOCK_UNSYNCHRONISED.
+/// Any thread; real-time.
 int quorate_action_time_error(const quorate_group* group, int64_t* error_ns);
 
 // ---- requests ----
-// A request copies its data and returns at once. After QUORATE_OK, the optional callback `done` runs exactly
-// once with a QUORATE_EVENT_REQUEST_DONE, whose `error` is the outcome, and `context` must stay valid until
-// then. After any other return code, no callback runs.
+// A request copies its data and returns at once. After QUORATE_OK, the optional callback `done` runs once with
+// a QUORATE_EVENT_REQUEST_DONE, whose `error` is the outcome. After any other return code, no callback runs.
+// `context` must stay valid until the request's last callback has run, or the coordinator is destroyed.
 
 /// Sends a copy of `data` to every member, including this one. Any thread; real-time.
 int quorate_send(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
@@ -336,7 +343,7 @@ typedef struct quorate_poll_options {
 } quorate_poll_options;
 
 /// Asks all members to vote on a copy of `topic`. Completes when the poll `id` is open. `options` and `on_result`
-/// are optional. `on_result` runs exactly once after `done`, with a QUORATE_EVENT_VOTE_RESULT and the same
+/// are optional. `on_result` runs once after `done`, with a QUORATE_EVENT_VOTE_RESULT and the same
 /// `context`, even if `done` reports an error. Any thread; real-time.
 int quorate_request_vote(quorate_group* group, const void* topic, size_t size, const quorate_poll_options* options,
                          quorate_callback done, quorate_callback on_result, void* context);
@@ -373,7 +380,8 @@ void quorate_mirror_destroy(quorate_mirror* mirror);
 /// QUORATE_TOO_LARGE beyond the capacity. Any thread; real-time for any size.
 int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
 /// Copies the newest block to `data`, and describes it in `block`, which is all zero if there is none. If it
-/// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`. Any thread; lock-free.
+/// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
+/// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
 /// Gets whether this member has the newest block, or knows that none exists. Call it after
 /// quorate_fencing_token(). Any thread; lock-free.
@@ -386,6 +394,7 @@ int quorate_mirror_problem(const quorate_mirror* mirror);
 
 /// A committed command, which is the same at all replicas. Later releases may append fields.
 typedef struct quorate_command {
+    size_t struct_size;  ///< as in quorate_event
     const void* data;  ///< `size` bytes, neither aligned nor zero-terminated
     size_t size;
     uint64_t index;    ///< the position in the group's log

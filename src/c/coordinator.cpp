@@ -1,15 +1,16 @@
 // Implements the C functions of Coordinator.
 #include "c/boundary.h"
 #include "c/options.h"
+#include "quorate/log_to_stderr.h"
 
 using namespace quorate;
 using namespace quorate::c;
 
 namespace {
 
-int store_group(const JoinResult& joined, quorate_group*& handle) {
+int store_group(const JoinResult& joined, quorate_group** handle) {
     if (!joined) return fail(joined.error());
-    handle = to_c(*joined);
+    if (handle != nullptr) *handle = to_c(*joined);
     return QUORATE_OK;
 }
 
@@ -30,12 +31,16 @@ void quorate_coordinator_destroy(quorate_coordinator* coordinator) {
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group) {
     return guarded(__func__, [&] {
-        output(group);
-        const auto [spec, member] = options != nullptr ? *options : quorate_options{};
+        auto [spec, member] = options != nullptr ? *options : quorate_options{};
+        if (member.log.levels != LogLevels{}) {
+            auto sink = open_log_to_stderr();
+            if (!sink) return fail(sink.error());
+            member.log.sink = std::move(*sink);
+        }
         const JoinResult joined =
             cpp(coordinator)
                 .join_group(required(type, "type"), required(instance, "instance"), spec, member);
-        return store_group(joined, *group);
+        return store_group(joined, group);
     });
 }
 
@@ -45,7 +50,7 @@ int quorate_prepare(quorate_coordinator* coordinator, const char* type, const ch
         output(group);
         const JoinResult prepared =
             cpp(coordinator).prepare_group(required(type, "type"), required(instance, "instance"));
-        return store_group(prepared, *group);
+        return store_group(prepared, group);
     });
 }
 
@@ -57,10 +62,13 @@ int quorate_stop(quorate_coordinator* coordinator, quorate_group* group) {
     return guarded(__func__, [&] { return cpp(coordinator).stop_group(cpp(group)); });
 }
 
-int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_t max_events,
-                     size_t* handled) {
+[[gnu::hot]] int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns,
+                                  size_t max_events, size_t* handled) {
     return guarded(__func__, [&] {
-        const size_t count = cpp(coordinator).dispatch(Duration(timeout_ns), max_events);
+        if (handled != nullptr) *handled = 0;
+        const Duration timeout(timeout_ns == -1 ? INT64_MAX
+                                                : in_range("timeout_ns", timeout_ns, INT64_MAX));
+        const size_t count = cpp(coordinator).dispatch(timeout, max_events);
         if (handled != nullptr) *handled = count;
     });
 }

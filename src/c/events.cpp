@@ -7,6 +7,8 @@ using namespace quorate::c;
 
 namespace {
 
+static_assert(std::variant_size_v<Event> == 33, "add the new event to quorate/c.h");
+
 struct Registration {
     Group& group;
     int wanted;

@@ -78,6 +78,7 @@ std::function<void(const E&)> handler(quorate_callback callback, void* context) 
     if (callback == nullptr) return {};
     return [callback, context](const E& from) {
         quorate_event event{};
+        event.struct_size = sizeof event;
         event.kind = kind;
         event.data = event.name = event.text = event.topic = "";
         copy_common_fields(from, event);

@@ -1,7 +1,7 @@
 // Converts between C++ objects and their C representations.
 //
 // The handle of a coordinator or group is the C++ object's address, so a call touches no further
-// memory.
+// memory. Enumerators convert by value; tests/compatibility keeps the C++ values fixed.
 #pragma once
 
 #include "quorate/c.h"

@@ -4,7 +4,6 @@
 #include <limits>
 
 #include "c/boundary.h"
-#include "quorate/log_to_stderr.h"
 
 using namespace quorate;
 using namespace quorate::c;
@@ -58,7 +57,7 @@ struct StringSetter {
     void operator()(LogOptions& field) const {
         const auto levels = parse_log_levels(value);
         if (!levels) reject(levels.error().message);
-        field = {*levels, log_to_stderr()};
+        field.levels = *levels;
     }
     void operator()(std::string& field, const Result<std::string>& loaded) const {
         if (!loaded) reject(loaded.error().message);

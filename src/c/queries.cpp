@@ -1,4 +1,7 @@
 // Implements the C functions for Group's queries.
+//
+// A control loop wakes with cold caches, so a wrapper costs mainly the miss on its own code.
+// gnu::hot places the functions of every cycle, including quorate_dispatch(), side by side.
 #include "c/boundary.h"
 
 using namespace quorate;
@@ -17,7 +20,7 @@ int short_buffer(size_t capacity, size_t needed) {
 
 }  // namespace
 
-int quorate_fencing_token(const quorate_group* group, quorate_token* token) {
+[[gnu::hot]] int quorate_fencing_token(const quorate_group* group, quorate_token* token) {
     return guarded(__func__, [&]() -> int {
         output(token);
         const auto held = cpp(group).fencing_token();
@@ -27,33 +30,33 @@ int quorate_fencing_token(const quorate_group* group, quorate_token* token) {
     });
 }
 
-int quorate_am_leader(const quorate_group* group, bool* held) {
+[[gnu::hot]] int quorate_am_leader(const quorate_group* group, bool* held) {
     return query(__func__, held, [&] { return cpp(group).am_leader(); });
 }
 
-int quorate_leader(const quorate_group* group, quorate_id* leader) {
+[[gnu::hot]] int quorate_leader(const quorate_group* group, quorate_id* leader) {
     return query(__func__, leader, [&] { return to_c(cpp(group).leader()); });
 }
 
-int quorate_own_id(const quorate_group* group, quorate_id* id) {
+[[gnu::hot]] int quorate_own_id(const quorate_group* group, quorate_id* id) {
     return query(__func__, id, [&] { return to_c(cpp(group).id()); });
 }
 
-int quorate_has_quorum(const quorate_group* group, bool* quorum) {
+[[gnu::hot]] int quorate_has_quorum(const quorate_group* group, bool* quorum) {
     return query(__func__, quorum, [&] { return cpp(group).has_quorum(); });
 }
 
-int quorate_size(const quorate_group* group, size_t* count) {
+[[gnu::hot]] int quorate_member_count(const quorate_group* group, size_t* count) {
     return query(__func__, count, [&] { return cpp(group).size(); });
 }
 
-int quorate_action_time(const quorate_group* group, int64_t* time_ns) {
+[[gnu::hot]] int quorate_action_time(const quorate_group* group, int64_t* time_ns) {
     return query(__func__, time_ns, [&] { return cpp(group).action_time().count(); });
 }
 
 int quorate_action_time_error(const quorate_group* group, int64_t* error_ns) {
     return guarded(__func__, [&]() -> int {
-        output(error_ns);
+        output(error_ns) = INT64_MAX;
         const auto bound = cpp(group).action_time_error();
         if (!bound) return fail(QUORATE_CLOCK_UNSYNCHRONISED, "the clock's error bound is unknown");
         *error_ns = bound->count();

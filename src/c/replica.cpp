@@ -27,7 +27,8 @@ public:
     }
 
     std::string apply(std::string_view data, const CommandInfo& info) override {
-        const quorate_command command{data.empty() ? "" : data.data(), data.size(), info.index,
+        const quorate_command command{sizeof command,    data.empty() ? "" : data.data(),
+                                      data.size(),       info.index,
                                       to_c(info.sender), info.timestamp_ns};
         quorate_buffer reply;
         check(machine_.apply(context_, &command, &reply), reply);

@@ -30,6 +30,8 @@ foreach(source IN ITEMS arguments_test.c group_test.c state_test.c exceptions_te
   endforeach()
 endforeach()
 
+quorate_test(c_events_test SOURCES events_test.cpp LINK quorate::quorate LABELS c)
+
 if(no_rtsan)
   c_test(is_clean_under_rtsan sh -c "echo 'skipped: ${no_rtsan}' && exit 77")
 else()

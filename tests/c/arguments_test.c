@@ -41,7 +41,7 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(2, quorate_options_set_int(P(0, options), P(1, "x"), 1));
     EACH_NULL(3, quorate_options_set_string(P(0, options), P(1, "x"), P(2, "x")));
     EACH_NULL(2, quorate_coordinator_create(P(0, "x"), P(1, out)));
-    EACH_NULL(4, quorate_join(P(0, coordinator), P(1, "x"), P(2, "x"), NULL, P(3, out)));
+    EACH_NULL(3, quorate_join(P(0, coordinator), P(1, "x"), P(2, "x"), NULL, out));
     EACH_NULL(4, quorate_prepare(P(0, coordinator), P(1, "x"), P(2, "x"), P(3, out)));
     EACH_NULL(2, quorate_leave(P(0, coordinator), P(1, group)));
     EACH_NULL(2, quorate_stop(P(0, coordinator), P(1, group)));
@@ -53,7 +53,7 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(2, quorate_leader(P(0, group), P(1, out)));
     EACH_NULL(2, quorate_own_id(P(0, group), P(1, out)));
     EACH_NULL(2, quorate_has_quorum(P(0, group), P(1, out)));
-    EACH_NULL(2, quorate_size(P(0, group), P(1, out)));
+    EACH_NULL(2, quorate_member_count(P(0, group), P(1, out)));
     EACH_NULL(3, quorate_members(P(0, group), P(1, out), 1, P(2, out)));
     EACH_NULL(4, quorate_property(P(0, group), id, P(1, "x"), P(2, bytes), 1, P(3, out)));
     EACH_NULL(2, quorate_action_time(P(0, group), P(1, out)));
@@ -110,6 +110,7 @@ static void rejects_invalid_enumerators_and_sizes(void) {
     quorate_group* group = start("anna", options_for(1))->group;
     REJECTS(quorate_on(group, 0, record, NULL), "event kind 0");
     REJECTS(quorate_on(group, 1000, record, NULL), "event kind 1000");
+    REJECTS(quorate_dispatch(members[0].coordinator, -2, 1, NULL), "timeout_ns -2");
     REJECTS(quorate_set_priority(group, 256, NULL, NULL), "0 to 255");
     REJECTS(quorate_send(group, "x", (size_t)-1, NULL, NULL), "size -1");
     const quorate_poll_options poll = {.struct_size = sizeof poll, .voting = 256};
@@ -156,13 +157,38 @@ static void rejects_invalid_options(void) {
     REJECTS(quorate_options_set_string(options, "token_file", "/missing"), "/missing");
 
     quorate_coordinator* coordinator;
-    quorate_group* group;
+    quorate_group* group = NULL;
     OK(quorate_coordinator_create("", &coordinator));
     OK(quorate_options_set_int(options, "durable", 1));
     REJECTS(quorate_join(coordinator, "c", "A", options, &group), "data_dir");
     REJECTS(quorate_join(coordinator, "no name", "A", NULL, &group), "no name");
     CHECK(group == NULL);
     quorate_coordinator_destroy(coordinator);
+    quorate_options_destroy(options);
+}
+
+/// The names are part of the ABI.
+static void knows_every_released_option(void) {
+    char integers[] =
+        "size max_voters durable heartbeat_ns election_min_ns election_max_ns peer_timeout_ns "
+        "refound_after_ns beacon_hops dscp trust_refusals priority component_timeout_ns "
+        "keeps_lease clock_error_ns timed_messages autoreply drop_stale_leader_messages "
+        "keep_state_on_reset replay_from waits_for_place mailbox_commands mailbox_events "
+        "message_bytes link_messages link_bytes uncommitted_bytes kept_entries kept_bytes "
+        "open_polls peers clock_drift_ppm lock_memory worker_priority worker_cpu action_priority "
+        "action_cpu";
+    char strings[] =
+        "kind profile seed role listen advertise also_advertise beacon beacon_interface clock "
+        "data_dir log secret_key authorized_keys token secret_key_file token_file worker_policy "
+        "action_policy";
+    quorate_options* options = options_for(1);
+    for (char* name = strtok(integers, " "); name; name = strtok(NULL, " ")) {
+        OK(quorate_options_set_int(options, name, 1));
+    }
+    for (char* name = strtok(strings, " "); name; name = strtok(NULL, " ")) {
+        quorate_options_set_string(options, name, "/missing");
+        CHECK(!strstr(quorate_error_message(), "not a string option"));
+    }
     quorate_options_destroy(options);
 }
 
@@ -190,5 +216,6 @@ int main(int argc, char** argv) {
     RUN(accepts_a_later_struct_unless_it_sets_a_new_field);
     RUN(rejects_invalid_options);
     RUN(names_errors_and_keeps_a_message_for_each_thread);
+    RUN(knows_every_released_option);
     return 64;
 }

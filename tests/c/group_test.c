@@ -1,5 +1,6 @@
 // Members, leases, messages, votes and actions through the C interface, on real sockets.
 #include <poll.h>
+#include <pthread.h>
 
 #include "harness.h"
 
@@ -170,26 +171,56 @@ static void counts_votes_by_the_poll_options(void) {
 static void runs_and_cancels_timed_actions(void) {
     quorate_group* group = start("anna", options_for(1))->group;
     leader = await_leader();
-    const quorate_poll_options options = {.struct_size = sizeof options,
-                                          .timeout_ns = 2000 * QUORATE_MS,
-                                          .tolerance_ns = 30000 * QUORATE_MS};
-    int64_t now;
-    OK(quorate_action_time(group, &now));
-    const int64_t at = now + 3000 * QUORATE_MS;
-    OK(quorate_request_action(group, "close", 5, at, &options, NULL, NULL, NULL));
-    const Seen* seen = NEXT(leader, VOTE_REQUEST);
-    CHECK(seen->event.scheduled_ns == at);
-    OK(quorate_send_vote(group, seen->event.id, true, NULL, NULL));
+    quorate_poll_options options = {.struct_size = sizeof options,
+                                    .timeout_ns = 2000 * QUORATE_MS,
+                                    .tolerance_ns = 30000 * QUORATE_MS};
+    int64_t now, at;
+    do {  // On a busy machine, the vote may time out.
+        OK(quorate_action_time(group, &now));
+        at = now + 3000 * QUORATE_MS;
+        OK(quorate_request_action(group, "close", 5, at, &options, NULL, record, &done));
+        const Seen* request = NEXT(leader, VOTE_REQUEST);
+        CHECK(request->event.scheduled_ns == at);
+        OK(quorate_send_vote(group, request->event.id, true, NULL, NULL));
+    } while (next(&done)->event.outcome == QUORATE_OUTCOME_TIMEOUT);
 
+    options.timeout_ns = 30000 * QUORATE_MS;
     OK(quorate_request_action_in(group, "trip", 4, 60000 * QUORATE_MS, &options, NULL, record,
                                  &done));
     OK(quorate_send_vote(group, NEXT(leader, VOTE_REQUEST)->event.id, true, NULL, NULL));
     OK(quorate_cancel_action(group, next(&done)->event.id, NULL, NULL));
     CHECK(EQUAL(NEXT(leader, ACTION_CANCELLED)->topic, "trip"));
 
-    seen = NEXT(leader, ACTION_DUE);
+    const Seen* seen = NEXT(leader, ACTION_DUE);
     OK(quorate_action_time(group, &now));
     CHECK(EQUAL(seen->topic, "close") && seen->event.scheduled_ns == at && now >= at);
+}
+
+static void* join_and_send(void* context) {
+    const Member* member = context;
+    quorate_options* options = options_for(1);
+    OK(quorate_join(member->coordinator, "c", "threads", options, NULL));
+    quorate_options_destroy(options);
+    bool held;
+    UNTIL((usleep(1000), quorate_am_leader(member->group, &held), held));
+    OK(quorate_send_ordered(member->group, "hello", 5, NULL, NULL));
+    return NULL;
+}
+
+static void waits_in_dispatch_while_another_thread_joins_and_sends(void) {
+    Member member;
+    OK(quorate_coordinator_create("anna", &member.coordinator));
+    OK(quorate_prepare(member.coordinator, "c", "threads", &member.group));
+    OK(quorate_on(member.group, QUORATE_EVENT_MESSAGE, record, &done));
+    pthread_t thread;
+    CHECK(pthread_create(&thread, NULL, join_and_send, &member) == 0);
+    while (!EQUAL(done.data, "hello")) {
+        size_t handled;
+        OK(quorate_dispatch(member.coordinator, -1, SIZE_MAX, &handled));
+        CHECK(handled > 0);
+    }
+    pthread_join(thread, NULL);
+    stop(&member);
 }
 
 int main(int argc, char** argv) {
@@ -199,5 +230,6 @@ int main(int argc, char** argv) {
     RUN(delivers_each_kind_of_message);
     RUN(counts_votes_by_the_poll_options);
     RUN(runs_and_cancels_timed_actions);
+    RUN(waits_in_dispatch_while_another_thread_joins_and_sends);
     return 64;
 }

@@ -7,7 +7,7 @@
 static char payload[4000];
 static int events[QUORATE_EVENT_SECURITY_NOTICE + 1];
 
-static void react(void* group, const quorate_event* event) {
+static void react(void* group, const quorate_event* event) NONBLOCKING {
     ++events[event->kind];
     quorate_member member;
     if (event->kind == QUORATE_EVENT_JOINED) OK(quorate_event_member(event, 0, &member));
@@ -35,7 +35,7 @@ static bool cycle(Member* member, quorate_mirror* mirror) NONBLOCKING {
     OK(quorate_am_leader(member->group, &flag));
     OK(quorate_leader(member->group, &id));
     OK(quorate_own_id(member->group, &id));
-    OK(quorate_size(member->group, &count));
+    OK(quorate_member_count(member->group, &count));
     OK(quorate_action_time(member->group, &time));
     OK(quorate_action_time_error(member->group, &time));
     OK(quorate_descriptor(member->coordinator, &descriptor));
@@ -117,6 +117,8 @@ int main(void) {
     for (int kind = QUORATE_EVENT_LEASE; kind <= QUORATE_EVENT_QUESTION; ++kind) {
         CHECK(events[kind] > 0);
     }
+
+    CHECK(events[QUORATE_EVENT_JOINED] > 0);
 
     // The replica comes last, because dispatching its commands allocates.
     const quorate_machine machine = {sizeof machine, apply, snapshot, restore};

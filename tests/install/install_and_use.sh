@@ -18,7 +18,7 @@ if [ -e "$room/build/on_an_ensemble" ]; then "$room/build/on_an_ensemble"; fi
 "$room/prefix/bin/quorate" bench --list | grep ordered-commit
 found=$(dirname "$(find "$room/prefix" -name quorate.pc)")
 PKG_CONFIG_PATH=$found "$here/make_and_run.sh" "$room/make"
-"$here/use_from_c.sh" "$room/prefix" "$room/c"
+[ "${QUORATE_BUILD_C:-1}" = 0 ] || "$here/use_from_c.sh" "$room/prefix" "$room/c"
 
 # If libzmq is missing, find_package(quorate QUIET) must not fail the project's configuration.
 mkdir "$room/packages"

@@ -25,8 +25,6 @@ export LD_LIBRARY_PATH="$libdir" PKG_CONFIG_PATH="$libdir/pkgconfig"
 "$here/make_and_run.sh" "$room/make" PKG_CONFIG="pkg-config --define-variable=prefix=$root/usr"
 readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate.so.0.2'
 if readelf -d "$room/make/relay" | grep 'NEEDED.*libquorate_testing'; then exit 1; fi
-"$here/use_from_c.sh" "$root/usr" "$room/c"
-grep -F 'libquorate-c 1 libquorate-c1 (>= ' "$root/var/lib/dpkg/info/libquorate-c1.shlibs"
 cmake -S "$here/component" -B "$room/component" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
 cmake --build "$room/component" --target component
 "$room/component/component"
@@ -41,13 +39,19 @@ cmp "$here/../../README.md" "$manual/README.md"
 for folder in docs examples; do diff -r -x __pycache__ "$here/../../$folder" "$manual/$folder"; done
 [ -x "$manual/examples/rolling_restart.sh" ]
 cmake -S "$manual/examples" -B "$room/examples" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
-cmake --build "$room/examples" --target example_lock example_c_controller example_tests
+cmake --build "$room/examples" --target example_lock example_tests
 "$room/examples/example_tests"
 readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.2'
 
 if command -v doxygen >/dev/null; then "$here/api_reference.sh" "$manual/api"; fi
 # Only the manual is exempt from the scan for libraries.
 grep -q "^libquorate " "$root"/var/lib/dpkg/info/libquorate[0-9]*.shlibs
+
+if [ "${QUORATE_BUILD_C:-1}" = 1 ]; then
+    "$here/use_from_c.sh" "$root/usr" "$room/c"
+    cmake --build "$room/examples" --target example_c_controller
+    grep -F 'libquorate-c 1 libquorate-c1 (>= ' "$root/var/lib/dpkg/info/libquorate-c1.shlibs"
+fi
 
 "$here/shown_symbols.sh" "$root/usr"
 

@@ -27,6 +27,11 @@ function(python_test name)
 endfunction()
 
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
+if(TARGET example_c_controller)
+  list(APPEND environment QUORATE_C_LIBRARY=$<TARGET_FILE:quorate::c>)
+else()
+  list(REMOVE_ITEM files test_c.py)
+endif()
 foreach(file IN LISTS files)
   string(REGEX REPLACE "test_(.*)\\.py" "\\1" name ${file})
   # Do not capture the standard error descriptor, or a crash would lose the sanitizer's report.

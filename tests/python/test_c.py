@@ -31,8 +31,7 @@ class Processes:
         return self.started[-1]
 
     def example(self, name: str, *arguments: str | Path) -> Program:
-        if not (EXAMPLES / name).exists():
-            pytest.skip(f"the example c/{name} is not built")
+        assert (EXAMPLES / name).exists(), "install libuv with script/bootstrap, and build the examples"
         member = self.start(EXAMPLES / name, *arguments, *self.seeds)
         self.seeds.append(member.first(r"\w+ listens at (.*)"))
         return member
@@ -109,11 +108,27 @@ def test_a_controller_takes_over_without_a_jump(processes: Processes, tmp_path: 
     controllers = [processes.example("controller", tmp_path / "motor", name) for name in ("anna", "bert", "carl")]
     until(processes.one_may_fail)
 
-    def next_to_print(pattern: str, since: dict[Program, int]) -> Program:
-        return until(lambda: next((each for each in controllers if each.all(pattern, since[each])), None))
+    since = {each: len(each.lines) for each in controllers}
+    active = until(lambda: [each for each in controllers if each.all(r"(output 60\.0 speed 50\.0)", since[each])])[0]
+    active.end(signal.SIGKILL)
+    controllers.remove(active)
 
     since = {each: len(each.lines) for each in controllers}
-    controllers.remove(active := next_to_print(r"(output 60\.0 speed 50\.0)", since))
-    active.end(signal.SIGKILL)
-    next_to_print(r"takeover: output (59|60)\.\d+ -> (59|60)\.\d+", since)  # A cold start would give 0.
+    successor = until(lambda: [each for each in controllers if each.all("(output) .*", since[each])])[0]
+    assert float(successor.all("takeover: output .* -> (.*)")[-1]) == pytest.approx(60, abs=1)  # A cold start gives 0.
     assert [each.end(signal.SIGTERM) for each in controllers] == [0, 0]
+
+
+def test_the_c_library_works_through_dlopen_beside_another_copy_of_quorate(processes: Processes) -> None:
+    library = ctypes.CDLL(os.environ["QUORATE_C_LIBRARY"])
+    options, in_c = ctypes.c_void_p(), ctypes.c_void_p()
+    with quorate.Coordinator(beacon="") as coordinator:
+        group = coordinator.join_group("dlopen", "A")
+        assert library.quorate_options_create(ctypes.byref(options)) == 0
+        assert library.quorate_options_set_string(options, b"beacon", b"") == 0
+        assert library.quorate_options_set_string(options, b"seed", group.status().endpoint.encode()) == 0
+        assert library.quorate_coordinator_create(b"c", ctypes.byref(in_c)) == 0
+        assert library.quorate_join(in_c, b"dlopen", b"A", options, None) == 0
+        until(lambda: group.size() == 2, coordinator)
+        library.quorate_options_destroy(options)
+        library.quorate_coordinator_destroy(in_c)
