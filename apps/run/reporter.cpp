@@ -22,12 +22,12 @@ constexpr Duration boot_allowance = 30s;
 
 }  // namespace
 
-std::optional<standby::Assessment> Reporter::update(Duration now,
-                                                    const standby::ProgramStatus& program,
+std::optional<standby::Assessment> Reporter::update(Duration now, standby::ProgramStatus program,
                                                     const GroupStatus& status) {
     Group& group = groups_.all().front()->group();
+    program.expects_standby = expects_standby(now, status);
     if (program != program_) changed_at_ = now;
-    program_ = program;
+    program_ = std::move(program);
     if (published_ == program_) {
         unpublished_since_.reset();
     } else if (!unpublished_since_) {
@@ -47,6 +47,17 @@ std::optional<standby::Assessment> Reporter::update(Duration now,
     manager_.set_detail("program " + std::string(to_string(program_.state)) + details_of(program_) +
                         (assessment_.problem.empty() ? "" : "; " + assessment_.problem));
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
+}
+
+/// Gives the member that completed the roster time to publish its program.
+bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
+    if (!status.timing || !standby::seems_to_have_one_program(status)) {
+        is_only_program_since_.reset();
+        return status.size > 1;
+    }
+    if (!is_only_program_since_) is_only_program_since_ = now;
+    return status.size > 1 &&
+           now < *is_only_program_since_ + longest_settling + 2 * status.timing->election_max;
 }
 
 Duration Reporter::next_update_at() const {

@@ -18,7 +18,7 @@ public:
 
     /// Publishes `program` if it is due. Returns the group's assessment if the redundancy has
     /// changed and the change has lasted long enough to alert an operator; otherwise nullopt.
-    std::optional<standby::Assessment> update(Duration now, const standby::ProgramStatus& program,
+    std::optional<standby::Assessment> update(Duration now, standby::ProgramStatus program,
                                               const GroupStatus& status);
     /// Returns the time by which update() must be called again, or Duration::max().
     Duration next_update_at() const;
@@ -26,6 +26,7 @@ public:
     bool standby_is_ready() const;
 
 private:
+    bool expects_standby(Duration now, const GroupStatus& status);
     void show_metrics(const std::string& group) const;
     bool redundancy_has_changed(Duration now);
 
@@ -35,6 +36,7 @@ private:
 
     standby::ProgramStatus program_;
     Duration changed_at_{};
+    std::optional<Duration> is_only_program_since_;
     std::optional<standby::ProgramStatus> published_;
     std::optional<Duration> unpublished_since_;  ///< set while `program_` differs from `published_`
 

@@ -33,6 +33,7 @@ std::string encode(const ProgramStatus& program) {
     if (!program.reason.empty()) json["reason"] = program.reason;
     const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(program.preempt_after);
     if (delay.count() > 0) json["preempt_after_ms"] = delay.count();
+    if (program.expects_standby) json["expects_standby"] = true;
     return serialize(json);
 }
 
@@ -50,6 +51,7 @@ std::optional<ProgramStatus> published_program(const MemberInfo& member) {
     program.reason = field_or<std::string>(json, "reason", "");
     const std::chrono::milliseconds delay(field_or<std::int64_t>(json, "preempt_after_ms", 0));
     program.preempt_after = std::clamp<std::chrono::milliseconds>(delay, {}, std::chrono::years(1));
+    program.expects_standby = field_or(json, "expects_standby", false);
     return program;
 }
 
@@ -88,25 +90,34 @@ std::string details_of(const ProgramStatus& program) {
     return text;
 }
 
-std::optional<Assessment> assess(const GroupStatus& group) {
-    Assessment result;
-    std::size_t programs = 0;
+bool seems_to_have_one_program(const GroupStatus& group) {
     std::size_t present = 0;
+    std::ptrdiff_t programs = 0;
     for (const MemberInfo& member : group.members) {
         if (member.role != Role::observer) ++present;
+        programs += std::ranges::count(member.properties, program_property, &Property::name);
+    }
+    return present >= group.size && programs <= 1;
+}
+
+std::optional<Assessment> assess(const GroupStatus& group) {
+    Assessment result;
+    bool has_program = false;
+    bool expects_standby = !seems_to_have_one_program(group);
+    for (const MemberInfo& member : group.members) {
         const std::optional<ProgramStatus> program = program_of(member, group);
         if (!program) continue;
-        ++programs;
+        has_program = true;
+        expects_standby |= program->expects_standby;
         if (program->state == ProgramState::active) result.active = member.name;
         if (program->state == ProgramState::ready) result.ready.push_back(member.name);
     }
-    if (programs == 0) return std::nullopt;
+    if (!has_program) return std::nullopt;
     if (result.active.empty()) {
         result.problem =
             group.quorum ? "no program is active" : "no program is active: there is no quorum";
         return result;
     }
-    const bool expects_standby = programs > 1 || present < group.size;
     if (expects_standby && result.ready.empty()) {
         result.problem = "no standby is ready";
     } else if (expects_standby && group.size > 2 && group.may_fail == 0) {

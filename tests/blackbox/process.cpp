@@ -13,6 +13,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 #include <regex>
 
 namespace quorate::blackbox {
@@ -86,6 +87,14 @@ Process::Process(const Program& program, const std::string& network) {
 
 Process::~Process() {
     kill();
+    // Explain any failed assertion on the exit status. ctest shows this only if the test fails.
+    if (const int status = status_.value_or(0); status > 0 && status < 128) {
+        constexpr std::size_t longest_excerpt = 4096;
+        pollfd unread{errors_, POLLIN, 0};  // a descendant may keep the pipe open
+        if (poll(&unread, 1, 0) > 0) read_errors();
+        std::cerr << "process " << pid_ << " exited with " << status
+                  << "; standard error: " << error_text_.substr(0, longest_excerpt) << '\n';
+    }
     close_input();
     close_once(output_);
     close_once(errors_);

@@ -94,7 +94,7 @@ protected:
 
     Arguments security;  ///< the key options of every member and command
 
-private:
+    /// Starts the subcommand in `command` with the options of the group.
     Process& launch(const std::string& name, const std::string& command) {
         std::string options =
             " --group test.A --size 3 --beacon off --json --election-min-ms 600 --election-max-ms "
@@ -109,6 +109,7 @@ private:
         return *members_[name];
     }
 
+private:
     const Scratch scratch_;
     std::string third_;
     std::map<std::string, std::unique_ptr<Process>> members_;

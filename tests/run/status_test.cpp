@@ -113,6 +113,15 @@ TEST_F(StandbyStatus, RunsHooksWhenRedundancyIsLostAndRestored) {
     EXPECT_EQ(log_until("good "), "anna up\ndegraded no standby is ready\ngood \n");
 }
 
+TEST_F(StandbyStatus, RedundancyIsNotGoodBeforeANewMemberCanHavePublishedItsProgram) {
+    start("anna");
+    ASSERT_TRUE(becomes("anna", "active"));
+    const auto started_at = std::chrono::steady_clock::now();
+    launch("bert", "member --hold --seed " + third());
+    ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
+    EXPECT_GE(std::chrono::steady_clock::now() - started_at, Duration(1400));
+}
+
 TEST_F(StandbyStatus, ReportsProgramToServiceManager) {
     sockaddr_un address{AF_UNIX, {}};
     file("notify").copy(address.sun_path, sizeof address.sun_path - 1);
