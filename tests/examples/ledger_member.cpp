@@ -2,17 +2,20 @@
 // adds a unique key, so the list shows every lost or duplicated command.
 //
 //   ledger_member NAME [data=DIRECTORY] [refound] [mailbox] [rare-snapshots]
-//                 [slow-restore] [throw] [version] [SEED...]
+//                 [slow-restore] [throw] [version] [upgraded] [SEED...]
 //
 // Instructions on standard input:
 //   flow    submits commands continuously, and prints "ack KEY REPLY {first | retry}" for each
 //   burst   submits 8 commands at once, then prints "submitted"
 //   pause   stops the flow, and prints "idle" once every command has an outcome
-//   dump    prints "ledger KEY..." after a sync()
+//   dump    prints "pumps N" and "ledger KEY..." after a sync()
 //   block   prints "blocked", and does not dispatch until the next line arrives
+//   crash   becomes `upgraded`, submits the command that only upgraded members know, prints
+//           "reply REPLY", and kills itself before its worker can report that reply to the group
 #include <quorate/quorate.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <iostream>
 #include <stdexcept>
@@ -30,19 +33,27 @@ using Clock = std::chrono::steady_clock;
 struct Ledger : quorate::StateMachine {
     std::string keys;  ///< Each key follows a space.
     std::ptrdiff_t count = 0;
+    std::string pumps;
+    bool is_upgraded = false;
     bool throws = false;
     std::chrono::milliseconds restore_time{};
 
     /// Returns the position of the added key, counted from 1.
     std::string apply(std::string_view command, const quorate::CommandInfo&) override {
         if (throws) throw std::runtime_error("unknown command");
+        if (command == "pumps=11") {
+            if (!is_upgraded) return "unknown";
+            pumps = "11";
+            return pumps;
+        }
         keys += command.substr(std::string_view("add").size());
         return std::to_string(++count);
     }
-    std::string snapshot() const override { return keys; }
+    std::string snapshot() const override { return pumps + keys; }
     void restore(std::string_view snapshot) override {
         std::this_thread::sleep_for(restore_time);
-        keys = snapshot;
+        pumps = snapshot.substr(0, snapshot.find(' '));
+        keys = snapshot.substr(pumps.size());
         count = std::ranges::count(keys, ' ');
         if (count > 0) std::cout << "restored\n";
     }
@@ -106,6 +117,22 @@ private:
     std::vector<Command> to_retry_;
 };
 
+/// Repeats the command, which is idempotent, until it is acknowledged.
+[[noreturn]] void submit_new_command_and_crash(quorate::Coordinator& coordinator,
+                                               quorate::Replicated& replica) {
+    bool is_pending = false;
+    const auto on_done = [&](const quorate::RequestDone& done) {
+        is_pending = false;
+        if (!done.ok()) return;
+        std::cout << "reply " << done.data.view() << '\n';
+        std::raise(SIGKILL);
+    };
+    while (true) {
+        if (!is_pending) is_pending = replica.submit("pumps=11", on_done).ok();
+        coordinator.dispatch(5ms);
+    }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -129,6 +156,8 @@ int main(int argc, char** argv) {
             ledger.restore_time = 1500ms;
         } else if (argument == "version") {
             replicated.version = 1;
+        } else if (argument == "upgraded") {
+            ledger.is_upgraded = true;
         } else if (argument == "throw") {
             ledger.throws = true;
         } else {
@@ -156,6 +185,9 @@ int main(int argc, char** argv) {
         } else if (line == "burst") {
             for (int i = 0; i < 8; ++i) submitter.submit();
             std::cout << "submitted\n";
+        } else if (line == "crash") {
+            ledger.is_upgraded = true;
+            submit_new_command_and_crash(coordinator, replica);
         } else if (!line.empty()) {
             mode = line;
         }
@@ -169,7 +201,7 @@ int main(int argc, char** argv) {
             std::cout << "idle\n";
             mode.clear();
         } else if (mode == "dump" && group.await(replica.sync()) && replica.is_current()) {
-            std::cout << "ledger" << ledger.keys << '\n';
+            std::cout << "pumps " << ledger.pumps << "\nledger" << ledger.keys << '\n';
             mode.clear();
         }
     }

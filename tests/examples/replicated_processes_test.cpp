@@ -72,6 +72,12 @@ protected:
         for (auto& [name, member] : members.all()) before[name] = count(name, "ack ");
         for (const auto& [name, acks] : before) await_count(name, "ack ", acks + 60);
     }
+    /// Like await_acks(), for a replica that need not be current.
+    void await_outcomes(const std::string& name) {
+        const auto outcomes = [&] { return count(name, "ack ") + count(name, "failed "); };
+        const std::size_t wanted = outcomes() + 60;
+        await_output(members, "outcomes at " + name, [&] { return outcomes() >= wanted; });
+    }
     void await_three_voters() {
         await_output(members, "three voters", [&] {
             return std::ranges::all_of(names, [&](auto& n) { return last(n, "voters ") == "3"; });
@@ -109,6 +115,28 @@ protected:
         ADD_FAILURE() << "no command was acknowledged after a retry";
     }
 
+    /// The member at `position` in leader_first() acknowledges a command that the others ignore,
+    /// and crashes. The command must survive until all members are upgraded.
+    void expect_new_command_to_survive_its_submitter(std::size_t position) {
+        allowed_error = "diverged";
+        start_all();
+        std::vector<std::string> old = leader_first();
+        const std::string submitter = old[position];
+        std::erase(old, submitter);
+        ASSERT_EQ(instruct(submitter, "crash", "reply "), "11");
+        kill({submitter});
+        for (int checkpoint = 0; checkpoint < 3; ++checkpoint) await_outcomes(old[0]);
+        start(submitter, {"upgraded"});
+        for (const std::string& name : old) {
+            await_three_voters();
+            await_outcomes(submitter);
+            kill({name});
+            start(name, {"upgraded"});
+        }
+        expect_equal_and_complete_ledgers();
+        for (const std::string& name : names) EXPECT_EQ(last(name, "pumps "), "11") << name;
+    }
+
     void expect_equal_and_complete_ledgers() {
         await_acks();
         for (const std::string& name : names) instruct(name, "pause", "idle");
@@ -130,7 +158,7 @@ protected:
                 EXPECT_FALSE(positions.contains(key)) << key << " was rejected, but applied";
             }
             for (const std::string& code : lines_after(*member, "error ")) {
-                EXPECT_EQ(code, may_reset ? "lost" : "no error") << name;
+                EXPECT_EQ(code, allowed_error) << name;
             }
         }
         for (const std::string& ack : acks) {
@@ -149,7 +177,7 @@ private:
 protected:
     Members members{"ledger_member"};
     bool durable = false;
-    bool may_reset = false;
+    std::string allowed_error = "no error";
 };
 
 TEST_F(ReplicatedProcesses, LateJoinerIsRestoredFromSnapshot) {
@@ -183,6 +211,15 @@ TEST_F(ReplicatedProcesses, DurableGroupKeepsCommandsThatARolledBackProgramCanno
     kill(names);
     for (const std::string& name : names) start(name);
     expect_equal_and_complete_ledgers();
+}
+
+TEST_F(ReplicatedProcesses, VolatileGroupKeepsANewCommandOfALeaderThatCrashesAfterTheReply) {
+    expect_new_command_to_survive_its_submitter(0);
+}
+
+TEST_F(ReplicatedProcesses, DurableGroupKeepsANewCommandOfAFollowerThatCrashesAfterTheReply) {
+    durable = true;
+    expect_new_command_to_survive_its_submitter(1);
 }
 
 TEST_F(ReplicatedProcesses, KilledMemberCatchesUpAfterRestart) {
@@ -222,7 +259,7 @@ TEST_F(ReplicatedProcesses, MailboxOverflowLosesNoCommand) {
 }
 
 TEST_F(ReplicatedProcesses, VolatileGroupReportsLossAndConvergesAfterMajorityIsKilled) {
-    may_reset = true;
+    allowed_error = "lost";
     start_all({"refound"});
     const std::size_t losses = count("anna", "error lost");
     kill({"bert", "carl"});

@@ -117,5 +117,22 @@ TEST_F(RunOutage, WithdrawingAnOutdatedChoiceDoesNotEraseALaterOrder) {
     EXPECT_EQ(members[anna]->await_event("hand_over")["detail"], "maintenance");
 }
 
+TEST_F(RunOutage, WaitsForOrdersAfterAResetEvenIfTheMissingMemberHadLeftBefore) {
+    members[bert]->send_signal(SIGTERM);
+    ASSERT_EQ(members[bert]->await_exit(), 0);
+    ASSERT_TRUE(eventually([&] { return redundancy(anna) == "degraded"; }));
+    ASSERT_FALSE(members[anna]->await_event("member_left").is_null());
+    // anna cannot tell whether bert returns and accepts an order during this partition.
+    network->part({{anna}, {bert, third}});
+    ASSERT_FALSE(members[anna]->await_event("quorum_lost").is_null());
+    members[third]->kill();
+    start(third);
+    network->heal();
+    ASSERT_FALSE(members[anna]->await_event("group_reset").is_null());
+    ASSERT_FALSE(members[anna]->await_event("lease").is_null());
+    EXPECT_TRUE(program_event(*members[anna], "started", Duration(500)).is_null());
+    EXPECT_FALSE(program_event(*members[anna], "active").is_null());
+}
+
 }  // namespace
 }  // namespace quorate::blackbox
