@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
 #include <spawn.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -76,16 +75,16 @@ int child_main(Child child, GuardChannel line) {
     setsid();  // detach from the terminal, so that signals such as Ctrl-Z do not arrive
     // The program must not inherit the member's values of these variables. The guard sets its own
     // values where they apply.
-    for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "QUORATE_FD",
-                             "QUORATE_EPOCH", "QUORATE_TERM"}) {
+    for (const char* name :
+         {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "FDSTORE", "QUORATE_FD",
+          "QUORATE_EPOCH", "QUORATE_TERM", "QUORATE_REDUNDANCY", "QUORATE_PROBLEM"}) {
         unsetenv(name);
     }
     child == Child::guard ? run_guard(std::move(line), std::move(*plan))
-                          : run_monitor(std::move(line), *plan);
+                          : run_monitor(std::move(line), std::move(*plan));
     // Drop the real-time priority before exiting: LeakSanitizer busy-waits at exit for a helper
     // thread, which it could otherwise starve.
-    const sched_param ordinary{};
-    sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary);
+    drop_real_time_priority();
     return exit_ok;
 }
 

@@ -243,8 +243,7 @@ private:
     /// Starts a hook (the --on-active or --on-standby shell command), and returns the time by which
     /// it must finish. Kills any process that the previous hook left running.
     Duration start_hook(const std::string& command) {
-        hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_),
-                      plan_.inheritance, &kill_timer_);
+        hook_.emplace(Job::Hook{command}, variables(in_charge_), plan_.inheritance, &kill_timer_);
         return boot_time() + plan_.hook_timeout;
     }
 
@@ -449,6 +448,8 @@ private:
         // hang of the program.
         const Duration now = boot_time();
         watchdog_->listen();
+        if (const auto text = watchdog_->take_status(now))
+            line_.send_message(report_with(Report::status, *text));
         if (now < watchdog_->deadline()) return;
         hung_ = true;
         if (in_charge_) reset_on_close();

@@ -135,6 +135,7 @@ struct GuardReport {
         ready,     ///< the guard can begin an activation; any --on-standby command has finished
         trouble,   ///< `message` holds text for the member to print
         health,    ///< `message` holds the health check's problem, or is empty if it passes
+        status,    ///< `message` holds the program's latest STATUS= text
     } kind = Kind::trouble;
     int number = 0;
     ProgramEnd end = ProgramEnd::requested;  ///< for `ended`

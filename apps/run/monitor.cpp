@@ -75,8 +75,7 @@ private:
 
     void start(std::optional<Job>& job, const std::string& command, Job::Variables variables) {
         variables.merge(member_variables(plan_));
-        job.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables,
-                    plan_.inheritance, nullptr);
+        job.emplace(Job::Hook{command}, variables, plan_.inheritance, nullptr);
     }
 
     void wait() {
@@ -121,7 +120,11 @@ bool needs_monitor(const ProgramPlan& plan) {
            !plan.on_redundancy_restored.empty();
 }
 
-void run_monitor(GuardChannel line, const ProgramPlan& plan) {
+void run_monitor(GuardChannel line, ProgramPlan plan) {
+    // These commands run while the program is active. At its real-time priority, a busy one would
+    // stall the program, the member, and the monitor that must time the command out.
+    plan.inheritance.remove_real_time();
+    drop_real_time_priority();
     Monitor(std::move(line), plan).run();
 }
 

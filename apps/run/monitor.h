@@ -23,6 +23,6 @@ bool needs_monitor(const ProgramPlan& plan);
 
 /// Runs the monitor until the member closes `line`. Sends the GuardReports `health` and `trouble`.
 /// Throws std::system_error.
-void run_monitor(GuardChannel line, const ProgramPlan& plan);
+void run_monitor(GuardChannel line, ProgramPlan plan);
 
 }  // namespace quorate::apps

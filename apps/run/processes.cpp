@@ -31,6 +31,28 @@ int pass_on(int descriptor) {
     return number;
 }
 
+/// Keeps the sockets of sd_listen_fds(3) from the next program that this process executes.
+void withhold_activated_sockets() {
+    const char* variable = std::getenv("LISTEN_FDS");
+    const int count = variable != nullptr ? std::atoi(variable) : 0;
+    for (int i = 0; i < count; ++i) {
+        if (fcntl(STDERR_FILENO + 1 + i, F_SETFD, FD_CLOEXEC) != 0) break;
+    }
+    for (const char* name : {"LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID", "LISTEN_PIDFDID"})
+        unsetenv(name);
+}
+
+[[noreturn]] void execute_job(std::vector<std::string> command, const Inheritance& inheritance) {
+    inheritance.restore();
+    std::vector<char*> words(command.size() + 1);
+    std::transform(command.begin(), command.end(), words.begin(),
+                   [](std::string& word) { return word.data(); });
+    execvp(command.front().c_str(), words.data());
+    complain("run",
+             "cannot run " + command.front() + ": " + std::generic_category().message(errno));
+    _exit(exit_cannot_run);
+}
+
 /// Returns the entries of a directory in /proc. Ignores errors, because processes can exit during
 /// the listing.
 std::vector<std::filesystem::path> entries_of(const std::string& folder) {
@@ -106,8 +128,7 @@ PipeEnds::PipeEnds() {
     write = Descriptor(ends[1]);
 }
 
-Job::Job(std::vector<std::string> command, const Variables& variables,
-         const Inheritance& inheritance, KillTimer* timer, int lines)
+Job::Job(const Variables& variables, KillTimer* timer)
     : pid_(or_throw(fork(), "cannot start a process")) {
     setpgid(pid_, 0);  // called in both parent and child, because either may run first
     if (timer != nullptr) timer->set_target(pid_ != 0 ? pid_ : getpid());
@@ -122,19 +143,27 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
     }
     prctl(PR_SET_PDEATHSIG, SIGKILL);  // kills the child even if it leaves its process group
     for (const auto& [name, value] : variables) setenv(name.c_str(), value.c_str(), 1);
+}
+
+Job::Job(std::vector<std::string> command, const Variables& variables,
+         const Inheritance& inheritance, KillTimer* timer, int lines)
+    : Job(variables, timer) {
+    if (pid_ != 0) return;
     if (lines >= 0) setenv("QUORATE_FD", std::to_string(pass_on(lines)).c_str(), 1);
     if (inheritance.socket_activated) {  // sd_listen_fds(3)
         setenv("LISTEN_PID", std::to_string(getpid()).c_str(), 1);
         unsetenv("LISTEN_PIDFDID");
     }
-    inheritance.restore();
-    std::vector<char*> words(command.size() + 1);
-    std::transform(command.begin(), command.end(), words.begin(),
-                   [](std::string& word) { return word.data(); });
-    execvp(command.front().c_str(), words.data());
-    complain("run",
-             "cannot run " + command.front() + ": " + std::generic_category().message(errno));
-    _exit(exit_cannot_run);
+    execute_job(std::move(command), inheritance);
+}
+
+Job::Job(const Hook& hook, const Variables& variables, const Inheritance& inheritance,
+         KillTimer* timer)
+    : Job(variables, timer) {
+    if (pid_ != 0) return;
+    dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+    if (inheritance.socket_activated) withhold_activated_sockets();
+    execute_job({"/bin/sh", "-c", hook.command}, inheritance);
 }
 
 bool Job::signal(int number) const {

@@ -36,6 +36,15 @@ public:
     Job(std::vector<std::string> command, const Variables& variables,
         const Inheritance& inheritance, KillTimer* timer, int lines = -1);
 
+    /// The shell command of a hook or a health check.
+    struct Hook {
+        std::string command;
+    };
+    /// Starts `hook` likewise, but without the program's input: its standard input is /dev/null,
+    /// and it gets no sockets from socket activation.
+    Job(const Hook& hook, const Variables& variables, const Inheritance& inheritance,
+        KillTimer* timer);
+
     pid_t pid() const { return pid_; }
     /// Sends a signal to the whole process group. Returns false if the group has no process left
     /// that can be signalled.
@@ -45,6 +54,9 @@ public:
     std::optional<int> status;
 
 private:
+    /// Forks, and returns in both processes. `pid_` is 0 in the child.
+    Job(const Variables& variables, KillTimer* timer);
+
     PipeEnds tether_;
     pid_t pid_;
 };

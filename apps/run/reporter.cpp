@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "apps/common/encoding.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -45,7 +47,8 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
                             .active = {},
                             .ready = {}});
     manager_.set_detail("program " + std::string(to_string(program_.state)) + details_of(program_) +
-                        (assessment_.problem.empty() ? "" : "; " + assessment_.problem));
+                        (assessment_.problem.empty() ? "" : "; " + assessment_.problem) +
+                        (program_text_.empty() ? "" : "; " + program_text_));
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
@@ -58,6 +61,12 @@ bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!is_only_program_since_) is_only_program_since_ = now;
     return status.size > 1 &&
            now < *is_only_program_since_ + longest_settling + 2 * status.timing->election_max;
+}
+
+void Reporter::set_program_text(std::string_view text) {
+    // systemd would ignore the whole line if it were not valid UTF-8.
+    while (!is_utf8(text)) text.remove_suffix(1);
+    program_text_ = without_controls(text);
 }
 
 Duration Reporter::next_update_at() const {

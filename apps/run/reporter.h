@@ -20,6 +20,8 @@ public:
     /// changed and the change has lasted long enough to alert an operator; otherwise nullopt.
     std::optional<standby::Assessment> update(Duration now, standby::ProgramStatus program,
                                               const GroupStatus& status);
+    /// Sets the program's own status text, which is appended to the service manager's status line.
+    void set_program_text(std::string_view text);
     /// Returns the time by which update() must be called again, or Duration::max().
     Duration next_update_at() const;
     /// Returns true if the latest assessment found a member that is ready to take over.
@@ -35,6 +37,7 @@ private:
     const Duration started_at_;
 
     standby::ProgramStatus program_;
+    std::string program_text_;
     Duration changed_at_{};
     std::optional<Duration> is_only_program_since_;
     std::optional<standby::ProgramStatus> published_;

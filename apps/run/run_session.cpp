@@ -62,6 +62,7 @@ int RunSession::run() {
         follow_group();
         supervise_monitor();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
+        if (exits_ && program_ != 0 && boot_time() >= next_extension_at_) extend_stop_timeout();
         manager_.report(groups_.all(), exits_);
         output_.flush();
         output_.drop_backlog();
@@ -130,6 +131,13 @@ void RunSession::exit() {
     if (!may_act()) decline();
     if (state_ == LeaseState::granted && !planned_)
         planned_ = {standby::Cause::planned, "quorate run was stopped"};
+    extend_stop_timeout();
+}
+
+/// Asks the service manager for the time that a planned stop can take. The request is repeated
+/// while the program runs, because the program can extend its own timeout with the guard.
+void RunSession::extend_stop_timeout() {
+    next_extension_at_ = boot_time() + std::chrono::seconds(1);
     // A --warm program may use --shutdown-within twice: to read its line, and to exit.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
@@ -279,6 +287,8 @@ void RunSession::take(const GuardReport& report) {
             return;
         case GuardReport::Kind::trouble:
             return output_.complain(report.message.data());
+        case GuardReport::Kind::status:
+            return reporter_.set_program_text(report.message.data());
         case GuardReport::Kind::health:
             if (report.message.front() != 0) {
                 output_.complain(std::string(report.message.data()) +
@@ -293,6 +303,7 @@ void RunSession::take_end(const GuardReport& report) {
     print_program_event("ended", WIFEXITED(status) ? Json{{"status", WEXITSTATUS(status)}}
                                                    : Json{{"signal", WTERMSIG(status)}});
     program_ = 0;
+    reporter_.set_program_text("");
     program_succeeded_ = status == 0;
     discards_data_ |= report.end != ProgramEnd::requested && status != 0;
     candidacy_.program_ended(boot_time(), report.end, status);

@@ -71,6 +71,7 @@ private:
     void decline();
     void apply_for_lease();
     void exit();
+    void extend_stop_timeout();
 
     ProgramPlan plan_;
     const std::optional<Duration> stop_within_;  ///< --stop-within as given by the user
@@ -105,6 +106,7 @@ private:
     GuardOrder granted_;
     Duration started_at_{};
     Duration declined_at_{};
+    Duration next_extension_at_{};
     std::uint8_t priority_;          ///< the priority that the group was last given
     bool start_ordered_ = false;     ///< the guard has been ordered to start a --warm program
     bool is_active_ = false;         ///< the program has been activated, and has not stopped

@@ -114,6 +114,12 @@ Duration Watchdog::deadline() const {
     return triggered_ ? Duration::zero() : deadline_;
 }
 
+std::optional<std::string> Watchdog::take_status(Duration now) {
+    if (!new_status_ || now < next_status_at_) return std::nullopt;
+    next_status_at_ = now + std::chrono::seconds(1);
+    return std::exchange(new_status_, std::nullopt);
+}
+
 void Watchdog::begin_stop() {
     stopping_ = true;
     extended_until_ = {};
@@ -168,6 +174,10 @@ void Watchdog::take(const std::string& message) {
     if (main_process) hand_over();
     const bool is_member = has(member_keep_alive_tag);
     if (is_helper(is_member)) return;
+    constexpr std::string_view status_key = "STATUS=";
+    for (const std::string& line : lines) {
+        if (line.starts_with(status_key)) new_status_ = line.substr(status_key.size());
+    }
     if (const auto interval = microseconds_in(lines, "WATCHDOG_USEC=")) {
         alive_within_ = *interval;
         restart();

@@ -30,6 +30,9 @@ public:
     /// Returns true once the program has sent WATCHDOG=1 or READY=1, or has disabled the watchdog.
     bool is_alive() const { return is_alive_ || alive_within_ == Duration::zero(); }
     bool has_sent_ready() const { return has_sent_ready_; }
+    /// Returns the program's latest STATUS= text if it is new, or else nullopt. Returns at most one
+    /// text per second, so that a flood cannot fill the guard's socket to the member.
+    std::optional<std::string> take_status(Duration now);
 
     /// Ends the supervision, because the program is being stopped.
     void begin_stop();
@@ -64,6 +67,8 @@ private:
     bool has_sent_ready_ = false;
     bool triggered_ = false;
     bool stopping_ = false;
+    std::optional<std::string> new_status_;
+    Duration next_status_at_{};
 
     Sender sender_;  ///< the sender of the latest message
     /// For each process, the earliest time at which it can have sent its last accepted WATCHDOG=1.

@@ -58,5 +58,42 @@ TEST(RunInheritance, PassesSocketActivationOn) {
               std::string::npos);
 }
 
+TEST(RunInheritance, HooksAndHealthChecksGetNoActivatedSockets) {
+    const std::string plain =
+        attributes_from("exec 4</dev/null 3<&-; exec sh -c '$subject attributes'");
+    for (const char* option : {"--on-active", "--on-standby", "--health-check"}) {
+        EXPECT_EQ(
+            attributes_from(
+                std::string("exec 3</dev/null 4</dev/null; export LISTEN_FDS=1 LISTEN_PID=$$; "
+                            "exec $quorate run $alone ") +
+                option + " '$subject attributes$LISTEN_FDS$LISTEN_PID' -- true"),
+            plain)
+            << option;
+    }
+}
+
+TEST(RunInheritance, OnlyTheProgramReadsStandardInput) {
+    Process run(
+        shell("echo input | $quorate run $alone --once --on-standby cat --on-active cat "
+              "--health-check cat -- grep -q input"));
+    EXPECT_EQ(run.await_exit(), 0);
+}
+
+TEST(RunInheritance, RemovesVariablesThatWereMeantForTheMember) {
+    EXPECT_TRUE(succeeds(
+        "export NOTIFY_SOCKET=/stale-value WATCHDOG_USEC=stale-value WATCHDOG_PID=stale-value "
+        "FDSTORE=stale-value QUORATE_FD=stale-value QUORATE_PROBLEM=stale-value; "
+        "check='! env | grep stale-value'; exec $quorate run $alone --once "
+        R"(--on-active "$check" --health-check "$check" -- sh -c "$check")"));
+}
+
+TEST(RunInheritance, HealthCheckAndItsMonitorHaveNoRealTimePriority) {
+    if (!succeeds("chrt -f 50 true")) GTEST_SKIP() << "needs CAP_SYS_NICE";
+    Process run(
+        shell("exec chrt -f 50 $quorate run $alone --rt-priority 60 --health-check "
+              R"('echo policies $(cut -d" " -f41 /proc/$$/stat /proc/$PPID/stat)' -- sleep 60)"));
+    EXPECT_TRUE(run.await_error("policies 0 0\n"));
+}
+
 }  // namespace
 }  // namespace quorate::blackbox

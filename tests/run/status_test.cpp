@@ -122,26 +122,54 @@ TEST_F(StandbyStatus, RedundancyIsNotGoodBeforeANewMemberCanHavePublishedItsProg
     EXPECT_GE(std::chrono::steady_clock::now() - started_at, Duration(1400));
 }
 
-TEST_F(StandbyStatus, ReportsProgramToServiceManager) {
-    sockaddr_un address{AF_UNIX, {}};
-    file("notify").copy(address.sun_path, sizeof address.sun_path - 1);
-    const int manager = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    ASSERT_EQ(bind(manager, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
-    const auto receives = [&](const std::string& part) {
+/// Receives the notifications that `quorate run` sends to the socket file("notify").
+class RunAsService : public StandbyPair {
+protected:
+    void SetUp() override {
+        sockaddr_un address{AF_UNIX, {}};
+        file("notify").copy(address.sun_path, sizeof address.sun_path - 1);
+        ASSERT_EQ(bind(manager_, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+    }
+    void TearDown() override { close(manager_); }
+    Process::Program service(const std::string& arguments) const {
+        return shell("NOTIFY_SOCKET=" + file("notify") + " exec $quorate run $alone " + arguments);
+    }
+    bool receives(const std::string& part) const {
         return eventually([&] {
             std::array<char, 4096> text{};
-            return recv(manager, text.data(), text.size() - 1, 0) > 0 &&
+            return recv(manager_, text.data(), text.size() - 1, 0) > 0 &&
                    std::string(text.data()).find(part) != std::string::npos;
         });
-    };
-    Process run(shell("NOTIFY_SOCKET=" + file("notify") +
-                      " exec $quorate run $alone --hook-timeout 70000 -- sleep 60"));
+    }
+
+private:
+    const int manager_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+};
+
+TEST_F(RunAsService, ReportsProgramToServiceManager) {
+    Process run(service("--hook-timeout 70000 -- sleep 60"));
     EXPECT_TRUE(receives("1 member; program active\n"));
     kill(program_event(run, "active")["pid"], SIGKILL);
     EXPECT_TRUE(receives("program active, 1 restart, last exit: signal 9 (Killed)\n"));
     run.send_signal(SIGTERM);
     EXPECT_TRUE(receives("EXTEND_TIMEOUT_USEC=90000000\n"));
-    close(manager);
+}
+
+TEST_F(RunAsService, ShowsTheValidPartOfTheProgramsLatestStatusText) {
+    const Process run(
+        service("--alive-within 60000 -- $subject notify READY=1 "
+                "$(seq -f STATUS=%g 1000) 'STATUS=3 bar\xff' 60000"));
+    EXPECT_TRUE(receives("; program active; 3 bar\n"));
+}
+
+TEST_F(RunAsService, KeepsExtendingTheStopTimeoutWhileTheProgramExtendsItsOwn) {
+    std::ofstream(file("program"))
+        << R"(trap '$subject notify EXTEND_TIMEOUT_USEC=60000000 60000' TERM
+        echo trapped >&2; sleep 60 & wait)";
+    Process run(service("--alive-within 60000 --shutdown-within 1500 -- sh " + file("program")));
+    ASSERT_TRUE(run.await_error("trapped"));
+    run.send_signal(SIGTERM);
+    for (int i = 0; i < 3; ++i) ASSERT_TRUE(receives("EXTEND_TIMEOUT_USEC=23000000\n"));
 }
 
 TEST_F(StandbyStatus, EveryCommandAcceptsStandbysFile) {
