@@ -34,6 +34,7 @@ constexpr Name names[] = {
     {"MemberOptions::beacon_hops", "--beacon-hops"},
     {"MemberOptions::beacon", "--beacon"},
     {"MemberOptions::clock_error", "--clock-error-us"},
+    {"the option peers", "--peers"},
     {"ActionClock::group", "--clock group"},
     {"ActionClock::monotonic", "--clock monotonic"},
     {"Security::secret_key", "--key"},

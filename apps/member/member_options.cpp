@@ -6,6 +6,7 @@
 #include "apps/common/manual.h"
 #include "apps/common/option_values.h"
 #include "apps/common/security_options.h"
+#include "apps/member/limit_options.h"
 #include "apps/member/member_commands.h"
 #include "apps/run/run_option_list.h"
 
@@ -39,6 +40,7 @@ OptionGroups member_options() {
         ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: derived from --listen)")
         ("also-advertise", po::value<std::vector<std::string>>(), "this member's address on a further network, as tcp://HOST:PORT; may be given up to three times; requires a wildcard address in --listen")
         ("dscp", text("0"), "differentiated services code point of the packets sent to peers, 0 to 63")
+        ("trust-refusals", po::value<bool>()->default_value(true, "true"), "true: a refused connection proves that a peer is dead, which speeds up a failover; false: for networks in which a firewall or proxy can refuse connections")
         ("seed", po::value<std::vector<std::string>>(), "address of a member to contact first, as tcp://HOST:PORT; may be repeated")
         ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address for discovering peers, as HOST:PORT, or off")
         ("beacon-interface", none(), "name of the network interface for the beacon (default: the one with the --listen address, if any)")
@@ -53,6 +55,7 @@ OptionGroups member_options() {
         ("election-min-ms", text("150"), "minimum election timeout, in ms; less than --election-max-ms")
         ("election-max-ms", text("300"), "maximum election timeout, in ms; less than --peer-timeout-ms")
         ("peer-timeout-ms", text("1000"), "evict a member after this many ms without a message from it, up to 86400000")
+        ("clock-drift-ppm", text("10000"), "bound on the difference between the members' clock rates, in parts per million, 0 to 200000; shortens each lease by that fraction")
         ("refound-after-ms", text("10000"), "wait this many ms for silent voters before forming the group again with restarted members; at least --election-max-ms, or never; does not apply with --data-dir");
     all.add("Timed actions and real time").add_options()
         ("clock", text("realtime"), "clock for timed actions: realtime, tai, monotonic (one host only), or group (the group's own timeline)")
@@ -61,6 +64,7 @@ OptionGroups member_options() {
         ("rt-priority", none(), "real-time priority of the group's threads, 1 to 99; implies the policy fifo unless --rt-policy is given")
         ("cpus", none(), "CPUs that the group's threads may run on, such as 0,2-3")
         ("lock-memory", po::bool_switch(), "lock the whole process into RAM");
+    add_limit_options(all.add("Limits"));
     all.add("Input and output").add_options()
         ("help,h", "print this help and exit")
         ("config", none(), "file with options (except --config and --help) as name = value lines; the command line overrides it; other commands than quorate run ignore that command's options")
@@ -135,6 +139,7 @@ void take_addresses(const Values& values, MemberOptions& member) {
     if (values.has("also-advertise"))
         member.also_advertise = values.map["also-advertise"].as<std::vector<std::string>>();
     member.dscp = static_cast<std::uint8_t>(number_in(values, "dscp", 0, 63));
+    member.trust_refusals = values.map["trust-refusals"].as<bool>();
     if (values.has("seed")) member.seeds = values.map["seed"].as<std::vector<std::string>>();
     member.beacon = values.text("beacon");
     if (member.beacon.empty()) refuse("beacon", "must not be empty: expected HOST:PORT or off");
@@ -154,6 +159,8 @@ void take_clock(const Values& values, MemberOptions& member) {
                    : clock == "monotonic" ? ActionClock::monotonic
                    : clock == "group"     ? ActionClock::group
                                           : ActionClock::realtime;
+    member.clock_drift =
+        static_cast<double>(number_in(values, "clock-drift-ppm", 0, 200'000)) / 1e6;
     if (values.has("clock-error-us")) {
         member.clock_error =
             std::chrono::microseconds(number_in(values, "clock-error-us", 0, 3'600'000'000));
@@ -218,6 +225,7 @@ GroupOptions check_group(const Values& values, bool named = true) {
     take_addresses(values, options.member);
     take_security(values, options.member.security);
     take_real_time(values, options.member);
+    take_limits(values, options.member);
     take_log(values, options.member.log);
     const std::string vote = choice_in(values, "vote");
     if (vote != "ask") options.vote = vote == "yes";

@@ -13,8 +13,14 @@ namespace quorate::apps {
 
 namespace {
 
-/// Room for the longest message that a group takes, and the words before it.
-constexpr std::size_t longest_line = (std::size_t{1} << 20) + 4096;
+/// Returns the size of the longest message that a group accepts, plus the words before it.
+std::size_t longest_input_line(const MemberCommandOptions& options) {
+    std::size_t longest = MemberOptions{}.message_bytes;
+    for (const GroupOptions& group : options.groups)
+        longest = std::max(longest, group.member.message_bytes);
+    return longest + 4096;
+}
+
 /// Nothing tells a job that it got its terminal: how often one in the background looks.
 constexpr std::int64_t terminal_again_ms = 500;
 /// For how long the end of the input waits for what was asked before it.
@@ -28,7 +34,7 @@ MemberSession::MemberSession(const MemberCommandOptions& options, Coordinator& c
       read_again_(std::move(read_again)),
       signals_(signals),
       terminal_(isatty(STDIN_FILENO) != 0),
-      input_(longest_line),
+      input_(longest_input_line(options)),
       output_(options.json ? Style::json : Style::readable, options.groups.front().name()),
       groups_(options, coordinator, output_) {
     if (!manager_.problem().empty()) output_.complain(manager_.problem());
@@ -195,9 +201,9 @@ void MemberSession::take_line(const LineSplitter::Line& line) {
     if (!problem.empty()) return group->fail(name, {ErrorCode::bad_argument, problem});
     if (line.cut) {
         const bool message = carries_message(name.word);
-        return group->fail(
-            name, {message ? ErrorCode::too_large : ErrorCode::bad_argument,
-                   "the line exceeds the limit of " + std::to_string(longest_line) + " bytes"});
+        return group->fail(name, {message ? ErrorCode::too_large : ErrorCode::bad_argument,
+                                  "the line exceeds the limit of " +
+                                      std::to_string(longest_input_line(options_)) + " bytes"});
     }
     group->execute(name, text);
 }

@@ -92,6 +92,11 @@ void fit_member(const Values& values, GroupOptions& group) {
                "must be member: an observer or witness never holds the lease; start it with "
                "quorate member instead");
     }
+    // Lower limits could reject this command's own requests, such as resign() or a full history.
+    if (member.mailbox_commands < 64)
+        refuse("mailbox-commands", "must be at least 64 for quorate run");
+    if (member.message_bytes < 64 << 10)
+        refuse("message-bytes", "must be at least 64K for quorate run");
     member.keeps_lease = member.waits_for_resign = true;
     member.keep_state_on_reset = true;  // The registry holds the operator's orders.
     if (!values.has("priority")) member.priority = priority_of_run;

@@ -30,6 +30,7 @@ OptionGroups serve_options() {
     all.add("Options").add_options()
         ("help,h", "print this help and exit")
         ("metrics", po::value<std::string>(), "serve Prometheus metrics at http://HOST:PORT/metrics; takes HOST:PORT (port 0 picks a free port) or off (default: the metricsProvider settings in FILE, or off)")
+        ("trust-refusals", po::value<bool>()->default_value(true, "true"), "true: a refused connection proves that a peer is dead, which speeds up a failover; false: for networks in which a firewall or proxy can refuse connections")
         ("log", po::value<std::string>()->default_value("info"), "level of the log on standard error: off, error, warning, info, debug or trace; or per module, as MODULE=LEVEL,...");
     // clang-format on
     return all;
@@ -40,6 +41,7 @@ struct ServeArguments {
     std::string file;
     std::optional<std::string> metrics;  ///< the value of --metrics, if given: HOST:PORT, or off
     LogLevels log{};
+    bool trust_refusals = true;
 };
 
 /// The descriptor limit to request: enough for 10,000 clients and the server's other descriptors.
@@ -193,6 +195,7 @@ int serve(const ServeArguments& given) {
     for (const std::string& name : config->overridden) {
         complain("serve", "warning: " + name + " is set more than once; the last value is used");
     }
+    config->member.trust_refusals = given.trust_refusals;
     if (given.log != LogLevels{}) {
         config->serve.log = config->member.log = {given.log, log_to_stderr()};
     }
@@ -239,6 +242,7 @@ int serve_command(const Arguments& arguments) {
             return exit_usage;
         }
         ServeArguments given;
+        given.trust_refusals = map["trust-refusals"].as<bool>();
         given.log = *levels;
         if (map.count("metrics") > 0) given.metrics = map["metrics"].as<std::string>();
         if (map.count("file") > 0) given.file = map["file"].as<std::string>();

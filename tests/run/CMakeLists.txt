@@ -11,7 +11,7 @@ target_compile_definitions(test_run INTERFACE RUN_SUBJECT="$<TARGET_FILE:run_sub
 quorate_test(run_program SOURCES inheritance_test.cpp kill_timer_test.cpp lifecycle_test.cpp watchdog_test.cpp
              LINK test_run own_network LABELS blackbox)
 # Most of these run three members, and poll them with further processes.
-quorate_test(run_operation SOURCES planned_stop_test.cpp signals_test.cpp status_test.cpp steering_test.cpp
+quorate_test(run_operation SOURCES options_test.cpp planned_stop_test.cpp signals_test.cpp status_test.cpp steering_test.cpp
              LINK test_run own_network LABELS blackbox SLOTS 2)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
