@@ -1,5 +1,8 @@
 # Prometheus alert rules for Quorate. They assume that Prometheus scrapes every member at least every
 # 15 s, and that each group's name is unique among the scraped members.
+#
+# If a target has its own label `group`, Prometheus renames Quorate's to `exported_group`. Each rule
+# reverses that with label_replace(), which leaves series without `exported_group` unchanged.
 groups:
   - name: quorate-standby
     rules:
@@ -7,11 +10,13 @@ groups:
       # A program in a crash loop is active now and then, which must not reset the alert.
       - alert: QuorateNoActiveProgram
         expr: |
-          group by (group) (last_over_time(quorate_program_state[1d]))
-            unless on (group) (
-              quorate_program_state{state="active"} == 1
-                unless ignoring (state) increase(quorate_program_restarts_total[1m]) >= 2
-            )
+          group by (group) (label_replace(
+            last_over_time(quorate_program_state[1d]),
+            "group", "$1", "exported_group", "(.+)"))
+          unless group by (group) (label_replace(
+            quorate_program_state{state="active"} == 1
+              unless ignoring (state) increase(quorate_program_restarts_total[1m]) >= 2,
+            "group", "$1", "exported_group", "(.+)"))
         for: 30s
         labels:
           severity: critical
@@ -20,7 +25,10 @@ groups:
 
       # During a switch-over, two members that are scraped at different times can both appear active.
       - alert: QuorateSeveralActivePrograms
-        expr: sum by (group) (quorate_program_state{state="active"}) > 1
+        expr: |
+          sum by (group) (label_replace(
+            quorate_program_state{state="active"},
+            "group", "$1", "exported_group", "(.+)")) > 1
         for: 1m
         labels:
           severity: critical
@@ -29,8 +37,12 @@ groups:
 
       - alert: QuorateNoReadyStandby
         expr: |
-          group by (group) (quorate_program_state{state="active"} == 1)
-            unless on (group) quorate_program_state{state="ready"} == 1
+          group by (group) (label_replace(
+            quorate_program_state{state="active"} == 1,
+            "group", "$1", "exported_group", "(.+)"))
+          unless group by (group) (label_replace(
+            quorate_program_state{state="ready"} == 1,
+            "group", "$1", "exported_group", "(.+)"))
         for: 1m
         labels:
           severity: warning
@@ -38,14 +50,20 @@ groups:
           summary: "No standby is ready in {{ $labels.group }}."
 
       - alert: QuorateProgramCrashLoop
-        expr: increase(quorate_program_restarts_total[10m]) >= 3
+        expr: |
+          max without (exported_group) (label_replace(
+            increase(quorate_program_restarts_total[10m]) >= 3,
+            "group", "$1", "exported_group", "(.+)"))
         labels:
           severity: warning
         annotations:
           summary: "The program of {{ $labels.group }} keeps failing on {{ $labels.instance }}."
 
       - alert: QuorateProgramFailed
-        expr: quorate_program_state{state="failed"} == 1
+        expr: |
+          max without (exported_group) (label_replace(
+            quorate_program_state{state="failed"} == 1,
+            "group", "$1", "exported_group", "(.+)"))
         for: 1m
         labels:
           severity: warning
@@ -54,7 +72,10 @@ groups:
 
       # Maintenance often includes a reboot. The look-back keeps that from restarting the four hours.
       - alert: QuorateMaintenanceLeftOn
-        expr: last_over_time(quorate_program_state{state="maintenance"}[1h]) == 1
+        expr: |
+          max without (exported_group) (label_replace(
+            last_over_time(quorate_program_state{state="maintenance"}[1h]) == 1,
+            "group", "$1", "exported_group", "(.+)"))
         for: 4h
         labels:
           severity: warning
@@ -65,7 +86,10 @@ groups:
     rules:
       # A leaderless group never has a quorum, and its term stays 0.
       - alert: QuorateNoQuorum
-        expr: quorate_has_quorum == 0 and max_over_time(quorate_term[1d]) > 0
+        expr: |
+          max without (exported_group) (label_replace(
+            quorate_has_quorum == 0 and max_over_time(quorate_term[1d]) > 0,
+            "group", "$1", "exported_group", "(.+)"))
         for: 30s
         labels:
           severity: critical
@@ -74,7 +98,10 @@ groups:
 
       # The leader's value is the highest, because a follower reports 0 for a while after it has joined.
       - alert: QuorateNoFailureTolerance
-        expr: max by (group) (quorate_may_fail and quorate_has_leader == 1) == 0
+        expr: |
+          max by (group) (label_replace(
+            quorate_may_fail and quorate_has_leader == 1,
+            "group", "$1", "exported_group", "(.+)")) == 0
         for: 1m
         labels:
           severity: warning
@@ -83,7 +110,10 @@ groups:
 
       # The roster cannot show a lost member for long, because the group evicts it.
       - alert: QuorateMemberDown
-        expr: last_over_time(quorate_members[1d]) and on (job, instance) up == 0
+        expr: |
+          max without (exported_group) (label_replace(
+            last_over_time(quorate_members[1d]) and on (job, instance) up == 0,
+            "group", "$1", "exported_group", "(.+)"))
         for: 1m
         labels:
           severity: warning
@@ -91,14 +121,20 @@ groups:
           summary: "The member {{ $labels.instance }} of {{ $labels.group }} does not respond."
 
       - alert: QuorateFrequentElections
-        expr: max by (group) (increase(quorate_leader_changes_total{trigger="timeout"}[10m])) >= 3
+        expr: |
+          max by (group) (label_replace(
+            increase(quorate_leader_changes_total{trigger="timeout"}[10m]),
+            "group", "$1", "exported_group", "(.+)")) >= 3
         labels:
           severity: warning
         annotations:
           summary: "The leader of {{ $labels.group }} keeps timing out: check the network and the machines' load."
 
       - alert: QuorateReplicaProblem
-        expr: max by (group, machine, replica) (quorate_replica_problem) == 1
+        expr: |
+          max by (group, machine, replica) (label_replace(
+            quorate_replica_problem,
+            "group", "$1", "exported_group", "(.+)")) == 1
         for: 15s
         labels:
           severity: warning
@@ -106,7 +142,10 @@ groups:
           summary: "The replica {{ $labels.replica }} of {{ $labels.machine }} has a problem: see quorate status."
 
       - alert: QuorateMachineNearLimit
-        expr: max by (group, machine) (quorate_machine_command_bytes / quorate_machine_command_limit_bytes) > 0.75
+        expr: |
+          max by (group, machine) (label_replace(
+            quorate_machine_command_bytes / quorate_machine_command_limit_bytes,
+            "group", "$1", "exported_group", "(.+)")) > 0.75
         for: 15s
         labels:
           severity: critical
@@ -117,7 +156,10 @@ groups:
     rules:
       # A path is briefly down whenever the peer's process stalls.
       - alert: QuoratePathDown
-        expr: max without (id, state) (quorate_path_state{state="down"}) == 1
+        expr: |
+          max without (exported_group, id, state) (label_replace(
+            quorate_path_state{state="down"},
+            "group", "$1", "exported_group", "(.+)")) == 1
         for: 30s
         labels:
           severity: warning
@@ -126,7 +168,10 @@ groups:
 
       # The delay allows for a rolling upgrade from a version without datagrams.
       - alert: QuoratePathTcpOnly
-        expr: max without (id, state) (quorate_path_state{state="tcp_only"}) == 1
+        expr: |
+          max without (exported_group, id, state) (label_replace(
+            quorate_path_state{state="tcp_only"},
+            "group", "$1", "exported_group", "(.+)")) == 1
         for: 15m
         labels:
           severity: warning
@@ -135,7 +180,10 @@ groups:
 
       # An idle path carries few datagrams, so a single sample is coarse.
       - alert: QuoratePathLoss
-        expr: max without (id) (avg_over_time(quorate_path_loss_ratio[2m])) > 0.02
+        expr: |
+          max without (exported_group, id) (label_replace(
+            avg_over_time(quorate_path_loss_ratio[2m]),
+            "group", "$1", "exported_group", "(.+)")) > 0.02
         for: 5m
         labels:
           severity: warning

@@ -14,9 +14,7 @@ if(NOT QUORATE_SANITIZE)
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/permitted_calls.sh $<TARGET_FILE:quorate_cli>
                    ${PROJECT_SOURCE_DIR}/packaging/quorate@.service)
   set_tests_properties(install.permitted_calls PROPERTIES LABELS install TIMEOUT 120 SKIP_RETURN_CODE 77)
-  add_test(NAME install.alert_rules
-           COMMAND sh -c "command -v promtool >/dev/null || { echo 'skipped: promtool is missing'; exit 77; }; promtool test rules alerts_test.yml"
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  add_test(NAME install.alert_rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/alert_rules.sh)
   add_test(NAME install.alert_metrics
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/alert_metrics.py $<TARGET_FILE:quorate_cli> ${PROJECT_SOURCE_DIR})
   set_tests_properties(install.alert_rules install.alert_metrics PROPERTIES LABELS install TIMEOUT 120 SKIP_RETURN_CODE 77)

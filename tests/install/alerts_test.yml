@@ -61,6 +61,7 @@ tests:
       - {series: 'quorate_program_state{group="B", instance="anna", state="active"}', values: 1x10}
       - {series: 'quorate_program_state{group="B", instance="bert", state="ready"}', values: 1x10}
     alert_rule_test:
+      - {alertname: QuorateSeveralActivePrograms, eval_time: 2m, exp_alerts: []}
       - alertname: QuorateNoReadyStandby
         eval_time: 2m
         exp_alerts:
@@ -163,9 +164,9 @@ tests:
   - name: Lasting path problems are reported, and brief ones are not
     interval: 1m
     input_series:
-      - {series: 'quorate_path_state{instance="anna", peer="bert", endpoint="B", state="down"}', values: 0 1 0 1x20}
-      - {series: 'quorate_path_state{instance="anna", peer="carl", endpoint="C", state="tcp_only"}', values: 1x20}
-      - {series: 'quorate_path_loss_ratio{instance="anna", peer="bert", endpoint="A"}', values: 0 0.5 0x6 0.05x15}
+      - {series: 'quorate_path_state{group="A", instance="anna", peer="bert", endpoint="B", state="down"}', values: 0 1 0 1x20}
+      - {series: 'quorate_path_state{group="A", instance="anna", peer="carl", endpoint="C", state="tcp_only"}', values: 1x20}
+      - {series: 'quorate_path_loss_ratio{group="A", instance="anna", peer="bert", endpoint="A"}', values: 0 0.5 0x6 0.05x15}
     alert_rule_test:
       - {alertname: QuoratePathDown, eval_time: 1m, exp_alerts: []}
       - {alertname: QuoratePathTcpOnly, eval_time: 10m, exp_alerts: []}
@@ -173,15 +174,15 @@ tests:
       - alertname: QuoratePathDown
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: warning, instance: anna, peer: bert, endpoint: B}
+          - exp_labels: {severity: warning, group: A, instance: anna, peer: bert, endpoint: B}
             exp_annotations: {summary: anna cannot reach bert at B.}
       - alertname: QuoratePathTcpOnly
         eval_time: 20m
         exp_alerts:
-          - exp_labels: {severity: warning, instance: anna, peer: carl, endpoint: C}
+          - exp_labels: {severity: warning, group: A, instance: anna, peer: carl, endpoint: C}
             exp_annotations: {summary: "anna reaches carl only by TCP: run quorate doctor."}
       - alertname: QuoratePathLoss
         eval_time: 20m
         exp_alerts:
-          - exp_labels: {severity: warning, instance: anna, peer: bert, endpoint: A}
+          - exp_labels: {severity: warning, group: A, instance: anna, peer: bert, endpoint: A}
             exp_annotations: {summary: anna loses packets to bert at A.}
