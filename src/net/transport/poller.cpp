@@ -1,6 +1,7 @@
 #include "net/transport/poller.h"
 
 #include <sys/epoll.h>
+#include <sys/timerfd.h>
 
 #include <algorithm>
 #include <array>
@@ -19,6 +20,9 @@ constexpr base::Nanos longest_sleep = std::chrono::hours(1);
 /// The maximum number of events per epoll_wait(). If more descriptors are ready, the next call
 /// returns those first.
 constexpr int most_ready = 256;
+/// The timer may be this late. The same deadline, passed as a timeout, varies by less than that.
+constexpr base::Nanos timer_tolerance = std::chrono::microseconds(10);
+constexpr std::uint32_t timer_index = UINT32_MAX;
 
 static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);
 
@@ -27,12 +31,10 @@ static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);
 std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
     follow(fds);
     timeout = std::clamp(timeout, base::Nanos(0), longest_sleep);
-    // epoll_wait() counts whole milliseconds, so a timeout below 1 ms uses ppoll() instead.
-    const bool is_fraction = timeout > base::Nanos(0) && timeout < std::chrono::milliseconds(1);
     const timespec limit = io::to_timespec(timeout);
     const base::Nanos begun = io::read_monotonic();
-    const int ready = epoll_ && !is_fraction ? wait_by_epoll(fds, timeout)
-                                             : ppoll(fds.data(), fds.size(), &limit, nullptr);
+    const int ready = epoll_ ? wait_by_epoll(fds, begun, timeout)
+                             : ppoll(fds.data(), fds.size(), &limit, nullptr);
     const bool failed = ready < 0 && errno != EINTR;
     const base::Nanos took = io::read_monotonic() - begun;
     slept_ += took;
@@ -46,6 +48,8 @@ std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
 void Poller::reset() {
     short_waits_ = 0;
     epoll_ = {};
+    timer_ = {};
+    timer_at_ = base::never;
 }
 
 void Poller::follow(std::span<const pollfd> fds) {
@@ -64,24 +68,37 @@ void Poller::follow(std::span<const pollfd> fds) {
 /// Creates the epoll set. If that fails, the Poller uses ppoll() for another `busy_waits` waits.
 void Poller::open_epoll() {
     epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
-    if (!epoll_) return reset();
-    for (std::size_t i = 0; i < list_.size(); ++i) {
-        if (list_[i] < 0) continue;
+    timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
+    const auto add = [this](int fd, std::uint32_t events, std::uint32_t index) {
         epoll_event event{};
-        event.events = EPOLLIN;
-        event.data.u32 = static_cast<std::uint32_t>(i);
-        if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, list_[i], &event) != 0) return reset();
+        event.events = events;
+        event.data.u32 = index;
+        return epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
+    };
+    if (!epoll_ || !timer_ || !add(timer_.get(), EPOLLIN | EPOLLET, timer_index)) return reset();
+    for (std::uint32_t i = 0; i < list_.size(); ++i) {
+        if (list_[i] >= 0 && !add(list_[i], EPOLLIN, i)) return reset();
     }
 }
 
-int Poller::wait_by_epoll(std::span<pollfd> fds, base::Nanos timeout) const {
+int Poller::wait_by_epoll(std::span<pollfd> fds, base::Nanos now, base::Nanos timeout) {
+    const bool uses_timer = timeout > base::Nanos(0) && timeout < short_wait;
+    if (uses_timer && (now + timeout + timer_tolerance < timer_at_ || timer_at_ <= now)) {
+        timer_at_ = now + timeout;
+        const itimerspec expiry{{}, io::to_timespec(timeout)};
+        if (timerfd_settime(timer_.get(), 0, &expiry, nullptr) != 0) return -1;
+    }
     std::array<epoll_event, most_ready> events;
-    const auto whole = std::chrono::floor<std::chrono::milliseconds>(timeout);
-    const int ready =
-        epoll_wait(epoll_.get(), events.data(), most_ready, static_cast<int>(whole.count()));
+    const auto whole_ms = static_cast<int>(timeout / std::chrono::milliseconds(1));
+    int ready = epoll_wait(epoll_.get(), events.data(), most_ready, uses_timer ? -1 : whole_ms);
     for (const epoll_event& event :
          std::span(events).first(static_cast<std::size_t>(std::max(ready, 0)))) {
-        fds[event.data.u32].revents = static_cast<short>(event.events);
+        if (event.data.u32 == timer_index) {
+            timer_at_ = base::never;
+            --ready;
+        } else {
+            fds[event.data.u32].revents = static_cast<short>(event.events);
+        }
     }
     return ready;
 }

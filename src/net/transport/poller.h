@@ -3,7 +3,10 @@
 // Each ppoll() call registers with every descriptor, and checks them all again after the wake-up.
 // To avoid that cost, the Poller keeps the list in an epoll set while the loop is busy, the list
 // does not change, and every descriptor is polled only for POLLIN. It uses plain ppoll() otherwise,
-// for timeouts below 1 ms, and if the epoll set cannot be created.
+// and if the epoll set cannot be created.
+//
+// The set includes a timer that stays armed between waits. A short timeout in each call would
+// reprogram the hardware timer twice per wait.
 //
 // Not thread-safe.
 #pragma once
@@ -25,7 +28,7 @@ public:
     /// The loop counts as busy after `busy_waits` consecutive waits on the same descriptors, each
     /// shorter than `short_wait`.
     static constexpr int busy_waits = 256;
-    static constexpr base::Nanos short_wait = std::chrono::milliseconds(1);
+    static constexpr base::Nanos short_wait = std::chrono::milliseconds(2);
 
     /// Waits until a descriptor is ready, for `timeout` at most; it may return earlier. Each
     /// `revents` must be 0 on entry, and is set for the ready descriptors. Returns the number of
@@ -43,11 +46,13 @@ public:
 private:
     void follow(std::span<const pollfd> fds);
     void open_epoll();
-    int wait_by_epoll(std::span<pollfd> fds, base::Nanos timeout) const;
+    int wait_by_epoll(std::span<pollfd> fds, base::Nanos now, base::Nanos timeout);
 
     std::vector<int> list_;  ///< the descriptors of the last wait
     int short_waits_ = 0;    ///< the number of consecutive short waits on list_
     io::Descriptor epoll_;
+    io::Descriptor timer_;
+    base::Nanos timer_at_ = base::never;  ///< base::never once the expiry has been reported
     base::Nanos slept_{};
 };
 

@@ -62,6 +62,19 @@ TEST_F(BusyPoller, SleepsForAFractionOfAMillisecond) {
     EXPECT_GE(io::read_monotonic() - begun, 200us);
 }
 
+TEST_F(BusyPoller, TimesOutAgainAfterAnUnreportedExpiry) {
+    ASSERT_EQ(eventfd_write(second_.get(), 1), 0);
+    ASSERT_EQ(wait(100us), 1u);
+    eventfd_t count = 0;
+    ASSERT_EQ(eventfd_read(second_.get(), &count), 0);
+    std::this_thread::sleep_for(200us);
+    for (int i = 0; i < 3; ++i) {
+        const base::Nanos begun = io::read_monotonic();
+        EXPECT_EQ(wait(200us), 0u);
+        EXPECT_GE(io::read_monotonic() - begun, 200us);
+    }
+}
+
 TEST_F(BusyPoller, ClosesItsEpollSetWhenIdle) {
     EXPECT_EQ(wait(2 * Poller::short_wait), 0u);
     EXPECT_FALSE(poller_.uses_epoll());
