@@ -63,37 +63,61 @@ Result<DatagramPort::Slot> DatagramPort::take_slot(int listener) {
 DatagramSocket::DatagramSocket(DatagramPort::Slot slot, std::uint8_t dscp)
     : slot_(std::move(slot)), dscp_(dscp) {
     if (slot_.socket) set_dscp(fd(), dscp_);
+}
+
+DatagramSocket::Batch::Batch() {
     for (std::size_t i = 0; i < batch; ++i) {
-        vectors_[i] = {buffers_[i].data(), buffers_[i].size()};
-        headers_[i].msg_hdr.msg_iov = &vectors_[i];
-        headers_[i].msg_hdr.msg_iovlen = 1;
+        vectors[i] = {buffers[i].data(), buffers[i].size()};
+        headers[i].msg_hdr.msg_iov = &vectors[i];
+        headers[i].msg_hdr.msg_iovlen = 1;
     }
 }
 
 void DatagramSocket::send(const SocketAddress& to, std::string_view datagram, bool is_reachable,
                           base::Nanos now) {
+    if (!slot_.socket) return;
     const int flags = MSG_DONTWAIT | (is_reachable ? MSG_CONFIRM : 0);
+    if (queued_ == batch || flags != queued_flags_) flush(now);
+    queued_flags_ = flags;
+    receivers_[queued_] = to;
+    msghdr& header = outgoing_.headers[queued_].msg_hdr;
+    header.msg_name = &receivers_[queued_].storage;
+    header.msg_namelen = to.length;
+    header.msg_iov->iov_len = datagram.copy(outgoing_.buffers[queued_].data(), max_datagram_bytes);
+    ++queued_;
+}
+
+void DatagramSocket::flush(base::Nanos now) {
+    for (unsigned at = 0; at < queued_;) {
+        const int sent = sendmmsg(fd(), &outgoing_.headers[at], queued_ - at, queued_flags_);
+        if (sent < 0 && errno == EAGAIN) send_by_overflow(at, now);
+        at += sent > 0 ? static_cast<unsigned>(sent) : 1;
+    }
+    queued_ = 0;
+}
+
+void DatagramSocket::send_by_overflow(std::size_t at, base::Nanos now) {
     const auto is_full = [&](int socket) {
-        return sendto(socket, datagram.data(), datagram.size(), flags, to.get(), to.length) < 0 &&
+        return sendmsg(socket, &outgoing_.headers[at].msg_hdr, queued_flags_) < 0 &&
                errno == EAGAIN;
     };
-    if (!slot_.socket || !is_full(fd())) return;
     // Datagrams for a dead network wait seconds for ARP, and occupy the socket's send buffer
     // meanwhile. They must not block the paths that work.
     if ((overflow_ && !is_full(overflow_.get())) || now < replace_overflow_at_) return;
     replace_overflow_at_ = now + overflow_socket_life;
-    overflow_ = open_udp_socket(local_address(fd()).value_or(to).family());
+    overflow_ = open_udp_socket(local_address(fd()).value_or(receivers_[at]).family());
     if (!overflow_) return;
     set_dscp(overflow_.get(), dscp_);
     is_full(overflow_.get());
 }
 
 std::span<const std::span<char>> DatagramSocket::receive() {
-    const int count = recvmmsg(fd(), headers_.data(), batch, MSG_DONTWAIT, nullptr);
+    const int count = recvmmsg(fd(), incoming_.headers.data(), batch, MSG_DONTWAIT, nullptr);
     const auto all = std::span(received_).first(count < 0 ? 0 : static_cast<std::size_t>(count));
     for (std::size_t i = 0; i < all.size(); ++i) {
-        const bool is_truncated = (headers_[i].msg_hdr.msg_flags & MSG_TRUNC) != 0;
-        all[i] = std::span(buffers_[i]).first(is_truncated ? 0 : headers_[i].msg_len);
+        const bool is_truncated = (incoming_.headers[i].msg_hdr.msg_flags & MSG_TRUNC) != 0;
+        all[i] =
+            std::span(incoming_.buffers[i]).first(is_truncated ? 0 : incoming_.headers[i].msg_len);
     }
     return all;
 }

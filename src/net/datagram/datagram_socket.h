@@ -42,22 +42,34 @@ public:
 
     int fd() const { return slot_.socket ? slot_.socket->get() : -1; }
     std::uint8_t index() const { return slot_.index; }
-    /// Ignores errors, which the channel treats as loss. `is_reachable` keeps the kernel's ARP
+    /// Queues a datagram until flush() at the latest. `is_reachable` keeps the kernel's ARP
     /// entry valid, as TCP's acknowledgements do, so that a few lost ARP probes cannot cut the
     /// path.
     void send(const SocketAddress& to, std::string_view datagram, bool is_reachable,
               base::Nanos now);
+    /// Sends the queued datagrams. Ignores errors, which the channel treats as loss.
+    void flush(base::Nanos now);
     /// Returns up to `batch` datagrams, which are valid until the next call.
     std::span<const std::span<char>> receive();
 
 private:
+    struct Batch {
+        Batch();
+        std::array<std::array<char, max_datagram_bytes>, batch> buffers = {};
+        std::array<iovec, batch> vectors = {};
+        std::array<mmsghdr, batch> headers = {};
+    };
+    void send_by_overflow(std::size_t at, base::Nanos now);
+
     const DatagramPort::Slot slot_;
     const std::uint8_t dscp_;
     Fd overflow_;
     base::Nanos replace_overflow_at_ = base::long_ago;
-    std::array<std::array<char, max_datagram_bytes>, batch> buffers_ = {};
-    std::array<iovec, batch> vectors_ = {};
-    std::array<mmsghdr, batch> headers_ = {};
+    Batch outgoing_;
+    std::array<SocketAddress, batch> receivers_;
+    unsigned queued_ = 0;
+    int queued_flags_ = 0;
+    Batch incoming_;
     std::array<std::span<char>, batch> received_;
 };
 

@@ -63,6 +63,7 @@ void PeerChannel::attach(OutgoingStream& stream, const base::PublicKey& key) {
 
 void PeerChannel::detach() {
     channel_.suspend(host_.now);
+    host_.socket.flush(host_.now);  // the last datagrams must precede the connection's end
     stream_ = nullptr;
 }
 

@@ -74,6 +74,7 @@ base::Nanos PeerChannels::transmit(base::Nanos now) {
         deadline = std::min(deadline, peer.channel().deadline());
         ++at;
     }
+    host_.socket.flush(now);
     return deadline;
 }
 
