@@ -36,8 +36,14 @@ Replica::Replica(Context& context, const GroupState& group, Proposer& proposer,
       applied_index_(group.raft->handed_out()) {}
 
 void Replica::process_output() {
+    // A busy member frees compacted entries only as fast as it applies new ones, which then reuse
+    // their memory. Otherwise malloc would return it to the system, and fault it in again.
     constexpr std::size_t freed_per_call = 512;
-    free_compacted(freed_per_call);
+    constexpr Nanos idle_after = std::chrono::milliseconds(10);
+    if (context_.now() >= applied_at_ + idle_after ||
+        compacted_.size() > context_.options.compaction.after_entries) {
+        free_compacted(freed_per_call, 0);
+    }
     while (may_send_ > 0) {
         steps_.before_output();
         raft::Output output =
@@ -70,12 +76,17 @@ void Replica::carry_out(raft::Output& output) {
         applied_index_ = output.snapshot->index;
         steps_.take_state(*output.snapshot);
     }
+    if (output.committed.empty()) return;
+    std::size_t bytes = 0;
     for (const raft::Entry& entry : output.committed) {
-        may_apply_ -= std::min(may_apply_, entry.data.size());
-        apply(entry);
+        __builtin_prefetch(entry.data.view().data());
+        bytes += entry.data.size();
     }
-    free_compacted(output.committed.size());
-    if (!output.committed.empty()) compact_log(output.committed.back().index);
+    may_apply_ -= std::min(may_apply_, bytes);
+    applied_at_ = context_.now();
+    for (const raft::Entry& entry : output.committed) apply(entry);
+    free_compacted(output.committed.size(), bytes);
+    compact_log(output.committed.back().index);
 }
 
 void Replica::apply(const raft::Entry& entry) {
@@ -132,13 +143,22 @@ void Replica::compact_log(raft::Index applied) {
         ++keep;
     }
     applied_bytes_ = 0;
-    compacted_ = raft.compact(
-        applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep);
+    compacted_.append(raft.compact(
+        applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep));
     writes_.compact(log.snapshot());
 }
 
-void Replica::free_compacted(std::size_t count) {
-    compacted_.shorten_to(compacted_.size() - std::min(count, compacted_.size()));
+void Replica::free_compacted(std::size_t count, std::size_t bytes) {
+    // Bounds the time that one long entry spends on many short ones.
+    constexpr std::size_t most_extra = 4096;
+    const std::size_t most = std::min(count + most_extra, compacted_.size());
+    std::size_t freed = 0;
+    for (auto entry = compacted_.end(); freed < most && (freed < count || bytes > 0); ++freed) {
+        const Payload& data = (--entry)->data;
+        __builtin_prefetch(data.owner().get());
+        bytes -= std::min(bytes, data.size());
+    }
+    compacted_.shorten_to(compacted_.size() - freed);
 }
 
 // ---- disk writes ----

@@ -144,7 +144,8 @@ private:
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry);
     void compact_log(raft::Index applied);
-    void free_compacted(std::size_t count);
+    /// Frees `count` compacted entries, and more if they are shorter than `bytes`.
+    void free_compacted(std::size_t count, std::size_t bytes);
 
     Context& context_;
     const GroupState& group_;
@@ -156,6 +157,7 @@ private:
     std::size_t may_apply_ = 0;  ///< The bytes of entries that this loop iteration may still apply.
     /// The bytes of entries and snapshots that this loop iteration may still send.
     std::size_t may_send_ = 0;
+    Nanos applied_at_ = base::long_ago;
     raft::Index applied_index_ = 0;
     raft::Term applied_term_ = 0;
     /// Entries with a lower term than this may predate the host's last reboot. It is 0 unless
@@ -164,8 +166,7 @@ private:
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
     /// Entries that compaction has removed from the log but that are not freed yet. Freeing 200,000
-    /// at once takes longer than a lease in the timing profile `rt`. So each process_output() call
-    /// frees 512, plus one for each entry that it applies.
+    /// at once takes longer than a lease in the timing profile `rt`.
     raft::Entries compacted_;
 };
 
