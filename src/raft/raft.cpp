@@ -77,7 +77,7 @@ void Raft::receive(Moment now, MemberId from, const Message& message) {
     }
 }
 
-Result<Index> Raft::propose(Moment, Payload command, EntryKind kind) {
+Result<Index> Raft::propose(Moment now, Payload command, EntryKind kind) {
     QUORATE_CHECK(
         kind == EntryKind::command || (kind == EntryKind::application && command.size() > 0),
         "only commands and non-empty application data can be proposed");
@@ -94,6 +94,7 @@ Result<Index> Raft::propose(Moment, Payload command, EntryKind kind) {
                      "too much uncommitted data in the leader's log: retry when some of it has "
                      "been committed"};
     }
+    leading_.notices.note_proposal(now.monotonic);
     append_own(kind, std::move(command), nullptr);
     return log_.last_index();
 }
@@ -107,6 +108,8 @@ void Raft::append_own(EntryKind kind, Payload data, std::shared_ptr<const Config
     entry.data = std::move(data);
     entry.configuration = std::move(changed);
     leading_.uncommitted_bytes += counted_bytes(entry);
+    // Followers must react to votes, timed actions and membership changes at once.
+    if (kind != EntryKind::application) leading_.notices.interrupt();
     log_.append(std::move(entry));
 }
 
@@ -256,7 +259,7 @@ Nanos Raft::next_deadline() const {
     if (role_ == Role::leader) {
         Nanos next = std::min(leading_.heartbeat_deadline, leading_.quorum_deadline);
         if (leading_.held_back) next = std::min(next, leading_.pace.quiet_at());
-        next = std::min(next, leading_.former_leases_end);
+        next = std::min({next, leading_.former_leases_end, leading_.notices.deadline()});
         return leading_.transfer ? std::min(next, leading_.transfer->deadline) : next;
     }
     Nanos next = following_.election_deadline;

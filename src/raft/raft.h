@@ -34,6 +34,7 @@
 
 #include "base/random.h"
 #include "quorate/result.h"
+#include "raft/commit_notices.h"
 #include "raft/former_leases.h"
 #include "raft/log.h"
 #include "raft/messages.h"
@@ -202,6 +203,8 @@ public:
     /// leads, each of them is told by one more, which says nothing of all that, and so may pass it
     /// (is_sign_of_life()).
     void show_life(Moment now, const std::function<bool(MemberId)>& is_held_up);
+    /// Makes a leader report the next commits without delay (commit_notices.h).
+    void expedite_commit_notices() { leading_.notices.interrupt(); }
     /// What this member tells its followers of the group's backing while it leads.
     void tell_backing(Backing backing) { following_.backing = backing; }
     /// Entries up to `index` (applied) are covered by `state`: forget all but the last `keep` of
@@ -563,6 +566,7 @@ private:
         Nanos preferred_at{};  ///< CLOCK_MONOTONIC: when
         Nanos prefer_pause{};  ///< from then until the next try
         std::size_t uncommitted_bytes = 0;
+        CommitNotices notices;
         Pace pace;
         bool held_back = false;  ///< somebody, by the pace, when everybody was last sent something
         std::deque<PendingRead> reads;  ///< in the order of their times

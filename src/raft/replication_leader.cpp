@@ -43,6 +43,8 @@ void Raft::tick_leader(Moment now) {
         leading_.pace.note_round(now.monotonic);
     }
     if (now.monotonic >= leading_.former_leases_end) await_former_leases(now);
+    if (now.monotonic >= leading_.notices.deadline())
+        leading_.notices.release(now.monotonic, commit_index_);
 }
 
 /// Since when a quorum has been heard; the start of the leadership counts as having heard all. An
@@ -63,6 +65,12 @@ void Raft::flush_leader(Moment now) {
     confirm_reads(now);
     if (leading_.round_due) rank_successors();
     leading_.held_back = false;
+    // A leader that is about to step down may send no further Append.
+    if (leading_.round_due || leading_.transfer || !is_voter()) {
+        leading_.notices.release(now.monotonic, commit_index_);
+    } else {
+        leading_.notices.update(now.monotonic, commit_index_, unsaved_from_ <= log_.last_index());
+    }
     bool sent = leading_.round_due;
     for (auto& [id, progress] : leading_.progress) sent |= flush_follower(now, id, progress);
     leading_.round_due = false;
@@ -164,7 +172,8 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
     }
     const bool more = progress.next <= end && progress.in_flight.size() < options_.max_in_flight &&
                       progress.in_flight_bytes < options_.max_in_flight_bytes;
-    if (!more && !leading_.round_due && progress.commit_told >= commit_index_) return false;
+    if (!more && !leading_.round_due && progress.commit_told >= leading_.notices.index())
+        return false;
     const Index prev = progress.next - 1;
     const std::optional<Term> prev_term = log_.term_at(prev);
     if (!prev_term) {
@@ -219,7 +228,7 @@ void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, 
     append.term = hard_state_.term;
     append.prev_index = prev;
     append.prev_term = prev_term;
-    append.commit = commit_index_;
+    append.commit = leading_.notices.index();
     append.successor_rank = progress.rank;
     append.backing = following_.backing;
     if (!knows_voters(progress)) append.backing.may_fail = 0;
@@ -230,7 +239,7 @@ void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, 
             : !progress.in_flight.empty() && prev > progress.in_flight.front().before;
     append.sent = leading_.last_asked = now.elapsed;
     append.owed = owed(now, options_.self);
-    progress.commit_told = commit_index_;
+    progress.commit_told = append.commit;
     send(id, std::move(append));
 }
 
@@ -353,6 +362,7 @@ void Raft::advance_commit_as_leader(Moment now, Index index) {
         leading_.uncommitted_bytes -= bytes;
         leading_.pace.note_committed(now.monotonic, bytes);
     }
+    leading_.notices.note_commit(now.monotonic, index - commit_index_);
     commit_index_ = index;
     leave_joint_if_committed();
 }

@@ -79,6 +79,8 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
         if (before + partition_silence < now()) messages_.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame->body)) {
             peers_.heard_replica(header.sender, now());
+        } else if (group_.raft) {
+            group_.raft->expedite_commit_notices();  // the sender may be waiting for a commit
         }
         peers_.connected(arrived.connection, header.sender);
     }

@@ -1,0 +1,60 @@
+#include "raft/commit_notices.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::raft {
+
+namespace {
+
+constexpr int postponing_score = 16;
+constexpr int max_score = 64;
+constexpr int late_proposal_penalty = 4;
+/// After late proposals have ended a run, none begins for this long. A proposer that waits for a
+/// follower, such as a client of both members, therefore loses at most a twentieth of its time.
+constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
+/// Appends carry a new index only this often, so that a follower applies several entries at once.
+constexpr Nanos notice_interval = std::chrono::microseconds(200);
+/// A follower that applied many more entries at once would delay its next acknowledgement.
+constexpr Index entries_per_notice = 16;
+
+/// Returns how long a proposer that was only waiting for `entries` commits may take to continue.
+Nanos prompt_within(Index entries) {
+    return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
+}
+
+}  // namespace
+
+void CommitNotices::note_commit(Nanos now, Index entries) {
+    committed_at_ = now;
+    committed_since_proposal_ += entries;
+}
+
+void CommitNotices::note_proposal(Nanos now) {
+    const Index entries = std::exchange(committed_since_proposal_, 0);
+    if (entries == 0) return;
+    const Nanos gap = now - committed_at_;
+    const bool postpones = score_ >= postponing_score;
+    if (gap > prompt_within(entries)) {
+        if (postpones && gap >= max_delay / 2) paused_until_ = now + pause_after_run;
+        score_ = gap >= pause_after_run ? 0 : std::max(score_ - late_proposal_penalty, 0);
+    } else if (postpones || now >= paused_until_) {
+        score_ = std::min(score_ + 1, max_score);
+    }
+}
+
+void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
+    if (commit == index_) return;
+    deadline_ = std::min(deadline_, now + max_delay);
+    const bool is_carried = has_new_entries && (commit - index_ >= entries_per_notice ||
+                                                now >= released_at_ + notice_interval);
+    if (score_ < postponing_score || is_carried) release(now, commit);
+}
+
+void CommitNotices::release(Nanos now, Index commit) {
+    index_ = commit;
+    released_at_ = now;
+    deadline_ = base::never;
+}
+
+}  // namespace quorate::raft
