@@ -28,12 +28,8 @@ std::optional<std::uint64_t> SeenRequests::apply(MemberId member, const Request&
     }
     const bool in_turn = place >= session.applied.size();
     if (!in_turn && !again) return 0;
-    if (in_turn) {
-        session.applied.resize(place, 0);
-        session.applied.push_back(index);
-    } else {
-        session.applied[place] = index;
-    }
+    if (in_turn) session.applied.resize(place + 1, 0);
+    session.applied[place] = index;
     session.last_index = index;
     return std::nullopt;
 }

@@ -10,8 +10,9 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// After late proposals have ended a run, none begins for this long. A proposer that waits for a
-/// follower, such as a client of both members, therefore loses at most a twentieth of its time.
+/// If the proposer stalls twice within this time, no notice is postponed for as long again. One
+/// that waits for a follower, such as a client of both members, so loses at most a tenth of its
+/// time.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// Appends carry a new index only this often, so that a follower applies several entries at once.
 constexpr Nanos notice_interval = std::chrono::microseconds(200);
@@ -36,11 +37,17 @@ void CommitNotices::note_proposal(Nanos now) {
     const Nanos gap = now - committed_at_;
     const bool postpones = score_ >= postponing_score;
     if (gap > prompt_within(entries)) {
-        if (postpones && gap >= max_delay / 2) paused_until_ = now + pause_after_run;
         score_ = gap >= pause_after_run ? 0 : std::max(score_ - late_proposal_penalty, 0);
+        if (!postpones || gap < max_delay - notice_interval) return;
+        if (now < std::exchange(paused_until_, now + pause_after_run)) score_ = 0;
     } else if (postpones || now >= paused_until_) {
         score_ = std::min(score_ + 1, max_score);
     }
+}
+
+void CommitNotices::interrupt(Index awaited) {
+    awaited_ = awaited;
+    score_ = 0;
 }
 
 void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
@@ -48,7 +55,7 @@ void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
     deadline_ = std::min(deadline_, now + max_delay);
     const bool is_carried = has_new_entries && (commit - index_ >= entries_per_notice ||
                                                 now >= released_at_ + notice_interval);
-    if (score_ < postponing_score || is_carried) release(now, commit);
+    if (score_ < postponing_score || index_ < awaited_ || is_carried) release(now, commit);
 }
 
 void CommitNotices::release(Nanos now, Index commit) {

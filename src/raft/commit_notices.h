@@ -18,8 +18,8 @@ public:
 
     void note_commit(Nanos now, Index entries);
     void note_proposal(Nanos now);
-    /// Ends the run, because a follower may be waiting for a commit.
-    void interrupt() { score_ = 0; }
+    /// Ends the run, because a follower may be waiting for an entry up to `awaited`.
+    void interrupt(Index awaited);
 
     /// Advances index() to `commit`, unless that can wait. `has_new_entries` is true if Appends
     /// are about to be sent anyway.
@@ -34,6 +34,7 @@ public:
 
 private:
     Index index_ = 0;
+    Index awaited_ = 0;
     Nanos released_at_ = base::long_ago;
     Nanos deadline_ = base::never;
     Nanos committed_at_ = base::long_ago;

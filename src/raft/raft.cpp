@@ -109,7 +109,7 @@ void Raft::append_own(EntryKind kind, Payload data, std::shared_ptr<const Config
     entry.configuration = std::move(changed);
     leading_.uncommitted_bytes += counted_bytes(entry);
     // Followers must react to votes, timed actions and membership changes at once.
-    if (kind != EntryKind::application) leading_.notices.interrupt();
+    if (kind != EntryKind::application) leading_.notices.interrupt(entry.index);
     log_.append(std::move(entry));
 }
 

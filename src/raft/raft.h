@@ -204,7 +204,7 @@ public:
     /// (is_sign_of_life()).
     void show_life(Moment now, const std::function<bool(MemberId)>& is_held_up);
     /// Makes a leader report the next commits without delay (commit_notices.h).
-    void expedite_commit_notices() { leading_.notices.interrupt(); }
+    void expedite_commit_notices() { leading_.notices.interrupt(log_.last_index()); }
     /// What this member tells its followers of the group's backing while it leads.
     void tell_backing(Backing backing) { following_.backing = backing; }
     /// Entries up to `index` (applied) are covered by `state`: forget all but the last `keep` of

@@ -40,8 +40,7 @@ void Replica::process_output() {
     // their memory. Otherwise malloc would return it to the system, and fault it in again.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
-    if (context_.now() >= applied_at_ + idle_after ||
-        compacted_.size() > context_.options.compaction.after_entries) {
+    if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
         free_compacted(freed_per_call, 0);
     }
     while (may_send_ > 0) {
@@ -79,7 +78,7 @@ void Replica::carry_out(raft::Output& output) {
     if (output.committed.empty()) return;
     std::size_t bytes = 0;
     for (const raft::Entry& entry : output.committed) {
-        __builtin_prefetch(entry.data.view().data());
+        __builtin_prefetch(entry.data.view().data());  // overlaps the cache misses of apply()
         bytes += entry.data.size();
     }
     may_apply_ -= std::min(may_apply_, bytes);
@@ -143,22 +142,25 @@ void Replica::compact_log(raft::Index applied) {
         ++keep;
     }
     applied_bytes_ = 0;
-    compacted_.append(raft.compact(
+    compacted_.push_back(raft.compact(
         applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep));
     writes_.compact(log.snapshot());
 }
 
 void Replica::free_compacted(std::size_t count, std::size_t bytes) {
-    // Bounds the time that one long entry spends on many short ones.
+    if (compacted_.empty()) return;
+    raft::Entries& oldest = compacted_.front();
+    // Limits the pause if the applied entries are large and the compacted ones small.
     constexpr std::size_t most_extra = 4096;
-    const std::size_t most = std::min(count + most_extra, compacted_.size());
+    const std::size_t most = std::min(count + most_extra, oldest.size());
     std::size_t freed = 0;
-    for (auto entry = compacted_.end(); freed < most && (freed < count || bytes > 0); ++freed) {
+    for (auto entry = oldest.end(); freed < most && (freed < count || bytes > 0); ++freed) {
         const Payload& data = (--entry)->data;
-        __builtin_prefetch(data.owner().get());
+        __builtin_prefetch(data.owner().get());  // its reference count left the cache long ago
         bytes -= std::min(bytes, data.size());
     }
-    compacted_.shorten_to(compacted_.size() - freed);
+    oldest.shorten_to(oldest.size() - freed);
+    if (oldest.empty()) compacted_.erase(compacted_.begin());
 }
 
 // ---- disk writes ----

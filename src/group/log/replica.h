@@ -144,7 +144,7 @@ private:
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry);
     void compact_log(raft::Index applied);
-    /// Frees `count` compacted entries, and more if they are shorter than `bytes`.
+    /// Frees `count` compacted entries, and further ones until their data totals `bytes`.
     void free_compacted(std::size_t count, std::size_t bytes);
 
     Context& context_;
@@ -167,7 +167,7 @@ private:
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
     /// Entries that compaction has removed from the log but that are not freed yet. Freeing 200,000
     /// at once takes longer than a lease in the timing profile `rt`.
-    raft::Entries compacted_;
+    std::vector<raft::Entries> compacted_;
 };
 
 }  // namespace quorate::group

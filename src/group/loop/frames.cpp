@@ -79,8 +79,6 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
         if (before + partition_silence < now()) messages_.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame->body)) {
             peers_.heard_replica(header.sender, now());
-        } else if (group_.raft) {
-            group_.raft->expedite_commit_notices();  // the sender may be waiting for a commit
         }
         peers_.connected(arrived.connection, header.sender);
     }
@@ -89,6 +87,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
     dispatch_frame(header, frame->body);
+    // The sender may be waiting for a commit.
+    if (group_.raft && !std::holds_alternative<wire::RaftFrame>(frame->body))
+        group_.raft->expedite_commit_notices();
 }
 
 /// Handles a HelloReply whose run number is lower than the sender's latest known run. If the Hello

@@ -55,6 +55,8 @@ public:
 private:
     struct Batch {
         Batch();
+        Batch(const Batch&) = delete;
+        Batch& operator=(const Batch&) = delete;
         std::array<std::array<char, max_datagram_bytes>, batch> buffers = {};
         std::array<iovec, batch> vectors = {};
         std::array<mmsghdr, batch> headers = {};

@@ -1,5 +1,6 @@
 #include "net/transport/poller.h"
 
+#include <sched.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
@@ -20,7 +21,7 @@ constexpr base::Nanos longest_sleep = std::chrono::hours(1);
 /// The maximum number of events per epoll_wait(). If more descriptors are ready, the next call
 /// returns those first.
 constexpr int most_ready = 256;
-/// The timer may be this late. The same deadline, passed as a timeout, varies by less than that.
+/// The timer is armed again only for a deadline that is earlier by more than this.
 constexpr base::Nanos timer_tolerance = std::chrono::microseconds(10);
 constexpr std::uint32_t timer_index = UINT32_MAX;
 
@@ -31,10 +32,13 @@ static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);
 std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
     follow(fds);
     timeout = std::clamp(timeout, base::Nanos(0), longest_sleep);
+    // epoll_wait() counts whole milliseconds, so a timeout below 1 ms needs the timer or ppoll().
+    const bool is_fraction = timeout > base::Nanos(0) && timeout < std::chrono::milliseconds(1);
     const timespec limit = io::to_timespec(timeout);
     const base::Nanos begun = io::read_monotonic();
-    const int ready = epoll_ ? wait_by_epoll(fds, begun, timeout)
-                             : ppoll(fds.data(), fds.size(), &limit, nullptr);
+    const int ready = epoll_ && (timer_ || !is_fraction)
+                          ? wait_by_epoll(fds, begun, timeout)
+                          : ppoll(fds.data(), fds.size(), &limit, nullptr);
     const bool failed = ready < 0 && errno != EINTR;
     const base::Nanos took = io::read_monotonic() - begun;
     slept_ += took;
@@ -68,21 +72,23 @@ void Poller::follow(std::span<const pollfd> fds) {
 /// Creates the epoll set. If that fails, the Poller uses ppoll() for another `busy_waits` waits.
 void Poller::open_epoll() {
     epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
-    timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
+    // Under PREEMPT_RT, a timerfd expires in a kernel thread that real-time threads can starve.
+    if (sched_getscheduler(0) == SCHED_OTHER)
+        timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
     const auto add = [this](int fd, std::uint32_t events, std::uint32_t index) {
         epoll_event event{};
         event.events = events;
         event.data.u32 = index;
         return epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
     };
-    if (!epoll_ || !timer_ || !add(timer_.get(), EPOLLIN | EPOLLET, timer_index)) return reset();
+    if (!epoll_ || (timer_ && !add(timer_.get(), EPOLLIN | EPOLLET, timer_index))) return reset();
     for (std::uint32_t i = 0; i < list_.size(); ++i) {
         if (list_[i] >= 0 && !add(list_[i], EPOLLIN, i)) return reset();
     }
 }
 
 int Poller::wait_by_epoll(std::span<pollfd> fds, base::Nanos now, base::Nanos timeout) {
-    const bool uses_timer = timeout > base::Nanos(0) && timeout < short_wait;
+    const bool uses_timer = timer_ && timeout > base::Nanos(0) && timeout < short_wait;
     if (uses_timer && (now + timeout + timer_tolerance < timer_at_ || timer_at_ <= now)) {
         timer_at_ = now + timeout;
         const itimerspec expiry{{}, io::to_timespec(timeout)};

@@ -5,8 +5,8 @@
 // does not change, and every descriptor is polled only for POLLIN. It uses plain ppoll() otherwise,
 // and if the epoll set cannot be created.
 //
-// The set includes a timer that stays armed between waits. A short timeout in each call would
-// reprogram the hardware timer twice per wait.
+// Except on a real-time thread, the set includes a timer that stays armed between waits. A short
+// timeout in each call would reprogram the hardware timer twice per wait.
 //
 // Not thread-safe.
 #pragma once

@@ -71,7 +71,7 @@ TEST_F(CommitNotice, IsSentWhenAFollowerMayBeWaiting) {
     EXPECT_EQ(unreported(), 0u);
 }
 
-TEST_F(CommitNotice, PrecedesALeadershipTransfer) {
+TEST_F(CommitNotice, IsSentWhenALeadershipTransferBegins) {
     saturate();
     ASSERT_TRUE(solo.raft.transfer_leadership(solo.now, member(3)));
     solo.turn();
@@ -79,12 +79,14 @@ TEST_F(CommitNotice, PrecedesALeadershipTransfer) {
 }
 
 TEST_F(CommitNotice, RarelyDelaysAProposerThatWaitsForAFollower) {
-    const Nanos begun = solo.now.monotonic;
-    for (int i = 0; i < 2000; ++i) {
-        commit_after(50us);
-        if (unreported() > 0) solo.wait_for_timer();
+    for (const int burst : {1, 5, 20, 50}) {
+        const Nanos begun = solo.now.monotonic;
+        for (int i = 1; i <= 2000; ++i) {
+            commit_after(50us);
+            if (i % burst == 0 && unreported() > 0) solo.wait_for_timer();
+        }
+        EXPECT_LE(solo.now.monotonic - begun, 2000 * 50us + 10ms) << burst;
     }
-    EXPECT_LE(solo.now.monotonic - begun, 2000 * 50us + 6ms);
 }
 
 }  // namespace
