@@ -85,7 +85,8 @@ TEST_F(CommitNotice, RarelyDelaysAProposerThatWaitsForAFollower) {
             commit_after(50us);
             if (i % burst == 0 && unreported() > 0) solo.wait_for_timer();
         }
-        EXPECT_LE(solo.now.monotonic - begun, 2000 * 50us + 10ms) << burst;
+        const Nanos elapsed = solo.now.monotonic - begun;
+        EXPECT_LE(elapsed - 2000 * 50us, elapsed / 10) << burst;
     }
 }
 
