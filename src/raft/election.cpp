@@ -161,6 +161,13 @@ void Raft::network_restored(Moment now) {
     const Nanos::rep rank = following_.last_leader == options_.self
                                 ? 0
                                 : 1 + std::min<Nanos::rep>(following_.successor_rank, 16);
+    // A pre-vote from the outage would be granted now, regardless of rank. Dropping one only rarely
+    // ensures that frequent short outages cannot prevent an election.
+    if (rank > 0 && role_ == Role::pre_candidate &&
+        now.monotonic >= following_.pre_vote_dropped_at + 2 * options_.election_max) {
+        following_.pre_vote_dropped_at = now.monotonic;
+        role_ = Role::follower;
+    }
     following_.election_deadline =
         std::min(following_.election_deadline, now.monotonic + rank * options_.heartbeat / 2);
 }

@@ -527,6 +527,7 @@ private:
     /// A follower's, or a candidate's: whom it hears, and when it goes to ask for votes.
     struct Following {
         Nanos election_deadline = base::never;
+        Nanos pre_vote_dropped_at = base::long_ago;  ///< by network_restored()
         Nanos leader_heard = base::long_ago;  ///< CLOCK_MONOTONIC of the last Append or snapshot
         Nanos contradicted_since = base::never;
         MemberId last_leader;  ///< outlives leader_, for succession
