@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <spawn.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -84,7 +85,8 @@ int child_main(Child child, GuardChannel line) {
                           : run_monitor(std::move(line), std::move(*plan));
     // Drop the real-time priority before exiting: LeakSanitizer busy-waits at exit for a helper
     // thread, which it could otherwise starve.
-    drop_real_time_priority();
+    const sched_param ordinary{};
+    sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary);
     return exit_ok;
 }
 

@@ -118,17 +118,6 @@ void Inheritance::restore() const {
     sigprocmask(SIG_SETMASK, &blocked, nullptr);
 }
 
-void Inheritance::remove_real_time() {
-    if (priority > 0 || policy == SCHED_DEADLINE) policy = SCHED_OTHER;
-    priority = 0;
-}
-
-void drop_real_time_priority() {
-    if (real_time_priority() == 0) return;
-    const sched_param ordinary{};
-    sched_setscheduler(0, SCHED_OTHER | (sched_getscheduler(0) & SCHED_RESET_ON_FORK), &ordinary);
-}
-
 bool raise_priority_to(int priority) {
     if (real_time_priority() >= priority) return true;
     const sched_param wanted{priority};

@@ -17,8 +17,6 @@ struct Inheritance {
     /// Applies the attributes to the calling thread, as far as the kernel permits. SIGTERM always
     /// gets its default action and is unblocked, because the guard stops the program with it.
     void restore() const;
-    /// Replaces a real-time or deadline policy in these attributes by SCHED_OTHER.
-    void remove_real_time();
 
     std::uint32_t policy = 0;
     std::uint64_t scheduling_flags = 0;
@@ -33,9 +31,6 @@ struct Inheritance {
     std::array<std::uint64_t, 3> soft_limits{};
     bool socket_activated = false;  ///< true if systemd's LISTEN_PID named this process
 };
-
-/// Moves the calling thread to SCHED_OTHER if it has a real-time priority.
-void drop_real_time_priority();
 
 /// Raises the calling thread to SCHED_FIFO at `priority`, unless its priority is already that high.
 /// Returns false if the kernel refuses. It does not set SCHED_RESET_ON_FORK, because an

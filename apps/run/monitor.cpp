@@ -1,11 +1,13 @@
 #include "apps/run/monitor.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 
 #include "apps/common/ending_signals.h"
 #include "apps/run/processes.h"
@@ -17,6 +19,17 @@ namespace {
 /// A health check times out after its interval, but never sooner than this, so that a busy machine
 /// does not cause a switch-over.
 constexpr Duration shortest_check_timeout = std::chrono::seconds(2);
+
+/// Keeps the sockets of sd_listen_fds(3) from the children of this process.
+void withhold_activated_sockets() {
+    const char* variable = std::getenv("LISTEN_FDS");
+    const int count = variable != nullptr ? std::atoi(variable) : 0;
+    for (int i = 0; i < count; ++i) {
+        if (fcntl(STDERR_FILENO + 1 + i, F_SETFD, FD_CLOEXEC) != 0) break;
+    }
+    for (const char* name : {"LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID", "LISTEN_PIDFDID"})
+        unsetenv(name);
+}
 
 class Monitor {
 public:
@@ -121,10 +134,8 @@ bool needs_monitor(const ProgramPlan& plan) {
 }
 
 void run_monitor(GuardChannel line, ProgramPlan plan) {
-    // These commands run while the program is active. At its real-time priority, a busy one would
-    // stall the program, the member, and the monitor that must time the command out.
-    plan.inheritance.remove_real_time();
-    drop_real_time_priority();
+    // These commands run beside the program, and must not accept its connections.
+    if (std::exchange(plan.inheritance.socket_activated, false)) withhold_activated_sockets();
     Monitor(std::move(line), plan).run();
 }
 

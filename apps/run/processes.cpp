@@ -31,18 +31,11 @@ int pass_on(int descriptor) {
     return number;
 }
 
-/// Keeps the sockets of sd_listen_fds(3) from the next program that this process executes.
-void withhold_activated_sockets() {
-    const char* variable = std::getenv("LISTEN_FDS");
-    const int count = variable != nullptr ? std::atoi(variable) : 0;
-    for (int i = 0; i < count; ++i) {
-        if (fcntl(STDERR_FILENO + 1 + i, F_SETFD, FD_CLOEXEC) != 0) break;
-    }
-    for (const char* name : {"LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID", "LISTEN_PIDFDID"})
-        unsetenv(name);
-}
-
 [[noreturn]] void execute_job(std::vector<std::string> command, const Inheritance& inheritance) {
+    if (inheritance.socket_activated) {  // sd_listen_fds(3)
+        setenv("LISTEN_PID", std::to_string(getpid()).c_str(), 1);
+        unsetenv("LISTEN_PIDFDID");
+    }
     inheritance.restore();
     std::vector<char*> words(command.size() + 1);
     std::transform(command.begin(), command.end(), words.begin(),
@@ -150,10 +143,6 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
     : Job(variables, timer) {
     if (pid_ != 0) return;
     if (lines >= 0) setenv("QUORATE_FD", std::to_string(pass_on(lines)).c_str(), 1);
-    if (inheritance.socket_activated) {  // sd_listen_fds(3)
-        setenv("LISTEN_PID", std::to_string(getpid()).c_str(), 1);
-        unsetenv("LISTEN_PIDFDID");
-    }
     execute_job(std::move(command), inheritance);
 }
 
@@ -161,8 +150,8 @@ Job::Job(const Hook& hook, const Variables& variables, const Inheritance& inheri
          KillTimer* timer)
     : Job(variables, timer) {
     if (pid_ != 0) return;
-    dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-    if (inheritance.socket_activated) withhold_activated_sockets();
+    close(STDIN_FILENO);
+    open("/dev/null", O_RDONLY);  // takes the lowest free number
     execute_job({"/bin/sh", "-c", hook.command}, inheritance);
 }
 

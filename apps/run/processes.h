@@ -40,8 +40,7 @@ public:
     struct Hook {
         std::string command;
     };
-    /// Starts `hook` likewise, but without the program's input: its standard input is /dev/null,
-    /// and it gets no sockets from socket activation.
+    /// Starts `hook` likewise, but with /dev/null in place of the program's standard input.
     Job(const Hook& hook, const Variables& variables, const Inheritance& inheritance,
         KillTimer* timer);
 

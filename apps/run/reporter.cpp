@@ -55,12 +55,12 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
 /// Gives the member that completed the roster time to publish its program.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
-        is_only_program_since_.reset();
+        is_only_program_at_.reset();
         return status.size > 1;
     }
-    if (!is_only_program_since_) is_only_program_since_ = now;
-    return status.size > 1 &&
-           now < *is_only_program_since_ + longest_settling + 2 * status.timing->election_max;
+    if (!is_only_program_at_)
+        is_only_program_at_ = now + longest_settling + 2 * status.timing->election_max;
+    return status.size > 1 && now < *is_only_program_at_;
 }
 
 void Reporter::set_program_text(std::string_view text) {
@@ -83,6 +83,11 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
+    // The wait in expects_standby() must not turn a member's brief restart into an alert.
+    if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
+        now < *is_only_program_at_ + before_alert) {
+        return false;
+    }
     alerted_ = assessment_.redundancy;
     differs_since_ = now;
     return true;

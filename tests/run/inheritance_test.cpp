@@ -23,6 +23,7 @@ void expect_inherited(const std::string& prefix, const std::string& options = ""
     const std::string in_shell = attributes_from(prefix + " sh -c '$subject attributes'");
     EXPECT_EQ(attributes_from(run + " --on-active '$subject attributes' -- true"), in_shell);
     EXPECT_EQ(attributes_from(run + " --on-standby '$subject attributes' -- true"), in_shell);
+    EXPECT_EQ(attributes_from(run + " --health-check '$subject attributes' -- true"), in_shell);
 }
 
 TEST(RunInheritance, KeepsUnprivilegedAttributes) {
@@ -58,18 +59,15 @@ TEST(RunInheritance, PassesSocketActivationOn) {
               std::string::npos);
 }
 
-TEST(RunInheritance, HooksAndHealthChecksGetNoActivatedSockets) {
-    const std::string plain =
-        attributes_from("exec 4</dev/null 3<&-; exec sh -c '$subject attributes'");
-    for (const char* option : {"--on-active", "--on-standby", "--health-check"}) {
-        EXPECT_EQ(
-            attributes_from(
-                std::string("exec 3</dev/null 4</dev/null; export LISTEN_FDS=1 LISTEN_PID=$$; "
-                            "exec $quorate run $alone ") +
-                option + " '$subject attributes$LISTEN_FDS$LISTEN_PID' -- true"),
-            plain)
-            << option;
-    }
+TEST(RunInheritance, ActivatedSocketsReachOnActiveButNotTheHealthCheck) {
+    const std::string run =
+        "exec 3</dev/null 4</dev/null; export LISTEN_FDS=1 LISTEN_PID=$$; "
+        "exec $quorate run $alone ";
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "socket-activated",
+                        attributes_from(run + "--on-active 'exec $subject attributes' -- true"));
+    EXPECT_EQ(
+        attributes_from(run + "--health-check '$subject attributes$LISTEN_FDS$LISTEN_PID' -- true"),
+        attributes_from("exec 4</dev/null 3<&-; exec sh -c '$subject attributes'"));
 }
 
 TEST(RunInheritance, OnlyTheProgramReadsStandardInput) {
@@ -85,14 +83,6 @@ TEST(RunInheritance, RemovesVariablesThatWereMeantForTheMember) {
         "FDSTORE=stale-value QUORATE_FD=stale-value QUORATE_PROBLEM=stale-value; "
         "check='! env | grep stale-value'; exec $quorate run $alone --once "
         R"(--on-active "$check" --health-check "$check" -- sh -c "$check")"));
-}
-
-TEST(RunInheritance, HealthCheckAndItsMonitorHaveNoRealTimePriority) {
-    if (!succeeds("chrt -f 50 true")) GTEST_SKIP() << "needs CAP_SYS_NICE";
-    Process run(
-        shell("exec chrt -f 50 $quorate run $alone --rt-priority 60 --health-check "
-              R"('echo policies $(cut -d" " -f41 /proc/$$/stat /proc/$PPID/stat)' -- sleep 60)"));
-    EXPECT_TRUE(run.await_error("policies 0 0\n"));
 }
 
 }  // namespace

@@ -55,6 +55,13 @@ protected:
         network->part({{anna}, {bert}, {third}});
         ASSERT_FALSE(members[bert]->await_event("quorum_lost").is_null());
     }
+    /// Waits until anna is active, and checks that this took at least 2 s from the event `reset`.
+    void expect_wait_for_orders(const Json& reset) {
+        const Json active = program_event(*members[anna], "active");
+        ASSERT_FALSE(reset.is_null() || active.is_null());
+        EXPECT_GE(active["t_ns"].get<std::int64_t>() - reset["t_ns"].get<std::int64_t>(),
+                  2'000'000'000);
+    }
 
     std::optional<netns::Network> network;
     std::array<std::optional<Process>, 3> members;
@@ -87,11 +94,10 @@ TEST_F(RunOutage, ALateSurvivorRestoresAnOrderThatTheCarriedRegistryLacks) {
     members[third]->kill();
     start(third);
     network->part({{anna, third}, {bert}});
-    EXPECT_EQ(members[anna]->await_event("group_reset")["carries_state"], true);
+    Json reset = members[anna]->await_event("group_reset");
+    EXPECT_EQ(reset["carries_state"], true);
     // anna first waits for bert, but must then assume that bert is dead.
-    ASSERT_FALSE(members[anna]->await_event("lease").is_null());
-    EXPECT_TRUE(program_event(*members[anna], "started", Duration(500)).is_null());
-    ASSERT_FALSE(program_event(*members[anna], "active").is_null());
+    expect_wait_for_orders(reset);
     network->heal();
     EXPECT_EQ(members[anna]->await_event("hand_over")["detail"], "maintenance");
     EXPECT_FALSE(program_event(*members[bert], "active").is_null());
@@ -128,10 +134,7 @@ TEST_F(RunOutage, WaitsForOrdersAfterAResetEvenIfTheMissingMemberHadLeftBefore) 
     members[third]->kill();
     start(third);
     network->heal();
-    ASSERT_FALSE(members[anna]->await_event("group_reset").is_null());
-    ASSERT_FALSE(members[anna]->await_event("lease").is_null());
-    EXPECT_TRUE(program_event(*members[anna], "started", Duration(500)).is_null());
-    EXPECT_FALSE(program_event(*members[anna], "active").is_null());
+    expect_wait_for_orders(members[anna]->await_event("group_reset"));
 }
 
 }  // namespace

@@ -162,14 +162,12 @@ TEST_F(RunAsService, ShowsTheValidPartOfTheProgramsLatestStatusText) {
     EXPECT_TRUE(receives("; program active; 3 bar\n"));
 }
 
-TEST_F(RunAsService, KeepsExtendingTheStopTimeoutWhileTheProgramExtendsItsOwn) {
-    std::ofstream(file("program"))
-        << R"(trap '$subject notify EXTEND_TIMEOUT_USEC=60000000 60000' TERM
-        echo trapped >&2; sleep 60 & wait)";
-    Process run(service("--alive-within 60000 --shutdown-within 1500 -- sh " + file("program")));
+TEST_F(RunAsService, KeepsExtendingTheStopTimeoutUntilTheProgramExits) {
+    Process run(
+        service(R"(--shutdown-within 60000 -- sh -c 'trap "" TERM; echo trapped; sleep 60')"));
     ASSERT_TRUE(run.await_error("trapped"));
     run.send_signal(SIGTERM);
-    for (int i = 0; i < 3; ++i) ASSERT_TRUE(receives("EXTEND_TIMEOUT_USEC=23000000\n"));
+    for (int i = 0; i < 2; ++i) ASSERT_TRUE(receives("EXTEND_TIMEOUT_USEC=140000000\n"));
 }
 
 TEST_F(StandbyStatus, EveryCommandAcceptsStandbysFile) {
