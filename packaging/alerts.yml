@@ -3,6 +3,8 @@
 #
 # If a target has its own label `group`, Prometheus renames Quorate's to `exported_group`. Each rule
 # reverses that with label_replace(), which leaves series without `exported_group` unchanged.
+# A rule that looks back first saves the target's label as `target_group`. After an edit of that label,
+# the old and the new series would otherwise become identical, which is an error.
 groups:
   - name: quorate-standby
     rules:
@@ -10,13 +12,13 @@ groups:
       # A program in a crash loop is active now and then, which must not reset the alert.
       - alert: QuorateNoActiveProgram
         expr: |
-          group by (group) (label_replace(
+          group by (group) (label_replace(label_replace(
             last_over_time(quorate_program_state[1d]),
-            "group", "$1", "exported_group", "(.+)"))
-          unless group by (group) (label_replace(
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)"))
+          unless group by (group) (label_replace(label_replace(
             quorate_program_state{state="active"} == 1
               unless ignoring (state) increase(quorate_program_restarts_total[1m]) >= 2,
-            "group", "$1", "exported_group", "(.+)"))
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)"))
         for: 30s
         labels:
           severity: critical
@@ -51,9 +53,9 @@ groups:
 
       - alert: QuorateProgramCrashLoop
         expr: |
-          max without (exported_group) (label_replace(
+          max without (exported_group, target_group) (label_replace(label_replace(
             increase(quorate_program_restarts_total[10m]) >= 3,
-            "group", "$1", "exported_group", "(.+)"))
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)"))
         labels:
           severity: warning
         annotations:
@@ -73,9 +75,9 @@ groups:
       # Maintenance often includes a reboot. The look-back keeps that from restarting the four hours.
       - alert: QuorateMaintenanceLeftOn
         expr: |
-          max without (exported_group) (label_replace(
+          max without (exported_group, target_group) (label_replace(label_replace(
             last_over_time(quorate_program_state{state="maintenance"}[1h]) == 1,
-            "group", "$1", "exported_group", "(.+)"))
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)"))
         for: 4h
         labels:
           severity: warning
@@ -87,9 +89,9 @@ groups:
       # A leaderless group never has a quorum, and its term stays 0.
       - alert: QuorateNoQuorum
         expr: |
-          max without (exported_group) (label_replace(
+          max without (exported_group, target_group) (label_replace(label_replace(
             quorate_has_quorum == 0 and max_over_time(quorate_term[1d]) > 0,
-            "group", "$1", "exported_group", "(.+)"))
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)"))
         for: 30s
         labels:
           severity: critical
@@ -111,9 +113,9 @@ groups:
       # The roster cannot show a lost member for long, because the group evicts it.
       - alert: QuorateMemberDown
         expr: |
-          max without (exported_group) (label_replace(
+          max without (exported_group, target_group) (label_replace(label_replace(
             last_over_time(quorate_members[1d]) and on (job, instance) up == 0,
-            "group", "$1", "exported_group", "(.+)"))
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)"))
         for: 1m
         labels:
           severity: warning
@@ -122,9 +124,9 @@ groups:
 
       - alert: QuorateFrequentElections
         expr: |
-          max by (group) (label_replace(
+          max by (group) (label_replace(label_replace(
             increase(quorate_leader_changes_total{trigger="timeout"}[10m]),
-            "group", "$1", "exported_group", "(.+)")) >= 3
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)")) >= 3
         labels:
           severity: warning
         annotations:
@@ -181,9 +183,9 @@ groups:
       # An idle path carries few datagrams, so a single sample is coarse.
       - alert: QuoratePathLoss
         expr: |
-          max without (exported_group, id) (label_replace(
+          max without (exported_group, target_group, id) (label_replace(label_replace(
             avg_over_time(quorate_path_loss_ratio[2m]),
-            "group", "$1", "exported_group", "(.+)")) > 0.02
+            "target_group", "$1", "group", "(.*)"), "group", "$1", "exported_group", "(.+)")) > 0.02
         for: 5m
         labels:
           severity: warning

@@ -186,3 +186,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, group: A, instance: anna, peer: bert, endpoint: A}
             exp_annotations: {summary: anna loses packets to bert at A.}
+
+  - name: An outage is reported after a target's own group label has changed
+    interval: 15s
+    input_series:
+      - {series: 'quorate_program_state{exported_group="A", group="old", instance="anna", state="active"}', values: 1 stale}
+      - {series: 'quorate_program_state{exported_group="A", group="new", instance="anna", state="active"}', values: _ 1 0x8}
+    alert_rule_test:
+      - alertname: QuorateNoActiveProgram
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A}
+            exp_annotations: {summary: No program stays active in A.}
