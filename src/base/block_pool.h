@@ -10,6 +10,8 @@
 // operator new, so that a use after free is detected.
 #pragma once
 
+#include <sys/mman.h>
+
 #include <cstddef>
 #include <memory>
 #include <new>
@@ -45,14 +47,24 @@ private:
         Free* next;
     };
 
+    struct Unmap {
+        std::size_t bytes;
+        void operator()(std::byte* region) const { munmap(region, bytes); }
+    };
+    using Region = std::unique_ptr<std::byte, Unmap>;
+
+    /// Bypasses malloc, which may keep a freed region, so that it would still count as locked.
     void add_region() {
-        regions_.push_back(std::make_unique_for_overwrite<std::byte[]>(region_bytes_));
+        void* const region = mmap(nullptr, region_bytes_, PROT_READ | PROT_WRITE,
+                                  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        if (region == MAP_FAILED) throw std::bad_alloc();
+        regions_.push_back(Region(static_cast<std::byte*>(region), Unmap{region_bytes_}));
         used_bytes_ = 0;
     }
 
     const std::size_t block_bytes_;
     const std::size_t region_bytes_;
-    std::vector<std::unique_ptr<std::byte[]>> regions_;
+    std::vector<Region> regions_;
     std::size_t used_bytes_ = 0;  ///< bytes handed out so far from regions_.back()
     Free* free_ = nullptr;
 };

@@ -14,8 +14,8 @@
 #include <list>
 #include <optional>
 #include <system_error>
+#include <thread>
 
-#include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::http {
@@ -159,8 +159,7 @@ Server::Server(std::vector<Socket> listeners, Handler handler, ServerOptions opt
       handler_(std::move(handler)),
       options_(std::move(options)),
       stop_(std::move(stop)) {
-    const io::BlockedSignals while_starting;
-    thread_ = std::thread([this] { serve(); });
+    thread_ = io::Thread(io::Stack::full, [this] { serve(); });
 }
 
 Result<std::unique_ptr<Server>> Server::start(std::vector<Socket> listeners, Handler handler,

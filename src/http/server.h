@@ -5,11 +5,11 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "http/message.h"
 #include "io/descriptor.h"
+#include "io/thread.h"
 #include "quorate/result.h"
 
 namespace quorate::http {
@@ -48,7 +48,7 @@ private:
     const Handler handler_;
     const ServerOptions options_;
     const io::Descriptor stop_;  ///< an eventfd that ends serve()
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 }  // namespace quorate::http

@@ -2,9 +2,6 @@
 // (signalfd, sigwait). A new thread inherits its creator's signal mask, so the creator blocks
 // signals while it starts the thread. Fault signals such as SIGSEGV stay unblocked, so that the
 // host's handlers still run for them.
-//
-//   const io::BlockedSignals while_starting;
-//   thread_ = std::thread([this] { run(); });
 #pragma once
 
 #include <csignal>

@@ -13,6 +13,7 @@
 
 #include "io/descriptor.h"
 #include "io/machine_refusals.h"
+#include "io/thread.h"
 
 namespace quorate::io {
 
@@ -27,15 +28,17 @@ inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     return Done{};
 }
 
-/// Returns not_permitted unless `count` more threads can be started. The caller must have blocked
-/// signals (blocked_signals.h).
-inline Result<> try_threads(std::size_t count, const std::string& user) {
+/// Returns not_permitted unless `count` more threads with the default stack can be started, and
+/// `spares` with a small one. The caller must have blocked signals (blocked_signals.h).
+inline Result<> try_threads(std::size_t count, const std::string& user, std::size_t spares = 0) {
     std::vector<std::thread> all;
+    std::vector<Thread> small(spares);
     std::promise<void> enough;
     const std::shared_future<void> end = enough.get_future().share();
     Result<> outcome = Done{};
     try {
         while (all.size() < count) all.emplace_back([end] { end.wait(); });
+        for (Thread& each : small) each = Thread(Stack::small, [end] { end.wait(); });
     } catch (const std::system_error& error) {
         outcome = no_threads(user, error.code().message());
     }

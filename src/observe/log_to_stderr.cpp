@@ -12,14 +12,13 @@
 #include <mutex>
 #include <string>
 #include <system_error>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "io/blocked_signals.h"
 #include "io/fork_watch.h"
 #include "io/machine_refusals.h"
 #include "io/mutex.h"
+#include "io/thread.h"
 
 namespace quorate {
 
@@ -89,8 +88,8 @@ std::string quoted(const std::string& text) {
 class StderrLog {
 public:
     StderrLog() {
-        const io::BlockedSignals while_starting;
-        thread_ = std::thread([this] { run(); });
+        thread_ = io::Thread(io::Stack::small, [this] { run(); });
+        thread_.set_name(io::log_thread_name);
     }
     /// Waits until the queue is empty.
     ~StderrLog() {
@@ -162,7 +161,7 @@ private:
     std::uint64_t overrun_ = 0;
     bool ends_ = false;
 
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include "io/blocked_signals.h"
 #include "io/timespec.h"
 
 namespace quorate::storage {
@@ -37,8 +36,7 @@ Result<std::unique_ptr<Disk>> Disk::open(std::unique_ptr<Folder> folder, MemberI
     disk->marked_actions_ = std::move(*marked);
     disk->folder_->when_short(
         [each = disk.get()](Shortage shortage) { return each->wait_for(shortage); });
-    const io::BlockedSignals while_starting;
-    disk->thread_ = std::thread([each = disk.get()] { each->work(); });
+    disk->thread_ = io::Thread(io::Stack::full, [each = disk.get()] { each->work(); });
     return disk;
 }
 
@@ -48,7 +46,7 @@ Disk::~Disk() {
         ends_ = true;
     }
     wanted_.notify();
-    if (thread_.joinable()) thread_.join();
+    thread_.join();
 }
 
 void Disk::write(std::uint64_t number, Write write) {

@@ -19,10 +19,10 @@
 #include <functional>
 #include <list>
 #include <mutex>
-#include <thread>
 
 #include "base/recycling.h"
 #include "io/mutex.h"
+#include "io/thread.h"
 #include "storage/action_markers.h"
 #include "storage/log_writer.h"
 
@@ -102,7 +102,7 @@ private:
     /// True if the current background work ran out of space or descriptors. Disk thread only.
     bool no_room_ahead_ = false;
     bool ends_ = false;
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 }  // namespace quorate::storage

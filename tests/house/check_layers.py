@@ -54,6 +54,7 @@ IMPURE = re.compile(
 # The exceptions for pure modules, each with its reason.
 EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any thread",
            ("base/block_owner.cpp", "atomic"): "any thread returns a block to its owner",
+           ("base/block_pool.h", "sys/mman.h"): "a destroyed pool must return its memory to the system",
            ("base/large_blocks.cpp", "atomic"): "all threads of the process share its blocks",
            ("base/large_blocks.cpp", "sys/mman.h"): "the longest ones are on large pages",
            **{("zookeeper/server/sockets.cpp", header): "where its clients connect"

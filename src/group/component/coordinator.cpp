@@ -220,6 +220,7 @@ std::size_t Coordinator::Impl::dispatch_all(std::size_t max_events) {
     dispatch_groups(first, SIZE_MAX);
     dispatch_groups(0, first);
     if (in_child()) return handled;  // a handler has forked
+    watch_.refresh();
     for (const auto& [group, served] : served_) served->turn();
     return handled;
 }

@@ -58,13 +58,13 @@ private:
     std::atomic<bool> watches_fork_{false};  ///< true once fork_ is set
     CoordinatorOptions options_;
     const std::shared_ptr<group::Platform> platform_;  ///< outlives the groups
+    group::WakeSet watch_{platform_->descriptors()};   ///< outlives the groups
     group::AppendOnlyList<std::unique_ptr<Group>> groups_;
     io::Mutex add_mutex_;   ///< serializes additions to groups_
     io::Mutex join_mutex_;  ///< serializes joins, which share the platform's ports and beacons
     /// The index in groups_ at which the next dispatch with an event limit starts
     std::size_t first_group_ = 0;
     std::map<const Group*, std::unique_ptr<group::Served>> served_;
-    group::WakeSet watch_{platform_->descriptors()};
     std::atomic<bool> dispatching_{false};
 };
 

@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <fstream>
 
+#include "group/component/outstanding_requests.h"
 #include "group/thread/inproc_socket.h"
+#include "group/thread/memory_limits.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "net/diagnostics/examination.h"
@@ -16,8 +18,6 @@ namespace quorate::group {
 namespace {
 
 constexpr rlim_t few_descriptors = 4096;
-/// capabilities(7).
-constexpr int cap_ipc_lock = 14;
 
 std::string text_of(rlim_t limit) {
     return limit == RLIM_INFINITY ? "unlimited" : std::to_string(limit);
@@ -27,18 +27,6 @@ rlimit limit_of(int resource) {
     rlimit limit{};
     getrlimit(static_cast<__rlimit_resource>(resource), &limit);
     return limit;
-}
-
-/// Among the effective capabilities of this process.
-bool has_capability(int number) {
-    std::ifstream status("/proc/self/status");
-    std::string line;
-    while (std::getline(status, line)) {
-        if (!line.starts_with("CapEff:")) continue;
-        const std::uint64_t all = std::stoull(line.substr(7), nullptr, 16);
-        return (all >> number & 1) != 0;
-    }
-    return false;
 }
 
 /// The first one in a file; none where there is no such file.
@@ -175,19 +163,16 @@ Finding examine_scheduling(const RealTime& wanted) {
             "", ""};
 }
 
-Finding examine_memory(const RealTime& wanted) {
-    const rlimit limit = limit_of(RLIMIT_MEMLOCK);
-    const bool could = has_capability(cap_ipc_lock) || limit.rlim_cur == RLIM_INFINITY;
-    const std::string what =
-        could ? "this process may lock any amount of memory"
-              : "this process may lock at most " + text_of(limit.rlim_cur) + " bytes of memory";
-    if (!wanted.lock_memory) return {"memory", Verdict::ok, what, "", ""};
-    if (could) return {"memory", Verdict::ok, what, "", ""};
-    return {"memory", Verdict::failed, what,
-            "RealTime::lock_memory locks every page of the process. If that exceeds the limit, "
-            "join or a later allocation fails.",
-            "Grant the process CAP_IPC_LOCK, or lift the limit (ulimit -l unlimited, "
-            "LimitMEMLOCK=infinity)."};
+Finding examine_memory(const MemberOptions& member) {
+    const MemoryDemand demand{.bytes_per_request = OutstandingRequests::bytes_per_request(),
+                              .starts_libzmq = true};
+    if (const auto fits = check_memory_limits(member, demand, "a group"); !fits) {
+        return {"memory", Verdict::failed, fits.error().message,
+                "No member can start with these options: join fails with not_permitted.",
+                "Apply a remedy named in this finding."};
+    }
+    return {"memory", Verdict::ok, "this process's memory limits are high enough for a member", "",
+            ""};
 }
 
 }  // namespace quorate::group
@@ -195,13 +180,15 @@ Finding examine_memory(const RealTime& wanted) {
 namespace quorate {
 
 std::vector<Finding> examine(const ExaminationOptions& options) {
+    // Check memory first, because the other checks' threads leave stacks and malloc arenas behind.
+    const Finding memory = group::examine_memory(options.member);
     std::vector<Finding> findings = net::examine_network(options);
     findings.push_back(group::examine_clock(options.member, group::ask_kernel()));
     const base::Moment now = group::SystemClock().now();
     findings.push_back(group::examine_suspension("/sys", now.elapsed - now.raw));
     findings.push_back(group::examine_descriptors());
     findings.push_back(group::examine_scheduling(options.member.real_time));
-    findings.push_back(group::examine_memory(options.member.real_time));
+    findings.push_back(memory);
     return findings;
 }
 

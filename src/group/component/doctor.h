@@ -22,8 +22,7 @@ Finding examine_descriptors();
 /// `wanted`. If `wanted` requests no scheduling, also reports whether real-time scheduling would be
 /// permitted.
 Finding examine_scheduling(const RealTime& wanted);
-/// Checks whether the process may lock all of its memory. If it may not, the check fails only if
-/// `wanted.lock_memory` is set.
-Finding examine_memory(const RealTime& wanted);
+/// Checks that the process's memory limits allow it to join a group with these options.
+Finding examine_memory(const MemberOptions& member);
 
 }  // namespace quorate::group

@@ -15,16 +15,6 @@ Error left_before_done() {
     return {ErrorCode::left, "this member left the group before the request completed"};
 }
 
-Result<std::unique_ptr<group::OutstandingRequests>> reserve_requests(std::size_t capacity) {
-    try {
-        return std::make_unique<group::OutstandingRequests>(capacity);
-    } catch (const std::bad_alloc&) {
-        return Error{ErrorCode::not_permitted,
-                     "cannot reserve memory for " + std::to_string(capacity) +
-                         " requests: lower mailbox_commands, or " + io::how_to_get_memory};
-    }
-}
-
 bool is_real_time_worker(const ThreadOptions& options) {
     if (options.policy == Scheduling::inherited) return group::is_real_time();
     return options.policy != Scheduling::other;
@@ -37,6 +27,22 @@ Group::Impl::~Impl() {
 }
 
 Result<> Group::Impl::join(group::LoopOptions options) {
+    if (!events_wait_.retain_descriptor()) return io::no_descriptors(name_);
+    Result<> started = Done{};
+    try {
+        started = start_worker(std::move(options));
+    } catch (const std::bad_alloc&) {
+        started = Error{ErrorCode::not_permitted, "cannot reserve memory for " + name_ +
+                                                      ": lower mailbox_commands, or " +
+                                                      io::how_to_get_memory};
+    }
+    if (!started) events_wait_.release_descriptor();
+    return started;
+}
+
+Result<> Group::Impl::start_worker(group::LoopOptions options) {
+    const std::size_t reserved = group::OutstandingRequests::bytes_per_request();
+    if (auto fits = platform_.fit_memory(options, reserved); !fits) return fits;
     published_.set_lease(base::long_ago);
     published_.session().show(0, base::long_ago);
     published_.set_commit(0);
@@ -47,8 +53,9 @@ Result<> Group::Impl::join(group::LoopOptions options) {
     options.retained = retained_;
     missed_wake_up_ = false;
     max_outstanding_ = member.mailbox_commands;
-    auto outstanding = reserve_requests(member.mailbox_commands);
-    if (!outstanding) return outstanding.error();
+    // Allocate before the worker starts, because nothing may fail afterwards.
+    auto outstanding = std::make_unique<group::OutstandingRequests>(member.mailbox_commands);
+    auto no_requests = std::make_unique<io::ClientRequests>();
     auto queue_full = std::make_shared<const Error>(
         Error{ErrorCode::would_block, std::to_string(member.mailbox_commands) +
                                           " requests are outstanding: call dispatch() "
@@ -61,9 +68,9 @@ Result<> Group::Impl::join(group::LoopOptions options) {
     real_time_worker_ = is_real_time_worker(member.real_time.group);
     std::swap(options_, member);
     queue_full_ = std::move(queue_full);
-    outstanding_ = std::move(*outstanding);
+    outstanding_ = std::move(outstanding);
     thread_ = std::move(*started);
-    if (serves_clients_) thread_->mailbox().push(std::make_unique<io::ClientRequests>());
+    if (serves_clients_) thread_->mailbox().push(std::move(no_requests));
     stage_ = Stage::inside;
     running_ = true;
     if (missed_wake_up_) events_wait_.raise();
@@ -203,6 +210,7 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
         } else if (std::holds_alternative<Left>(event)) {
             close();
             replicas_.member_left();
+            events_wait_.release_descriptor();
             mark_outside();
         }
         return taken;

@@ -210,6 +210,7 @@ private:
     std::shared_ptr<const Error> find_refusal(bool has_result_callback = false) const;
 
     // group_events.cpp
+    Result<> start_worker(group::LoopOptions options);
     struct Taken {
         group::HeldEvent posted;
         Completion completion;               ///< of a RequestDone, if the request came with one

@@ -28,6 +28,10 @@ OutstandingRequests::OutstandingRequests(std::size_t capacity)
       short_copies_(short_copy_bytes, reserved_for(capacity)),
       long_copies_(max_copied_bytes, reserved_for(capacity)) {}
 
+std::size_t OutstandingRequests::bytes_per_request() {
+    return 2 * entry_bytes + short_copy_bytes + max_copied_bytes;
+}
+
 OutstandingRequests::~OutstandingRequests() {
     for (Entry*& first : buckets_) {
         while (first != nullptr) erase(*first);

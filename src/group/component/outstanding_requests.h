@@ -52,6 +52,9 @@ public:
     OutstandingRequests(const OutstandingRequests&) = delete;
     OutstandingRequests& operator=(const OutstandingRequests&) = delete;
 
+    /// Returns how many bytes the constructor reserves for each request.
+    static std::size_t bytes_per_request();
+
     /// Adds and returns an entry with copies of `topic` and `data`, which must total at most
     /// max_copied_bytes. `request` must not be outstanding already.
     Entry& add(RequestId request, std::string_view topic, std::string_view data);

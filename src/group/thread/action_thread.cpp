@@ -8,9 +8,9 @@
 #include <tuple>
 
 #include "consensus/state_machine.h"
+#include "group/thread/memory_limits.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
-#include "io/blocked_signals.h"
 #include "io/timespec.h"
 
 namespace quorate::group {
@@ -72,7 +72,7 @@ void ActionThread::stop() {
         ends_ = true;
     }
     changed_.notify();
-    if (thread_.joinable()) thread_.join();
+    thread_.join();
 }
 
 void ActionThread::take(std::vector<io::Command>& into) {
@@ -92,8 +92,8 @@ void ActionThread::take(std::vector<io::Command>& into) {
 /// False: the machine has no thread to give.
 bool ActionThread::start() {
     try {
-        const io::BlockedSignals while_starting;
-        thread_ = std::thread([this] { run(); });
+        thread_ = io::Thread(io::Stack::full, [this] { run(); });
+        if (locks_whole_stack(scheduling_)) thread_.lock_stack();
         return true;
     } catch (const std::system_error&) {
         return false;

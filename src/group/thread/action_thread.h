@@ -15,7 +15,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <vector>
 
 #include "group/thread/action_time.h"
@@ -23,6 +22,7 @@
 #include "io/alarm.h"
 #include "io/mailbox.h"
 #include "io/mutex.h"
+#include "io/thread.h"
 #include "quorate/real_time.h"
 
 namespace quorate::group {
@@ -95,7 +95,7 @@ private:
     std::atomic<bool> claimed_{false};
     bool added_ = false;  ///< to waiting_, while the thread waits for another action
     bool ends_ = false;
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 }  // namespace quorate::group

@@ -14,11 +14,11 @@
 #include "base/large_blocks.h"
 #include "base/recycling.h"
 #include "group/loop/group_loop.h"
+#include "group/thread/memory_limits.h"
 #include "group/thread/real_time_throttle.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "group/thread/write_delay.h"
-#include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
 #include "net/transport/tcp_transport.h"
 #include "quorate/address.h"
@@ -108,6 +108,16 @@ public:
         return Done{};
     }
 
+    /// Defers the warning to run(), so that the log sink is called on the worker's thread.
+    void warn_at_start(const LoopOptions& options, const std::string& text) {
+        LogLine line{LogModule::group, LogLevel::warning, options.group, options.name, {}, text};
+        if (!options.member.log.wants(line.module, line.level)) return;
+        log_warning_ = [this, line, sink = options.member.log.sink]() mutable {
+            line.member = loop_->status().id.hex().substr(0, 8);
+            sink(line);
+        };
+    }
+
     /// On the worker's own thread, before run().
     Result<> prepare_thread() {
         name_this_thread("q:" + name_);
@@ -122,6 +132,7 @@ public:
     /// Until the member is gone. Events that were lost, and that the component was not told of.
     std::uint64_t run() {
         try {
+            if (log_warning_) log_warning_();
             const base::BlockOwner owner;
             base::GradualRelease freed;
             while (!loop_->finished() &&
@@ -205,6 +216,7 @@ private:
 
     InprocMailbox& mailbox_;
     std::string name_;
+    std::function<void()> log_warning_;
     ThreadOptions scheduling_;
     SystemClock clock_;
     ActionThread actions_;
@@ -227,7 +239,9 @@ GroupThread::GroupThread(InprocEnds ends, const LoopOptions& options,
 Result<std::unique_ptr<GroupRunner>> GroupThread::start(LoopOptions options, Shared& shared,
                                                         const ComponentSide& component) {
     const std::string name = options.group;
+    limit_malloc_arenas(options.member);
     if (!shared.inproc) {
+        const SmallDefaultStack for_libzmq(options.member);
         auto opened = InprocContext::open(name);
         if (!opened) return opened.error();
         shared.inproc = std::move(*opened);
@@ -242,17 +256,17 @@ Result<std::unique_ptr<GroupRunner>> GroupThread::start(LoopOptions options, Sha
         if (auto runs = started->run(std::move(options), shared); !runs) return runs.error();
         return std::unique_ptr<GroupRunner>(std::move(started));
     } catch (const std::system_error& error) {
-        // By std::thread: the worker's own, the beacon's, or that of a disk.
+        // By io::Thread: the worker's own, the beacon's, or that of a disk.
         return io::no_threads(name, error.code().message());
     }
 }
 
 Result<> GroupThread::run(LoopOptions options, Shared& shared) {
+    if (!shared.warning.empty()) worker_->warn_at_start(options, shared.warning);
     if (auto opened = worker_->open(std::move(options), shared); !opened) return opened;
     std::promise<Result<>> prepared;
     std::future<Result<>> permitted = prepared.get_future();
-    const io::BlockedSignals while_starting;
-    thread_ = std::thread([this, told = std::move(prepared)]() mutable {
+    thread_ = io::Thread(io::Stack::full, [this, told = std::move(prepared)]() mutable {
         const Result<> outcome = worker_->prepare_thread();
         told.set_value(outcome);
         if (!outcome) return;
@@ -264,7 +278,7 @@ Result<> GroupThread::run(LoopOptions options, Shared& shared) {
 }
 
 GroupThread::~GroupThread() {
-    if (thread_.joinable()) thread_.join();
+    thread_.join();
 }
 
 Result<std::string> SystemPlatform::complete_address(const std::string& part) {
@@ -280,6 +294,17 @@ Result<std::uint64_t> SystemPlatform::random_seed() {
     if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
     return Error{ErrorCode::not_permitted,
                  "cannot generate unique ids because getrandom(2) failed: allow that system call"};
+}
+
+Result<> SystemPlatform::fit_memory(LoopOptions& options, std::size_t bytes_per_request) {
+    const bool is_first = !shared_.inproc;
+    const MemoryDemand demand{.bytes_per_request = bytes_per_request, .starts_libzmq = is_first};
+    const MemberOptions requested = options.member;
+    shared_.warning = fit_default_bounds(options.member, demand);
+    options.compaction = compaction_for(options.member);
+    // The first join demands enough for a busy group. A later one needs only its lowered bounds,
+    // because the heap that malloc has kept by then counts as used, but is available to it.
+    return check_memory_limits(is_first ? requested : options.member, demand, options.group);
 }
 
 net::BeaconLine SharedBeacons::connect(const LoopOptions& options) {

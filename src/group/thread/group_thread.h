@@ -16,7 +16,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <thread>
 
 #include "group/core/options.h"
 #include "group/thread/action_thread.h"
@@ -24,6 +23,7 @@
 #include "group/thread/inproc_socket.h"
 #include "group/thread/platform.h"
 #include "group/thread/published.h"
+#include "io/thread.h"
 #include "net/addresses/address_watch.h"
 #include "net/beacon/beacon_station.h"
 #include "net/security/key_watch.h"
@@ -68,6 +68,7 @@ struct Shared {
     SharedBeacons beacons;
     net::SharedPorts ports;
     net::SharedAddressWatch addresses;
+    std::string warning = {};  ///< from fit_memory(), for the next worker to log
 };
 
 class GroupThread final : public GroupRunner {
@@ -97,7 +98,7 @@ private:
 
     InprocMailbox mailbox_;
     std::unique_ptr<Worker> worker_;
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 /// The real machine: each group runs on a GroupThread.
@@ -108,6 +109,7 @@ public:
     Result<std::string> complete_address(const std::string& part) override;
     std::int64_t process_id() const override;
     Result<std::uint64_t> random_seed() override;
+    Result<> fit_memory(LoopOptions& options, std::size_t bytes_per_request) override;
     Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,
                                                const ComponentSide& component) override {
         return GroupThread::start(std::move(options), shared_, component);

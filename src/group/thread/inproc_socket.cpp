@@ -11,6 +11,7 @@
 #include "io/blocked_signals.h"
 #include "io/spare.h"
 #include "io/standard_descriptors.h"
+#include "io/thread.h"
 
 namespace quorate::group {
 
@@ -22,9 +23,8 @@ constexpr int most_sockets = 8192;
 /// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
 /// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-/// The number of threads that must be available: one for libzmq, and a spare for a thread that is
-/// still exiting.
-constexpr std::size_t own_threads = 2;
+/// The number of threads that must be available besides libzmq's: one may still be exiting.
+constexpr std::size_t spare_threads = 1;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).
 template <class Try>
@@ -43,7 +43,7 @@ auto undisturbed(Try attempt) {
 Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
     if (auto allowed = make_scheduling_reapplicable(user); !allowed) return allowed.error();
     if (auto tried = io::try_descriptors(own_descriptors, user); !tried) return tried.error();
-    if (auto tried = io::try_threads(own_threads, user); !tried) return tried.error();
+    if (auto tried = io::try_threads(1, user, spare_threads); !tried) return tried.error();
     io::hold_standard_descriptors();
     try {
         auto context = std::make_unique<zmq::context_t>(0, most_sockets);
@@ -98,10 +98,13 @@ InprocContext::InprocContext(std::unique_ptr<zmq::context_t> context)
     : context_(std::move(context)) {}
 
 Result<std::unique_ptr<InprocContext>> InprocContext::open(const std::string& user) {
-    const io::BlockedSignals while_starting;  // libzmq's thread inherits the signal mask
     try {
         // Use a temporary thread, so that the caller's scheduling policy is not changed.
-        auto context = std::async(std::launch::async, start_libzmq, user).get();
+        // libzmq's thread inherits its signal mask.
+        std::packaged_task<Result<std::unique_ptr<zmq::context_t>>()> start(
+            [&] { return start_libzmq(user); });
+        io::Thread(io::Stack::small, [&] { start(); }).join();
+        auto context = start.get_future().get();
         if (!context) return context.error();
         return std::unique_ptr<InprocContext>(new InprocContext(std::move(*context)));
     } catch (const std::system_error& error) {

@@ -5,12 +5,12 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
+#include <atomic>
 #include <cerrno>
 #include <system_error>
-#include <thread>
 
 #include "group/thread/scheduling_probe.h"
-#include "io/blocked_signals.h"
+#include "io/thread.h"
 
 namespace quorate::group {
 
@@ -97,9 +97,10 @@ bool is_real_time() {
 
 Result<> try_thread(const ThreadOptions& options, const std::string& thread) {
     Result<> outcome = Done{};
-    const io::BlockedSignals while_starting;
     try {
-        std::thread([&] { outcome = schedule_this_thread(options, thread); }).join();
+        io::Thread(io::Stack::small, [&] {
+            outcome = schedule_this_thread(options, thread);
+        }).join();
     } catch (const std::system_error& error) {
         return io::no_threads("the " + thread + " thread", error.code().message());
     }
@@ -111,7 +112,12 @@ Result<> try_scheduling(const ThreadOptions& options, const std::string& thread)
 }
 
 Result<> lock_memory() {
-    if (mlockall(MCL_CURRENT | MCL_FUTURE) == 0) return Done{};
+    // A second call would also lock the rest of the stacks that are partly locked.
+    static std::atomic<bool> has_locked{false};
+    if ((has_locked && io::locks_new_memory()) || mlockall(MCL_CURRENT | MCL_FUTURE) == 0) {
+        has_locked = true;
+        return Done{};
+    }
     return refused("cannot lock memory (RealTime::lock_memory)", errno,
                    "grant the process CAP_IPC_LOCK, or lift its limit RLIMIT_MEMLOCK (ulimit -l "
                    "unlimited, LimitMEMLOCK=infinity)");

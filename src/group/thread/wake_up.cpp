@@ -19,6 +19,10 @@ int open_inheritable_epoll() {
     return Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); }).release();
 }
 
+Descriptor open_wake_event() {
+    return Descriptor([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
+}
+
 Woken wait_until_readable(int fd, base::Nanos deadline) {
     pollfd readable{fd, POLLIN, 0};
     return wait_until({&readable, 1}, deadline);
@@ -51,9 +55,7 @@ Woken Sleeper::sleep(base::Nanos deadline) {
 }
 
 WakeFlag::WakeFlag(Descriptors descriptors)
-    : event_([descriptors] {
-          return descriptors == Descriptors::real ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : -1;
-      }) {}
+    : event_(descriptors == Descriptors::real ? open_wake_event() : Descriptor()) {}
 
 // Every change of state_ is a read-modify-write. So the thread that lowers the flag either sees the
 // data stored before raise(), or finds the flag raised again. The descriptor must become readable
@@ -64,22 +66,52 @@ void WakeFlag::raise() {
     if ((before & raised) != 0) return;
     if (before == polled) eventfd_write(event_.get(), 1);
     sleeper_.wake();
-    if (set_sleeper_) set_sleeper_->wake();
+    if (before == closed) set_->proxy_.raise();
+    if (set_ != nullptr) set_->sleeper_.wake();
+}
+
+void WakeFlag::start_polling() const {
+    if ((state_ & (polled | closed)) != 0) return;
+    if (state_.fetch_or(polled) == raised) eventfd_write(event_.get(), 1);
 }
 
 int WakeFlag::get() const {
-    if (!is_polled() && state_.fetch_or(polled) == raised) eventfd_write(event_.get(), 1);
+    if (set_ != nullptr && !exposed_) {
+        const std::lock_guard lock(set_->mutex_);
+        if (!set_->open_descriptor_of(*this)) return -1;
+        exposed_ = true;
+    }
+    start_polling();
     return event_.get();
 }
 
+void WakeFlag::release_descriptor() {
+    if (set_ == nullptr) return;
+    const std::lock_guard lock(set_->mutex_);
+    close_pending_ = ready();
+    set_->close_descriptor_of(*this);
+}
+
+bool WakeFlag::retain_descriptor() {
+    if (set_ == nullptr) return true;
+    const std::lock_guard lock(set_->mutex_);
+    close_pending_ = false;
+    return set_->open_descriptor_of(*this);
+}
+
 void WakeFlag::lower() {
-    unsigned state = state_.load(std::memory_order_relaxed);
+    unsigned state = state_.load(std::memory_order_acquire);
     if ((state & raised) == 0) return;
-    if (state == raised && state_.compare_exchange_strong(state, 0)) return;
+    while ((state & polled) == 0 && !state_.compare_exchange_weak(state, state & ~raised)) {
+    }
     eventfd_t count = 0;
     // The read fails if raise() or get() has set its bit but not yet written to the descriptor. The
     // flag then stays raised, so that a later lower() consumes that write.
-    if (eventfd_read(event_.get(), &count) == 0) state_.fetch_and(~raised);
+    if ((state & polled) != 0 && eventfd_read(event_.get(), &count) == 0) state_.fetch_and(~raised);
+    if (set_ != nullptr && this != &set_->proxy_) set_->refresh();
+    if (!close_pending_) return;
+    const std::lock_guard lock(set_->mutex_);
+    set_->close_descriptor_of(*this);
 }
 
 Woken WakeFlag::wait(base::Nanos deadline) {
@@ -96,7 +128,6 @@ WakeSet::~WakeSet() {
 }
 
 bool WakeSet::watch(int fd) {
-    const std::lock_guard lock(mutex_);
     if (epoll_ < 0) epoll_ = open_inheritable_epoll();
     if (epoll_ < 0) return false;
     if (!std::exchange(used_, true)) owner_ = Descriptor(epoll_.load());
@@ -106,16 +137,55 @@ bool WakeSet::watch(int fd) {
     return epoll_ctl(owner_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-bool WakeSet::add(WakeFlag& flag) {
+bool WakeSet::insert(WakeFlag& flag) {
     if (descriptors_ == Descriptors::real && !watch(flag.event_.get())) return false;
-    flag.set_sleeper_ = sleeper_;
-    const std::lock_guard lock(mutex_);
+    flag.set_ = this;
     flags_.push_back(&flag);
-    if (polled_) flag.get();
+    if (polled_) flag.start_polling();
     return true;
 }
 
+void WakeSet::close_descriptor_of(WakeFlag& flag) {
+    if (!flag.close_pending_.exchange(false) || flag.exposed_) return;
+    if (proxy_.set_ == nullptr) {
+        proxy_.event_ = open_wake_event();
+        if (!insert(proxy_)) return;
+    }
+    // No thread uses the descriptor of a lowered flag. If the flag is raised, lower() tries again.
+    flag.close_pending_ = true;
+    unsigned lowered = flag.state_ & WakeFlag::polled;
+    if (!flag.state_.compare_exchange_strong(lowered, WakeFlag::closed)) return;
+    flag.close_pending_ = false;
+    epoll_ctl(owner_.get(), EPOLL_CTL_DEL, flag.event_.get(), nullptr);
+    flag.event_ = {};
+}
+
+bool WakeSet::open_descriptor_of(const WakeFlag& flag) {
+    if ((flag.state_ & WakeFlag::closed) == 0) return true;
+    Descriptor event = open_wake_event();
+    if (!watch(event.get())) return false;
+    flag.event_ = std::move(event);
+    flag.state_ &= ~WakeFlag::closed;
+    if (polled_) flag.start_polling();
+    return true;
+}
+
+void WakeSet::refresh() {
+    if (!proxy_.is_raised()) return;
+    const std::lock_guard lock(mutex_);
+    proxy_.lower();
+    for (const WakeFlag* flag : flags_) {
+        if (flag->state_ == (WakeFlag::closed | WakeFlag::raised)) proxy_.raise();
+    }
+}
+
+bool WakeSet::add(WakeFlag& flag) {
+    const std::lock_guard lock(mutex_);
+    return insert(flag);
+}
+
 bool WakeSet::add(int fd) {
+    const std::lock_guard lock(mutex_);
     if (!watch(fd)) return false;
     has_descriptors_ = true;
     return true;
@@ -124,7 +194,7 @@ bool WakeSet::add(int fd) {
 int WakeSet::get() const {
     if (!polled_) {
         const std::lock_guard lock(mutex_);
-        for (const WakeFlag* flag : flags_) flag->get();
+        for (const WakeFlag* flag : flags_) flag->start_polling();
         polled_ = true;
     }
     return epoll_;
@@ -138,7 +208,7 @@ Woken WakeSet::wait(base::Nanos deadline) {
     if (has_descriptors_ || std::ranges::any_of(flags_, &WakeFlag::is_polled)) {
         return wait_until_readable(get(), deadline);
     }
-    return sleeper_->wait(deadline, [this] { return any_raised(); });
+    return sleeper_.wait(deadline, [this] { return any_raised(); });
 }
 
 Woken wait_until(std::span<pollfd> fds, base::Nanos deadline) {

@@ -55,6 +55,8 @@ private:
     std::atomic<bool> asleep_{false};
 };
 
+class WakeSet;
+
 /// A flag that a thread can wait for. Any thread may raise it, but only one thread may lower it.
 /// Neither operation blocks.
 ///
@@ -72,7 +74,13 @@ public:
     /// call.
     void lower();
     /// Returns a descriptor that is readable while the flag is raised. Any thread may call it.
+    /// The descriptor then stays open. Returns -1 if it was released and cannot be opened again.
     int get() const;
+    /// Closes the descriptor of a flag in a WakeSet as soon as the flag is lowered, unless get()
+    /// has been called. The flag still wakes the set. Any thread may call it.
+    void release_descriptor();
+    /// Undoes release_descriptor(). Returns false if the process is out of descriptors.
+    bool retain_descriptor();
     /// Blocks until the flag is raised, a signal arrives or `deadline` (CLOCK_MONOTONIC) passes.
     /// Unlike get(), it does not start the updates of the descriptor. Only the thread that lowers
     /// the flag may call it.
@@ -81,17 +89,21 @@ public:
 private:
     friend class WakeSet;
     static constexpr unsigned raised = 1;
-    static constexpr unsigned polled = 2;  ///< get() has been called
+    static constexpr unsigned polled = 2;  ///< get() has been called on the flag or its set
+    static constexpr unsigned closed = 4;  ///< there is no descriptor; excludes `polled`
+    void start_polling() const;
     /// Returns true if get() has been called, in which case wait() must use the descriptor. After
     /// get(), lower() has no effect until raise() has written to the descriptor. A waiter that
     /// checked only the `raised` bit would spin until that write, and could starve the raising
     /// thread.
     bool is_polled() const { return (state_ & polled) != 0; }
 
-    Descriptor event_;
+    mutable Descriptor event_;
     mutable std::atomic<unsigned> state_{0};
     Sleeper sleeper_;
-    std::shared_ptr<Sleeper> set_sleeper_;  ///< the Sleeper of this flag's WakeSet, if any
+    WakeSet* set_ = nullptr;
+    mutable std::atomic<bool> exposed_{false};  ///< get() has returned the descriptor
+    std::atomic<bool> close_pending_{false};
 };
 
 /// A set of flags and descriptors that one thread waits for together. Other threads may only call
@@ -105,8 +117,8 @@ public:
     WakeSet(const WakeSet&) = delete;
     WakeSet& operator=(const WakeSet&) = delete;
 
-    /// Adds `flag`. No other thread may be using the flag yet, and it must outlive every later call
-    /// on this set. Returns false if the kernel refuses to watch another descriptor.
+    /// Adds `flag`. No other thread may be using the flag yet, and neither object may be used once
+    /// the other is destroyed. Returns false if the kernel refuses to watch another descriptor.
     bool add(WakeFlag& flag);
     bool add(int fd);
     /// Returns a descriptor that is readable while a flag is raised or an added descriptor is
@@ -117,17 +129,28 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
+    /// Stops reporting the flags without a descriptor that are no longer raised. WakeFlag::lower()
+    /// calls it. So must the waiting thread, because a concurrent raise() may report its flag late.
+    void refresh();
 
 private:
+    friend class WakeFlag;
+    // These four require mutex_.
     bool watch(int fd);
+    bool insert(WakeFlag& flag);
+    void close_descriptor_of(WakeFlag& flag);
+    bool open_descriptor_of(const WakeFlag& flag);
 
     const Descriptors descriptors_;
     std::atomic<int> epoll_;
     Descriptor owner_;  ///< owns epoll_ from the first add() on
     bool used_ = false;
     bool has_descriptors_ = false;
-    const std::shared_ptr<Sleeper> sleeper_ = std::make_shared<Sleeper>();
-    mutable io::Mutex mutex_;                  ///< serializes add() with the first get()
+    Sleeper sleeper_;
+    /// Raised on behalf of the flags that have no descriptor. It gets its own when the first of
+    /// them is closed.
+    WakeFlag proxy_{Descriptors::none};
+    mutable io::Mutex mutex_;                  ///< serializes changes to the flags' descriptors
     mutable std::atomic<bool> polled_{false};  ///< get() has been called
     AppendOnlyList<const WakeFlag*> flags_;
 };

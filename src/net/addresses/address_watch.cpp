@@ -7,7 +7,6 @@
 #include <array>
 #include <system_error>
 
-#include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::net {
@@ -22,8 +21,7 @@ constexpr int address_poll_interval_ms = 1000;
 }  // namespace
 
 AddressWatch::AddressWatch(Fd wakeup) : wakeup_(std::move(wakeup)) {
-    const io::BlockedSignals while_starting;
-    thread_ = std::thread([this] { run(); });
+    thread_ = io::Thread(io::Stack::small, [this] { run(); });
 }
 
 AddressWatch::~AddressWatch() {

@@ -9,10 +9,10 @@
 #include <atomic>
 #include <memory>
 #include <mutex>
-#include <thread>
 #include <vector>
 
 #include "io/mutex.h"
+#include "io/thread.h"
 #include "net/addresses/network_changes.h"
 #include "net/addresses/own_endpoint.h"
 #include "quorate/result.h"
@@ -40,7 +40,7 @@ private:
     NetworkChanges changes_;
     io::Mutex mutex_;
     std::vector<std::weak_ptr<OwnEndpoint>> all_;
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 /// Shares one AddressWatch among all groups of a Coordinator that listen on a wildcard address.

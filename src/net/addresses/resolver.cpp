@@ -8,14 +8,13 @@
 #include <cstring>
 #include <mutex>
 #include <system_error>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "io/blocked_signals.h"
 #include "io/monotonic_clock.h"
 #include "io/mutex.h"
 #include "io/standard_descriptors.h"
+#include "io/thread.h"
 #include "net/addresses/interfaces.h"
 #include "support/address_lookup.h"
 
@@ -151,8 +150,7 @@ void Resolver::ask(const std::string& host, Name& name) {
     if (!shared_->wake) return;  // as without a thread
     try {
         // Detached, because getaddrinfo can't be interrupted and nobody may wait for it.
-        const io::BlockedSignals while_starting;
-        std::thread([shared = shared_, host] {
+        io::Thread(io::Stack::lookup, [shared = shared_, host] {
             auto addresses = addresses_of(host);
             if (addresses.size() > max_addresses) addresses.resize(max_addresses);
             {

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "io/blocked_signals.h"
 #include "io/monotonic_clock.h"
 #include "net/addresses/interfaces.h"
 #include "wire/bundle.h"
@@ -103,8 +102,7 @@ BeaconLine BeaconStation::connect(const std::shared_ptr<BeaconStation>& station,
 BeaconStation::BeaconStation(const BeaconPlace& place, Fd wake)
     : place_(place), wake_(std::move(wake)), changes_(changes_for(place)), beacon_(place) {
     told_problem_ = beacon_.problem();
-    const io::BlockedSignals while_starting;
-    thread_ = std::thread([this] { run(); });
+    thread_ = io::Thread(io::Stack::small, [this] { run(); });
 }
 
 BeaconStation::~BeaconStation() {

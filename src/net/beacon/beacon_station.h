@@ -16,11 +16,11 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "base/time.h"
 #include "io/mutex.h"
+#include "io/thread.h"
 #include "io/transport.h"
 #include "net/addresses/network_changes.h"
 #include "net/beacon/beacon.h"
@@ -108,7 +108,7 @@ private:
     base::Nanos reopen_at_ = base::never;
     std::string told_problem_;
     std::list<Peer> peers_;
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 }  // namespace quorate::net

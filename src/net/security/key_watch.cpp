@@ -8,7 +8,6 @@
 #include <iterator>
 #include <system_error>
 
-#include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::net {
@@ -44,8 +43,7 @@ Result<std::shared_ptr<KeyWatch>> KeyWatch::open() {
 }
 
 KeyWatch::KeyWatch(Fd stop) : stop_(std::move(stop)) {
-    const io::BlockedSignals while_starting;
-    thread_ = std::thread([this] { run(); });
+    thread_ = io::Thread(io::Stack::small, [this] { run(); });
 }
 
 KeyWatch::~KeyWatch() {

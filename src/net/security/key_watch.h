@@ -10,10 +10,10 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "io/mutex.h"
+#include "io/thread.h"
 #include "net/addresses/address.h"
 #include "net/security/key_ring.h"
 #include "quorate/result.h"
@@ -57,7 +57,7 @@ private:
     Fd stop_;  ///< an eventfd that becomes readable when the thread must exit
     io::Mutex mutex_;
     std::vector<std::weak_ptr<WatchedKeys>> all_;
-    std::thread thread_;
+    io::Thread thread_;
 };
 
 }  // namespace quorate::net

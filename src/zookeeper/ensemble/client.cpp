@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "group/thread/system_clock.h"
-#include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::ensemble {
@@ -40,9 +39,8 @@ Client::~Client() {
 }
 
 Result<> Client::start() {
-    const io::BlockedSignals while_starting;
     try {
-        thread_ = std::thread([this] { run(); });
+        thread_ = io::Thread(io::Stack::full, [this] { run(); });
     } catch (const std::system_error& refused) {
         return io::no_threads("the ZooKeeper client", refused.what());
     }

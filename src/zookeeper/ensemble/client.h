@@ -14,10 +14,10 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <thread>
 
 #include "base/time.h"
 #include "group/thread/published.h"
+#include "io/thread.h"
 #include "zookeeper/ensemble/access_list.h"
 #include "zookeeper/ensemble/address.h"
 #include "zookeeper/ensemble/connection.h"
@@ -65,7 +65,7 @@ private:
     const ComponentInterface front_;
     const OwnUser own_;
     Inbox inbox_;
-    std::thread thread_;
+    io::Thread thread_;
 
     // Accessed only by the client's thread:
     Rounds rounds_;

@@ -16,6 +16,8 @@ public:
         pthread_attr_t huge;
         pthread_attr_init(&huge);
         EXPECT_EQ(pthread_attr_setstacksize(&huge, SIZE_MAX - (16 << 20)), 0);
+        // A small stack is a fraction of the default, which a 32-bit process could still map.
+        if (sizeof(void*) == 4) pthread_attr_setguardsize(&huge, SIZE_MAX - (128 << 20));
         EXPECT_EQ(pthread_setattr_default_np(&huge), 0);
         pthread_attr_destroy(&huge);
     }

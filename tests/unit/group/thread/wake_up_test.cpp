@@ -82,6 +82,53 @@ TEST(WakeSet, DescriptorCoversFlagsAddedBeforeAndAfterItWasRequested) {
     EXPECT_TRUE(is_readable_now(fd));
 }
 
+TEST(WakeSet, FlagWithoutADescriptorStillMakesTheSetReadable) {
+    WakeSet set;
+    WakeFlag flag;
+    ASSERT_TRUE(set.add(flag));
+    const int descriptor = set.get();
+    flag.raise();
+    flag.release_descriptor();
+    flag.lower();
+    ASSERT_FALSE(flag.ready());
+    EXPECT_FALSE(is_readable_now(descriptor));
+    flag.raise();
+    set.refresh();
+    EXPECT_TRUE(is_readable_now(descriptor));
+    flag.lower();
+    EXPECT_FALSE(is_readable_now(descriptor));
+}
+
+TEST(WakeSet, RequestedDescriptorIsReopenedAndThenStaysOpen) {
+    WakeSet set;
+    WakeFlag flag;
+    ASSERT_TRUE(set.add(flag));
+    flag.release_descriptor();
+    flag.raise();
+    const int descriptor = flag.get();
+    EXPECT_TRUE(is_readable_now(descriptor));
+    flag.lower();
+    flag.release_descriptor();
+    EXPECT_TRUE(flag.ready());
+    EXPECT_EQ(flag.get(), descriptor);
+}
+
+TEST(WakeSet, LosesNoWakeUpWhileADescriptorIsClosedOrReopened) {
+    WakeSet set;
+    WakeFlag flag;
+    ASSERT_TRUE(set.add(flag));
+    const int descriptor = set.get();
+    for (int round = 0; round < 200; ++round) {
+        std::thread raiser([&] { flag.raise(); });
+        flag.release_descriptor();
+        EXPECT_TRUE(round % 2 == 0 || flag.retain_descriptor());
+        raiser.join();
+        ASSERT_TRUE(is_readable_now(descriptor));
+        flag.lower();
+        ASSERT_FALSE(is_readable_now(descriptor));
+    }
+}
+
 TEST(WakeSet, WaitEndsForAFlagOrADescriptor) {
     WakeFlag flag;
     const Descriptor event(eventfd(0, EFD_CLOEXEC));

@@ -1,0 +1,51 @@
+// Fits a member into the process's limits on locked memory, address space and data (decision 37).
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "io/thread_stack.h"
+#include "quorate/result.h"
+#include "quorate/spec.h"
+
+namespace quorate::group {
+
+/// What a join is about to add to the process, apart from what its options imply.
+struct MemoryDemand {
+    std::size_t bytes_per_request = 0;  ///< in the reserve of the Group
+    bool starts_libzmq = false;
+};
+
+/// Returns not_permitted, with the amount needed, if a limit is too low for another member. `user`
+/// names the group in the message. Changes nothing.
+Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& demand,
+                             const std::string& user);
+
+/// Stops malloc from reserving an arena for each new thread, if the member must save memory. This
+/// affects the whole process, and must precede the start of the member's threads.
+void limit_malloc_arenas(const MemberOptions& member);
+
+/// Lowers the bounds of the log and the queues that have their default value and do not fit the
+/// process's limits. Returns a description of the changes, or an empty string if there are none.
+std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
+
+/// Returns true if memory is locked, an action thread with these options has a real-time policy,
+/// and no limit is tight. Even a deep actuator must not fault then.
+bool locks_whole_stack(const ThreadOptions& action);
+
+/// While this object exists, libzmq's thread starts with a small stack, if the member must save
+/// memory. libzmq uses the process's default attributes, so the object does nothing if the
+/// application has another thread, which could start a thread meanwhile.
+class SmallDefaultStack {
+public:
+    explicit SmallDefaultStack(const MemberOptions& member);
+    ~SmallDefaultStack();
+    SmallDefaultStack(const SmallDefaultStack&) = delete;
+    SmallDefaultStack& operator=(const SmallDefaultStack&) = delete;
+
+private:
+    std::optional<io::ThreadAttributes> previous_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,169 @@
+// How much memory a member's process locks, and how it behaves under memory limits. The bounds
+// exclude the program's code and libraries, whose size depends on the build.
+#include <gtest/gtest.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <deque>
+#include <iostream>
+
+#include "process.h"
+#include "tests/integration/group/temporary_folder.h"
+
+namespace quorate::blackbox {
+namespace {
+
+/// Makes the figures independent of the inherited limits. Only a privileged process can then lock.
+constexpr const char* fixed_limits = "ulimit -S -s 8192; ulimit -S -l 0; ";
+
+struct Measured {
+    /// `launch` is the shell code that precedes the program's path.
+    explicit Measured(const std::string& arguments, const std::string& launch = "exec")
+        : process(Process::Program{
+              "/bin/sh", {"-c", fixed_limits + launch + " '" MEASURED_MEMBER "' " + arguments}}),
+          report(process.await_event("report")) {}
+
+    ::testing::AssertionResult run(const std::string& command) {
+        if (report.contains("mapped")) {
+            process.write_line(command);
+            report = process.await_event("report", std::chrono::minutes(2));
+        }
+        return ::testing::AssertionResult(report.contains("mapped")) << command << ": " << report;
+    }
+    double mib(const char* field) const { return report.at(field).get<double>() / 1024; }
+    /// Prints the peak of locked memory, and returns the member's share of it in MiB.
+    double locked() const {
+        std::cout << "locked " << mib("peak_locked") << " MiB, program " << mib("program") << '\n';
+        return mib("peak_locked") - mib("program");
+    }
+    std::string error() const { return report.value("error", ""); }
+    int needed_mib() const { return std::stoi(error().substr(error().find("needs ") + 6)); }
+
+    Process process;
+    Json report;
+};
+
+std::string with_limit(const std::string& flag, int mib) {
+    const bool drops_privilege = flag == "-l" && geteuid() == 0;
+    return "ulimit " + flag + " " + std::to_string(mib * 1024) + " && exec" +
+           (drops_privilege ? " setpriv --bounding-set -ipc_lock" : "");
+}
+
+/// Saturates a group of three, first with all members and then with a stopped follower.
+void load_three(std::deque<Measured>& members, const std::string& arguments,
+                const std::string& launch) {
+    const std::string seed =
+        members.emplace_back("size=3 " + arguments, launch).report.at("endpoint");
+    while (members.size() < 3)
+        members.emplace_back("size=3 seed=" + seed + " " + arguments, launch);
+    for (Measured& member : members) ASSERT_TRUE(member.run("send 10000 1024"));
+    ASSERT_TRUE(members[0].run("report"));
+    Measured& stopped = members[members[0].report["leads"].get<bool>() ? 1 : 0];
+    stopped.process.send_signal(SIGSTOP);
+    for (Measured& member : members) {
+        if (&member == &stopped) continue;
+        ASSERT_TRUE(member.run("send 30000 1024"));
+        ASSERT_TRUE(member.run("send 30000 16"));
+    }
+    stopped.process.send_signal(SIGCONT);
+    ASSERT_TRUE(stopped.run("send 100 16"));
+    for (Measured& member : members) ASSERT_TRUE(member.run("report"));
+}
+
+class LockedMemory : public ::testing::Test {
+protected:
+    void SetUp() override {
+        const std::string error = Measured("lock small").error();
+        if (error.find("RLIMIT_MEMLOCK") != std::string::npos) GTEST_SKIP() << error;
+    }
+};
+
+TEST_F(LockedMemory, DefaultGroupsLockLittleMoreThanTheirRequestReserves) {
+    EXPECT_LT(Measured("lock").locked(), 27);
+    EXPECT_LT(Measured("lock groups=4").locked(), 4 * 26);
+}
+
+TEST_F(LockedMemory, SmallGroupsLockLittle) {
+    EXPECT_LT(Measured("lock small").locked(), 2);
+    EXPECT_LT(Measured("lock small groups=4").locked(), 5);
+}
+
+TEST_F(LockedMemory, FurtherThreadsAddLittleAndCallbacksKeepDeepStacks) {
+    for (const auto& [options, bound] : {std::pair("", 30), {" small", 6}}) {
+        const testing::TemporaryFolder keys;
+        const testing::TemporaryFolder data;
+        Measured member("lock observe keys=" + keys.path().string() +
+                        " data=" + data.path().string() + options);
+        ASSERT_TRUE(member.run("act"));
+        EXPECT_LT(member.locked(), bound);
+        EXPECT_EQ(member.report["same_default_stack"], true);
+    }
+}
+
+TEST_F(LockedMemory, SmallOptionsBoundASaturatedGroupWithAStoppedFollower) {
+    std::deque<Measured> members;
+    ASSERT_NO_FATAL_FAILURE(load_three(members, "lock small", "exec"));
+    for (const Measured& member : members) EXPECT_LT(member.locked(), 5.5);
+}
+
+TEST_F(LockedMemory, RealTimeWorkerKeepsItsOwnArenaUnlessALimitIsTight) {
+    const Measured unlimited("lock small fifo");
+    if (sizeof(void*) < 8 || !unlimited.error().empty()) GTEST_SKIP() << unlimited.error();
+    EXPECT_GT(unlimited.mib("locked"), 64);
+    EXPECT_LT(Measured("lock small fifo", with_limit("-v", 500)).locked(), 2);
+}
+
+TEST(MemoryLimits, LowLockLimitFailsTheJoinWithTheAmountAndLocksNothing) {
+    const Measured member("lock", with_limit("-l", 0));
+    ASSERT_NE(member.error().find("RLIMIT_MEMLOCK"), std::string::npos) << member.report;
+    EXPECT_GT(member.needed_mib(), 23);
+    EXPECT_EQ(member.report["locked"], 0);
+}
+
+void expect_named_amount_to_suffice(const std::string& flag, int too_low, const char* arguments) {
+    const Measured refused(arguments, with_limit(flag, too_low));
+    ASSERT_NE(refused.error().find("ulimit " + flag), std::string::npos) << refused.report;
+    const int needed = refused.needed_mib();
+    EXPECT_NE(Measured(arguments, with_limit(flag, needed - 2)).error(), "");
+    std::deque<Measured> members;
+    ASSERT_NO_FATAL_FAILURE(load_three(members, arguments, with_limit(flag, needed)));
+    EXPECT_TRUE(members[2].run("act"));
+    EXPECT_TRUE(members[2].run("rejoin"));
+}
+
+TEST(MemoryLimits, NamedAddressSpaceSufficesForLoadAndRejoining) {
+    expect_named_amount_to_suffice("-v", static_cast<int>(Measured("").mib("program")) + 2, "");
+}
+
+TEST(MemoryLimits, NamedDataLimitSufficesForLoadAndRejoining) {
+    expect_named_amount_to_suffice("-d", 8, "");
+}
+
+TEST(MemoryLimits, NamedLockLimitSufficesForLoadAndRejoining) {
+    rlimit limit{};
+    getrlimit(RLIMIT_MEMLOCK, &limit);
+    if (limit.rlim_max < (100 << 20)) GTEST_SKIP() << "the hard RLIMIT_MEMLOCK is below 100 MiB";
+    expect_named_amount_to_suffice("-l", 8, "lock");
+}
+
+TEST(MemoryLimits, LoweredBoundsAreLogged) {
+    EXPECT_TRUE(Measured("observe", with_limit("-v", 200)).process.await_error("kept_bytes to "));
+}
+
+TEST(MemoryLimits, ThreadsStartDespiteLargeThreadLocalData) {
+    Measured member("observe",
+                    "export LD_PRELOAD='" LARGE_THREAD_LOCAL "'; " + with_limit("-v", 500));
+    EXPECT_TRUE(member.run("act"));
+}
+
+TEST(MemoryLimits, AThousandDistinctGroupsExhaustNothing) {
+    Measured member("small", "ulimit -n 256; " + with_limit("-v", 200));
+    ASSERT_TRUE(member.run("cycle 10"));
+    const double before = member.mib("mapped");
+    ASSERT_TRUE(member.run("cycle 1000"));  // also rejoins the first ten
+    EXPECT_LT(member.mib("mapped") - before, 13);
+}
+
+}  // namespace
+}  // namespace quorate::blackbox
