@@ -74,6 +74,15 @@ TEST(Replica, FreesCompactedEntriesGradually) {
         return std::count_if(entries.begin(), entries.end(),
                              [](const auto& entry) { return !entry.expired(); });
     };
+    // A busy member frees about one entry for each that it applies.
+    for (int i = 0; i < 200; ++i) {
+        here.say("entry");
+        here.replica->begin_turn();
+        here.replica->process_output();
+    }
+    EXPECT_LT(live(), count - 100);
+    EXPECT_GT(live(), count - 300);
+    here.context.time.pass(10ms);
     here.replica->process_output();
     EXPECT_GT(live(), count / 2);
     for (int iteration = 0; iteration < 20; ++iteration) here.replica->process_output();
