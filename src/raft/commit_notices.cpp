@@ -15,9 +15,9 @@ constexpr int late_proposal_penalty = 4;
 /// time.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// Appends carry a new index only this often, so that a follower applies several entries at once.
-constexpr Nanos notice_interval = std::chrono::microseconds(200);
+constexpr Nanos notice_interval = std::chrono::microseconds(500);
 /// A follower that applied many more entries at once would delay its next acknowledgement.
-constexpr Index entries_per_notice = 16;
+constexpr Index entries_per_notice = 100;
 
 /// Returns how long a proposer that was only waiting for `entries` commits may take to continue.
 Nanos prompt_within(Index entries) {
@@ -38,7 +38,7 @@ void CommitNotices::note_proposal(Nanos now) {
     const bool postpones = score_ >= postponing_score;
     if (gap > prompt_within(entries)) {
         score_ = gap >= pause_after_run ? 0 : std::max(score_ - late_proposal_penalty, 0);
-        if (!postpones || gap < max_delay - notice_interval) return;
+        if (!postpones || gap < max_delay) return;
         if (now < std::exchange(paused_until_, now + pause_after_run)) score_ = 0;
     } else if (postpones || now >= paused_until_) {
         score_ = std::min(score_ + 1, max_score);
@@ -52,10 +52,12 @@ void CommitNotices::interrupt(Index awaited) {
 
 void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
     if (commit == index_) return;
-    deadline_ = std::min(deadline_, now + max_delay);
+    // max_delay counts from the newest commit, so older ones need a limit of their own.
+    deadline_ = std::min(committed_at_ + max_delay, released_at_ + 2 * max_delay);
     const bool is_carried = has_new_entries && (commit - index_ >= entries_per_notice ||
                                                 now >= released_at_ + notice_interval);
-    if (score_ < postponing_score || index_ < awaited_ || is_carried) release(now, commit);
+    if (score_ < postponing_score || index_ < awaited_ || is_carried || now >= deadline_)
+        release(now, commit);
 }
 
 void CommitNotices::release(Nanos now, Index commit) {

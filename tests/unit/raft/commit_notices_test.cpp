@@ -38,7 +38,7 @@ TEST_F(CommitNotice, NeedsNoFrameOfItsOwnInAClosedLoop) {
     solo.forget();
     for (int i = 0; i < 100; ++i) {
         commit_after(50us);
-        ASSERT_LE(unreported(), 4u);
+        ASSERT_LE(unreported(), 10u);
     }
     EXPECT_EQ(solo.count<Append>(2), 100u);
 }
