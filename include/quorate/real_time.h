@@ -45,8 +45,8 @@ struct RealTime {
     ThreadOptions group = {};   ///< the group's worker: connections, timers, elections, votes
     ThreadOptions io = {};      ///< checked like the others, but no thread uses it
     ThreadOptions action = {};  ///< the thread that wakes up for timed actions
-    /// mlockall(2): every page of this process, now and later, stays in memory. Holds for the whole
-    /// process until it ends.
+    /// mlockall(2): locks the whole process until it ends, except the deep parts of the library's
+    /// stacks. It may also limit malloc to one arena (docs/how-to/small_devices.md).
     bool lock_memory = false;
     bool operator==(const RealTime&) const = default;
 };
