@@ -26,7 +26,7 @@ public:
 
     Payload payload() const { return {{static_cast<const char*>(pages_.get()), bytes_}, pages_}; }
 
-    /// Returns the bytes, in whole pages, that were first read since the previous call.
+    /// Returns how many bytes were read for the first time since the previous call, in whole pages.
     std::size_t newly_read() {
         const auto page = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
         std::vector<unsigned char> mapped((bytes_ + page - 1) / page);

@@ -136,7 +136,8 @@ TEST(Ensemble, reports_an_unknown_outcome_if_the_response_is_lost) {
     EXPECT_EQ(registry.find("/a").data(), "1");
 }
 
-// Barrier and Partition name their nodes by sequence number alone, and count them as participants.
+// The Barrier and Partition recipes count sequential nodes as participants, so a retry must not
+// create a duplicate node.
 TEST(Ensemble, KeepsOneSequentialNodePerPresenceIfResponsesAreLost) {
     Divided world;
     Registry& registry = world.here->registry();
@@ -162,7 +163,7 @@ TEST(Ensemble, KeepsOneSequentialNodePerPresenceIfResponsesAreLost) {
     EXPECT_EQ(registry.find("/all/0000000000").data(), "plain");
 }
 
-TEST(Ensemble, fails_requests_with_no_quorum_if_unreachable) {
+TEST(Ensemble, fails_requests_with_no_quorum_if_no_server_is_reachable) {
     Divided world;
     world.relay.breaks(true);
     auto alone = open_registry("zookeeper:" + world.relay.address());

@@ -75,8 +75,8 @@ struct Member {
     bool left = false;
 };
 
-/// Dispatches all members until `condition` holds. Returns false after `limit`, which is long
-/// because a busy machine can delay the server processes.
+/// Dispatches the events of all members until `condition` holds. Returns false after `limit`, which
+/// is long because a busy machine can delay the server processes.
 inline bool await(const std::vector<Member*>& members, const std::function<bool()>& condition,
                   Duration limit = std::chrono::seconds(60)) {
     const auto deadline = std::chrono::steady_clock::now() + limit;
@@ -87,7 +87,7 @@ inline bool await(const std::vector<Member*>& members, const std::function<bool(
     return true;
 }
 
-/// Clients that share one path. No client leads, so leader() returns the first.
+/// ZooKeeper clients that share one chroot path. No client leads, so leader() returns the first.
 class Room {
 public:
     explicit Room(std::size_t size, const std::function<void(CoordinatorOptions&)>& = {}) {

@@ -61,7 +61,7 @@ TEST(Adverts, fail_if_exists_rejects_a_duplicate_name) {
     EXPECT_TRUE(await({&light, &lamp}, [&] { return discover_all(light.group).size() == 2; }));
 }
 
-TEST(Adverts, generate_an_address_if_none_is_given) {
+TEST(Adverts, advertise_generates_an_address_if_none_is_given) {
     Member light("light", without_leader());
     ASSERT_TRUE(await({&light}, [&] { return !light.endpoint.empty() && light.joined; }));
     const auto made_up = advertise(light.group, "light");

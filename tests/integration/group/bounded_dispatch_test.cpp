@@ -16,13 +16,13 @@ class BoundedDispatch : public ::testing::Test {
 protected:
     void SetUp() override { settle(member_.group); }
 
-    /// Waits until the group leads, and handles the events of its founding.
+    /// Waits until this member is the leader of `group`, and dispatches its startup events.
     void settle(Group& group) {
         ASSERT_TRUE(await({&member_}, [&] { return group.am_leader(); }));
         ASSERT_TRUE(group.await(group.sync()));
         member_.coordinator.dispatch();
     }
-    /// Leaves one Message event in the queue for each letter.
+    /// Queues one Message event for each letter, without dispatching it.
     static void queue(Group& group, const std::string& letters) {
         for (const char letter : letters) {
             ASSERT_TRUE(group.await(group.send_ordered(std::string(1, letter))));
@@ -40,7 +40,7 @@ protected:
     std::string seen_;
 };
 
-TEST_F(BoundedDispatch, LeavesTheRestQueuedInOrderAndTheDescriptorReadable) {
+TEST_F(BoundedDispatch, LeavesEventsOverTheLimitQueuedInOrderAndKeepsTheDescriptorReadable) {
     record(member_.group);
     queue(member_.group, "abcde");
     EXPECT_EQ(member_.coordinator.dispatch(0s, 2), 2U);
@@ -77,7 +77,7 @@ TEST_F(BoundedDispatch, EventStaysValidWhileItsHandlerTakesFurtherEvents) {
     group.on_message([&](const Message& message) {
         while (group.next_event()) {
         }
-        // The worker frees returned batches while it handles these.
+        // These requests give the worker thread a chance to free the consumed event batches.
         for (int i = 0; i < 3; ++i) EXPECT_TRUE(group.await(group.sync()));
         seen_ += message.data.view();
     });

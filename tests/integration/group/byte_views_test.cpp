@@ -1,4 +1,4 @@
-// Requests copy the bytes that the caller passes without a std::string.
+// Requests accept views of bytes, such as spans and arrays, and copy the bytes before returning.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -20,7 +20,7 @@ static_assert(ByteView<std::byte[8]> && ByteView<unsigned char[8]>);
 static_assert(!ByteView<std::vector<int>> && !ByteView<Payload>);
 static_assert(FencingToken{1, 9} < FencingToken{2, 1} && FencingToken{2, 1} < FencingToken{2, 2});
 
-TEST(ByteViews, EveryFormOfArgumentArrivesUnchanged) {
+TEST(ByteViews, SendDeliversTheSameBytesForEveryArgumentType) {
     Room room(1);
     Group& group = room[0].group;
     const std::string text = "abc";
@@ -51,7 +51,8 @@ TEST(ByteViews, CallerMayOverwriteItsBufferWhenTheRequestReturns) {
     for (Member* member : room.pointers()) {
         ASSERT_TRUE(room.await([&] { return member->messages.size() == 2 * sent.size(); }));
     }
-    // These reuse the blocks of the earlier requests, to which a kept event must not refer.
+    // These requests overwrite the buffers of the earlier ones. That would corrupt a stored message
+    // that still pointed into those buffers.
     for (const std::size_t size : {320, 4096}) {
         ASSERT_TRUE(sender.group.await(sender.group.send_to_leader(std::string(size, '!'))));
     }
@@ -86,7 +87,7 @@ TEST(ByteViews, TopicsOfAnyLengthArriveUnchanged) {
     EXPECT_EQ(news[0].data.view(), data);
 }
 
-TEST(ByteViews, MovedTopicReachesARealTimeWorker) {
+TEST(ByteViews, AVoteTopicPassedByMoveArrivesIntactWithARealTimeWorker) {
     Coordinator coordinator(options_of("member", {}, [](CoordinatorOptions& options) {
         options.real_time.group = {.policy = Scheduling::fifo, .priority = 1};
     }));

@@ -1,4 +1,4 @@
-// Joining, leaving and hanging on real threads and sockets.
+// Tests components that join groups, leave them or hang, on real threads and sockets.
 #include <future>
 
 #include "members.h"
@@ -35,7 +35,7 @@ TEST(ChangingGroups, AnotherThreadJoinsAndRejoinsWhileTheComponentDispatches) {
     EXPECT_EQ(departures, rounds);
 }
 
-TEST(ChangingGroups, TheControlLoopRunsDuringAJoin) {
+TEST(ChangingGroups, DispatchAndSendDoNotBlockWhileAnotherThreadJoinsAGroup) {
     Coordinator coordinator{{.beacon = ""}};
     Group& plant = coordinator.join_group("plant", "A", {.kind = Kind::membership});
     Group& island = coordinator.prepare_group("island", "A");
@@ -72,7 +72,7 @@ TEST(ChangingGroups, TheControlLoopRunsDuringAJoin) {
     EXPECT_GT(suspensions, 0);
 }
 
-TEST(ChangingGroups, LargeMessagesArriveBeforeMemberLeft) {
+TEST(ChangingGroups, LargeMessagesArriveBeforeTheirSendersMemberLeftEvent) {
     Room room(3);
     Member& sender = room.follower();
     int departures = 0;

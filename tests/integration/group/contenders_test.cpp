@@ -54,7 +54,7 @@ TEST(Contenders, lists_holders_and_waiters_in_queue_order) {
     EXPECT_FALSE(locks[4]->held());
 }
 
-TEST(Contenders, may_come_from_other_libraries) {
+TEST(Contenders, lists_lock_nodes_created_by_other_zookeeper_libraries) {
     Room room(1);
     Group& group = room[0].group;
     const NodeOptions queues{.ephemeral = true, .sequential = true, .make_parents = true};

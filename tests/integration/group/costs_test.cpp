@@ -13,7 +13,7 @@
 namespace quorate::testing {
 namespace {
 
-/// Components that are all in the same groups of three.
+/// Three components, each of which joins every group of the test.
 class Components {
 public:
     static constexpr std::size_t count = 3;
@@ -75,7 +75,8 @@ constexpr bool threads_are_the_librarys = false;  // the sanitizer adds a thread
 constexpr bool threads_are_the_librarys = true;
 #endif
 
-/// Checks that a component uses at most `once`, plus `each_group` for each of its groups.
+/// Checks that a component uses no more threads and descriptors than the fixed cost `once`, plus
+/// `each_group` for each group that it has joined.
 void expect_costs(const Security& security, const Cost& once, const Cost& each_group) {
     const std::size_t threads = threads_of_this_process().size();
     const std::size_t descriptors = descriptors_of_this_process().size();
@@ -95,12 +96,12 @@ void expect_costs(const Security& security, const Cost& once, const Cost& each_g
     }
 }
 
-TEST(Costs, plaintext_groups_stay_within_their_threads_and_descriptors) {
+TEST(Costs, plaintext_groups_stay_within_their_thread_and_descriptor_budget) {
     if (!threads_are_the_librarys) GTEST_SKIP() << "the sanitizer's thread would count";
     expect_costs({}, {.threads = 2, .descriptors = 6}, {.threads = 1, .descriptors = 12});
 }
 
-TEST(Costs, encrypted_groups_stay_within_their_threads_and_descriptors) {
+TEST(Costs, encrypted_groups_stay_within_their_thread_and_descriptor_budget) {
     if (!threads_are_the_librarys) GTEST_SKIP() << "the sanitizer's thread would count";
     const TemporaryKeys keys;
     expect_costs(keys.security(), {.threads = 3, .descriptors = 7},
@@ -147,8 +148,8 @@ TEST(Costs, durability_adds_one_thread_and_three_descriptors) {
         [&] { return descriptors_of_this_process().size() - before == without.descriptors + 3; }));
 }
 
-/// The error names the limit wherever the join runs out of descriptors, and a group that was joined
-/// earlier keeps working.
+/// The error names RLIMIT_NOFILE, whichever step of the join runs out of descriptors. A group that
+/// was joined earlier keeps working.
 TEST(Costs, join_without_free_descriptors_fails_and_names_the_limit) {
 #ifdef __SANITIZE_ADDRESS__
     GTEST_SKIP() << "the sanitizer takes descriptors itself, and an object for broken without one";

@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Records the writes. The test decides when they complete.
+/// A fake log store that records its writes. The test decides when they complete.
 struct HeldDisk final : io::LogStore {
     std::vector<std::uint64_t> under_way;
     raft::Index last_entry = 0;
@@ -19,7 +19,7 @@ struct HeldDisk final : io::LogStore {
     void compact(std::shared_ptr<const raft::Snapshot>) override {}
 };
 
-/// The only member of its group.
+/// Runs the only member of a group, with a manual clock and a fake disk.
 class Durable : public LoneLoop {
 protected:
     Durable() : LoneLoop(GroupSpec{.size = 1}) {}
@@ -49,7 +49,7 @@ TEST_F(Durable, NothingIsCommittedBeforeItIsOnDisk) {
     EXPECT_GT(member.status().commit_index, 0u);
 }
 
-TEST_F(Durable, ADiskThatFailsEndsTheMember) {
+TEST_F(Durable, AFailedDiskWriteIsReportedAndStopsTheMember) {
     run(2s);
     ASSERT_FALSE(disk.under_way.empty());
     inputs.written = {{disk.under_way.back(), Error{ErrorCode::not_permitted, "the disk is full"}}};

@@ -1,4 +1,4 @@
-// The findings of `quorate doctor` on a machine that denies a resource.
+// Tests what `quorate doctor` reports if the process cannot create threads.
 #include "group/component/doctor.h"
 
 #include <gtest/gtest.h>

@@ -21,8 +21,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Runs `act` in a child that then calls exit(). Returns the result of `act` followed by ",
-/// exited", or by ", did not exit" if the child hung or crashed.
+/// Runs `act` in a child process that then calls exit(). Returns the result of `act`, followed by
+/// ", exited", or by ", did not exit" if the child hung or crashed.
 std::string in_a_child(const std::function<std::string()>& act) {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) return "no pipe";

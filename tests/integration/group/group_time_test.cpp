@@ -27,7 +27,7 @@ bool knows_time(const Member& member) {
     return member.group.action_time_error().has_value();
 }
 
-TEST(GroupTime, agrees_at_all_members_and_schedules_their_actions) {
+TEST(GroupTime, agrees_on_all_members_within_the_error_bound_and_triggers_timed_actions) {
     Room room(3, by_the_groups_clock);
     std::vector<std::unique_ptr<Timed>> acting;
     for (Member* member : room.pointers()) acting.push_back(std::make_unique<Timed>(*member));

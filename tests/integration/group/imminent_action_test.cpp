@@ -1,4 +1,5 @@
-// The action thread while an action is imminent: its allocations, and changes by other threads.
+// Tests the action thread just before a timed action is due: it must not allocate, and another
+// thread may cancel the action.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -35,8 +36,8 @@ protected:
     ActionThread actions_{ClockSources{base::Nanos(0), group_time_}, {}, actuator_, wake_};
 };
 
-TEST_F(ImminentAction, CostsTheActionThreadNoAllocation) {
-    std::optional<steady::Counting> counting;  // from the first action to the last
+TEST_F(ImminentAction, RunsWithoutAllocatingOnTheActionThread) {
+    std::optional<steady::Counting> counting;  // counts from the first action to the last
     int acted = 0;
     std::uint64_t allocations = 1;
     actuator_.set([&](const ActionDue& due) {
@@ -56,7 +57,7 @@ TEST_F(ImminentAction, IsEitherCancelledOrRunAndReported) {
     actuator_.set([&](const ActionDue& due) { ++outcomes[due.poll.low]; });
     std::size_t not_cancelled = 0;
     for (std::uint64_t number = 0; number < count; ++number) {
-        // The cancellations sweep across the moment.
+        // Cancel later in each iteration, from before the action's due time to after it.
         set(number, std::chrono::microseconds(500));
         std::this_thread::sleep_for(std::chrono::microseconds(4 * number));
         if (actions_.cancel(PollId{1, number})) {

@@ -1,4 +1,4 @@
-// The queries of a control loop, while the worker publishes new values.
+// Tests lock-free queries such as am_leader() while the worker thread publishes new values.
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -117,13 +117,13 @@ TEST(LockFreeQueries, ReportNoMembershipInAForkedChildAndAllocateNothing) {
 
 TEST(LockFreeQueries, EachFencingTokenHasOneHolderAcrossTransfers) {
     Room room(3);
-    std::map<std::uint64_t, MemberId> elected;  // by term
+    std::map<std::uint64_t, MemberId> elected;  // the leader of each term
     elected[room.leader().group.status().term] = room.leader().group.id();
     for (Member* member : room.pointers()) {
         member->group.on_leader_elected([&elected, member](const LeaderElected& event) {
             elected[event.term] = event.leader;
             const MemberId leader = member->group.leader();
-            // Only a later term, or the leader's loss, may have replaced it.
+            // leader() must match the event, unless the term has changed or the leader was lost.
             if (member->group.status().term == event.term && leader) {
                 EXPECT_EQ(leader, event.leader);
             }

@@ -71,7 +71,7 @@ TEST(Lock, leaves_no_node_in_the_queue_if_destroyed_while_acquiring) {
     {
         Contender two(room[1]);
         two.lock.acquire();
-        room[1].coordinator.dispatch();  // its outcome is not awaited
+        room[1].coordinator.dispatch();  // starts acquiring, without waiting for the result
     }
     three.lock.acquire();
     one.lock.release();
@@ -122,13 +122,13 @@ TEST(Lock, excludes_a_reader_while_a_writer_holds_it_even_if_several_holders_are
     const auto queue = [&] { return room[1].group.registry().find("/disk").children().size(); };
     ASSERT_TRUE(room.await([&] { return queue() == 2; }));
     ASSERT_TRUE(room[1].group.await(room[1].group.sync()));
-    room[1].coordinator.dispatch();  // a wrong grant would happen here
+    room[1].coordinator.dispatch();  // if the lock were wrongly granted, it would be here
     EXPECT_FALSE(reader.lock.held());
     writer.lock.release();
     EXPECT_TRUE(room.await([&] { return reader.lock.held(); }));
 }
 
-TEST(Lock, guards_a_transaction) {
+TEST(Lock, a_guarded_transaction_commits_only_while_the_lock_is_held) {
     Room room(2);
     Contender one(room[0]);
     Group& group = room[0].group;
@@ -215,7 +215,7 @@ TEST(Lock, waits_behind_any_ephemeral_sequential_node) {
         one.lock.acquire();
         ASSERT_TRUE(room.await([&] { return count() == 4; }));
         ASSERT_TRUE(room[0].group.await(room[0].group.sync()));
-        room[0].coordinator.dispatch();  // a wrong grant would happen here
+        room[0].coordinator.dispatch();  // if the lock were wrongly granted, it would be here
         EXPECT_FALSE(one.lock.held());
         theirs.remove(made->parts.front().path);
         EXPECT_TRUE(room.await([&] { return one.lock.held(); }));

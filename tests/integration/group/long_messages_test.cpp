@@ -35,7 +35,7 @@ TEST_P(LongMessages, arrive_intact_and_in_order) {
     }
 }
 
-TEST_P(LongMessages, arrive_intact_if_the_caller_reuses_its_buffer_after_the_outcome) {
+TEST_P(LongMessages, arrive_intact_if_the_caller_reuses_its_buffer_after_the_send_completes) {
     constexpr std::size_t bytes = 16 << 20;
     const TemporaryKeys keys;
     Room room(2, [&](CoordinatorOptions& options) {

@@ -1,5 +1,5 @@
-// One turn of the loop copies a bounded number of bytes, however long its requests are, and handles
-// them in order.
+// Each iteration of the group's event loop copies a bounded number of bytes, however large the
+// requests are. The requests are still handled in order.
 #include "lone_loop.h"
 #include "tests/integration/untouched_payload.h"
 
@@ -10,7 +10,8 @@ namespace {
 class LongRequests : public LoneLoop {
 protected:
     static constexpr std::size_t long_bytes = 8 << 20;
-    /// The budget, and the request that exceeds it.
+    /// The most that one loop iteration may copy: its byte budget, plus the request that exceeds
+    /// it.
     static constexpr std::size_t turn_bytes = 2 << 20;
 
     LongRequests() : LoneLoop({.size = 1, .max_voters = 1}) {}
@@ -24,8 +25,8 @@ protected:
         inputs.commands = std::move(commands);
         loop.turn(inputs);
     }
-    /// Takes turns for as long as the loop wants the next one at once, and returns the greatest
-    /// value of `bytes_of_turn`, the turn just taken included.
+    /// Runs the loop until it has no immediate work. Returns the maximum of `bytes_of_turn`, which
+    /// is sampled once at the start and after each iteration.
     std::size_t most_in_a_turn(const std::function<std::size_t()>& bytes_of_turn) {
         std::size_t most = bytes_of_turn();
         while (loop.next_deadline() <= clock.moment.monotonic) {
@@ -42,7 +43,8 @@ protected:
         }
         return bytes;
     }
-    /// Issues the commands before the group is founded, and returns the most that a turn appends.
+    /// Issues `commands` before the group is founded. Returns the largest number of bytes that one
+    /// loop iteration then appends to the log.
     std::size_t most_appended_after_waiting(std::vector<io::Command> commands) {
         issue(std::move(commands));
         std::size_t most = 0;
@@ -65,7 +67,7 @@ private:
     raft::Index counted_ = 0;
 };
 
-TEST_F(LongRequests, copies_an_ordered_message_over_many_turns_and_keeps_the_order) {
+TEST_F(LongRequests, copies_an_ordered_message_over_many_loop_iterations_and_keeps_the_order) {
     found_group();
     UntouchedPayload zeros(long_bytes + 3);
     issue({io::SendOrdered{1, Payload("before")}, io::SendOrdered{2, zeros.payload()},
@@ -81,7 +83,7 @@ TEST_F(LongRequests, copies_an_ordered_message_over_many_turns_and_keeps_the_ord
     EXPECT_TRUE(messages[1].data == zeros.payload());
 }
 
-TEST_F(LongRequests, copies_published_data_over_many_turns) {
+TEST_F(LongRequests, copies_published_data_over_many_loop_iterations) {
     found_group();
     UntouchedPayload zeros(long_bytes + 3);
     issue({io::Subscribe{1, "grid"}, io::Publish{2, "grid/a", zeros.payload()}});
@@ -93,7 +95,7 @@ TEST_F(LongRequests, copies_published_data_over_many_turns) {
     EXPECT_TRUE(news[0].data == zeros.payload());
 }
 
-TEST_F(LongRequests, counts_the_topics_of_votes) {
+TEST_F(LongRequests, vote_topics_count_towards_the_byte_budget_of_a_loop_iteration) {
     found_group();
     std::vector<io::Command> votes;
     for (RequestId request = 1; request <= 100; ++request) {
@@ -105,7 +107,7 @@ TEST_F(LongRequests, counts_the_topics_of_votes) {
     expect_done_in_order(100);
 }
 
-TEST_F(LongRequests, spreads_messages_that_waited_for_the_group_over_many_turns) {
+TEST_F(LongRequests, spreads_messages_queued_before_the_group_formed_over_many_loop_iterations) {
     const Payload data(std::string(500'000, 'x'));
     std::vector<io::Command> messages;
     for (RequestId request = 1; request <= 20; ++request) {
@@ -115,7 +117,7 @@ TEST_F(LongRequests, spreads_messages_that_waited_for_the_group_over_many_turns)
     expect_done_in_order(20);
 }
 
-TEST_F(LongRequests, spreads_registry_writes_that_waited_for_a_leader_over_many_turns) {
+TEST_F(LongRequests, spreads_registry_writes_that_waited_for_a_leader_over_many_loop_iterations) {
     const Payload data(std::string(500'000, 'x'));
     std::vector<io::Command> writes;
     for (RequestId request = 1; request <= 20; ++request) {
@@ -125,7 +127,7 @@ TEST_F(LongRequests, spreads_registry_writes_that_waited_for_a_leader_over_many_
     expect_done_in_order(20);
 }
 
-TEST_F(LongRequests, answers_every_request_before_left) {
+TEST_F(LongRequests, completes_every_request_before_the_left_event) {
     found_group();
     const Payload data(std::string(long_bytes, 'x'));
     issue({io::SendOrdered{1, data}, io::LeaveGroup{2}, io::SendOrdered{3, data}});

@@ -1,4 +1,5 @@
-// Mirrors on real threads and sockets.
+// Tests Mirror, which copies a block of memory from the leader to the other members, on real
+// threads and sockets.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -12,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A block in which every word has the same value, so that a torn copy shows.
+/// A block in which every word has the same value, so that a torn copy can be detected.
 using MirroredWords = std::array<std::uint64_t, 512>;
 
 bool publish_words(Mirror& mirror, std::uint64_t value) {
@@ -39,12 +40,12 @@ struct MirrorGroup : TableGroup {
     Mirror open(std::size_t i, std::size_t capacity = sizeof(MirroredWords)) {
         return {host(i).group, "pid", capacity};
     }
-    std::size_t first = 0;  ///< the leader at the start
+    std::size_t first = 0;  ///< the index of the initial leader
     std::size_t second = 0;
     std::size_t third = 0;
 };
 
-TEST(Mirror, CopiesTheLeaseHoldersBlockWithoutTheLog) {
+TEST(Mirror, CopiesTheLeadersBlockToAStandbyWithoutUsingTheRaftLog) {
     MirrorGroup plant;
     Mirror active = plant.open(plant.first);
     Mirror standby = plant.open(plant.second);
@@ -69,7 +70,7 @@ TEST(Mirror, CopiesTheLeaseHoldersBlockWithoutTheLog) {
     EXPECT_LT(leader.status().commit_index, commit_index + 10);
 }
 
-TEST(Mirror, GivesTheSuccessorTheLastBlockAndContinuesTheSequence) {
+TEST(Mirror, GivesTheNextLeaderTheLastBlockAndContinuesTheSequenceNumbers) {
     MirrorGroup plant;
     Mirror active = plant.open(plant.first);
     Mirror standby = plant.open(plant.second);
@@ -118,7 +119,7 @@ TEST(Mirror, NeverShowsATornOrOlderBlockToConcurrentReaders) {
     }));
 }
 
-TEST(Mirror, ReportsBlocksThatDoNotFit) {
+TEST(Mirror, ReportsBlocksThatExceedItsCapacity) {
     MirrorGroup plant;
     Mirror active = plant.open(plant.first);
     const Mirror small = plant.open(plant.second, 8);

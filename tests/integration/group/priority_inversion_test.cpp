@@ -1,5 +1,6 @@
-// An ordinary thread, a FIFO 10 thread, the worker and a FIFO 80 loop share one CPU. The loop
-// preempts the ordinary thread inside the library, and makes the FIFO 10 thread runnable.
+// Four threads share one CPU: an ordinary thread, a SCHED_FIFO thread of priority 10, the worker,
+// and a control loop of priority 80. The loop preempts the ordinary thread inside the library, and
+// makes the FIFO 10 thread runnable.
 //
 // No time is measured. The FIFO 10 thread runs only while the loop and the worker sleep, and reads
 // from /proc which system call they sleep in. A plain futex wait is a lock without priority
@@ -47,7 +48,7 @@ public:
         if (pread(file_.get(), text.data(), text.size() - 1, 0) <= 0) return false;
         char* rest = nullptr;
         if (std::strtol(text.data(), &rest, 10) != SYS_futex) return false;
-        (void)std::strtoull(rest, &rest, 16);  // the address
+        (void)std::strtoull(rest, &rest, 16);  // skip the futex address
         const int operation = static_cast<int>(std::strtol(rest, nullptr, 16)) & FUTEX_CMD_MASK;
         return operation == FUTEX_WAIT || operation == FUTEX_WAIT_BITSET;
     }
@@ -66,7 +67,8 @@ protected:
         if (access("/proc/thread-self/syscall", R_OK) != 0) GTEST_SKIP() << "needs /proc";
     }
 
-    /// Pins the calling thread to the test's CPU. Priority 0 is SCHED_OTHER.
+    /// Pins the calling thread to the test's CPU and sets its SCHED_FIFO priority, or SCHED_OTHER
+    /// for 0. Returns false on failure.
     bool schedule(int priority) const {
         cpu_set_t cpus;
         CPU_ZERO(&cpus);
@@ -86,8 +88,8 @@ protected:
         return {};
     }
 
-    /// Returns in how many cycles the loop or the worker waited for a plain lock, while the
-    /// ordinary thread and the loop both ran `call`.
+    /// Runs `call` on both the ordinary thread and the control loop. Returns the number of cycles
+    /// in which the loop or the worker waited for a lock without priority inheritance.
     int count_inversions(const std::function<void(Group&)>& call) {
         Member member("loop", {.size = 1, .timing = Timing::rt()}, {}, [&](auto& options) {
             options.real_time.group = {.policy = Scheduling::fifo, .priority = 50, .cpus = {cpu_}};

@@ -1,4 +1,4 @@
-// Callback-based features in a component that pulls its events.
+// Tests callback-based features in a component that reads its events with next_event().
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(PulledEvents, make_lock_within_fail) {
+TEST(PulledEvents, lock_within_fails_with_bad_argument_in_pull_mode) {
     Room room(2);
     const auto first = lock_within(room[0].coordinator, room[0].group.registry(), "/disk", 15s);
     ASSERT_TRUE(first);
@@ -19,7 +19,7 @@ TEST(PulledEvents, make_lock_within_fail) {
     EXPECT_EQ(none.error().code, ErrorCode::bad_argument);
 }
 
-TEST(PulledEvents, do_not_suppress_lock_and_presence_callbacks) {
+TEST(PulledEvents, lock_and_presence_callbacks_still_run_in_pull_mode) {
     Room room(1);
     Member& member = room[0];
     member.group.pull_events();

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Restarts the only member of a durable group. Each Life is one run.
+/// Restarts the only member of a durable group. A Life object runs it from one start to its stop.
 class Replayed : public ::testing::Test {
 protected:
     ~Replayed() override { std::filesystem::remove_all(directory_); }
@@ -52,7 +52,7 @@ protected:
         std::filesystem::temp_directory_path() / ("quorate-replay-" + std::to_string(getpid()));
 };
 
-TEST_F(Replayed, MessagesReachBackPastTheSnapshotUpToKeptEntries) {
+TEST_F(Replayed, IncludesMessagesOlderThanTheSnapshotWithinTheKeptEntriesLimit) {
     std::vector<Message> said;
     {
         Life first(directory_, std::nullopt);
@@ -80,7 +80,7 @@ TEST_F(Replayed, MessagesReachBackPastTheSnapshotUpToKeptEntries) {
     EXPECT_LE(third.from, said[said.size() - 100].index);
 }
 
-TEST_F(Replayed, MessagesPassASmallMailboxWithoutLossAndPrecedeNewOnes) {
+TEST_F(Replayed, AllMessagesArriveBeforeNewOnesEvenWithASmallEventQueue) {
     {
         Life first(directory_, std::nullopt);
         ASSERT_TRUE(first.await([&] { return first.led; }));
@@ -90,7 +90,7 @@ TEST_F(Replayed, MessagesPassASmallMailboxWithoutLossAndPrecedeNewOnes) {
         }
     }
     Life second(directory_, 1, 16);
-    // The member accepts this as soon as it leads, which is before the replay has been delivered.
+    // The member accepts this new message once it leads, before it has delivered the replayed ones.
     const auto said = [&] { return second.group->await(second.group->send_ordered("81")).ok(); };
     ASSERT_TRUE(second.await(said));
     ASSERT_TRUE(second.await([&] { return second.heard.size() >= 81; }));

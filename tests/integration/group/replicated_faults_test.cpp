@@ -16,8 +16,8 @@ void throw_on_poison(std::string_view command) {
     if (command.starts_with("poison")) throw std::runtime_error("cannot digest it");
 }
 
-/// Waits until all three replicas take part in checkpoints: one after which each has taken a
-/// snapshot has finished.
+/// Submits commands until each of the three replicas has taken three snapshots, which shows that
+/// all of them take part in checkpoints.
 void await_checkpoints(TableGroup& plant) {
     int snapshots[3] = {};
     for (std::size_t i = 0; i < 3; ++i) {

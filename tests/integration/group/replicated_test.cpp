@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 constexpr ReplicatedOptions frequent_snapshots{.snapshot_after_bytes = 2000};
 
-TEST(Replicated, AppliesEachCommandOnceWithTheSameInfoEverywhere) {
+TEST(Replicated, AppliesEachCommandOnceWithTheSameIndexAndTimestampOnEveryReplica) {
     TableGroup plant(3);
     plant.start_replicas();
     const auto began = std::chrono::system_clock::now().time_since_epoch();
@@ -77,7 +77,7 @@ TEST(Replicated, RestoresAHungComponentAndStillDeliversItsReplies) {
     EXPECT_EQ(plant[2].changes, (std::vector{true, false, true}));
 }
 
-TEST(Replicated, WakesAComponentThatPollsAndPullsItsEvents) {
+TEST(Replicated, WakesAComponentThatPollsTheDescriptorAndCallsNextEvent) {
     TableGroup plant(3);
     plant.start_replicas();
     Group& pulled = plant.host(1).group;
@@ -113,7 +113,7 @@ TEST(Replicated, AcceptsCommandsFromOtherThreads) {
     EXPECT_TRUE(plant.await([&] { return plant[2].table.sum("a") == 900; }));
 }
 
-TEST(Replicated, TakesCommandsUpToTheMessageLimit) {
+TEST(Replicated, AcceptsCommandsUpToTheMessageSizeLimit) {
     TableGroup plant(3);
     plant.adjust = [](std::size_t, MemberOptions& options) { options.message_bytes = 3 << 20; };
     plant.start_replicas();
@@ -160,7 +160,7 @@ TEST(Replicated, KeepsItsStateWhenAGroupIsRecoveredFromOneDirectory) {
     EXPECT_EQ(plant.submit(0, "a 1").data.view(), "301");
 }
 
-TEST(Replicated, ReportsAResetBeforeItReturnsToTheInitialState) {
+TEST(Replicated, ReportsLostStateBeforeResettingTheReplicaToItsInitialState) {
     TableGroup plant(1);
     Coordinator& coordinator = plant.start(0).coordinator;
     TableReplica& replica = plant.add_replica(0);

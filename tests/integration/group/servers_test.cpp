@@ -9,7 +9,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Servers, default_to_this_machines_address) {
+TEST(Servers, are_registered_with_this_machines_address_if_no_host_is_given) {
     Room room(1);
     Registry& registry = room[0].group.registry();
     const Presence me = register_server(registry, "/web", ":8080");

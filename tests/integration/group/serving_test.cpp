@@ -4,7 +4,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(ServedRegistry, names_an_invalid_option) {
+TEST(ServedRegistry, rejects_an_invalid_option_and_names_it_in_the_error) {
     Room room(1);
     const auto problem_with = [&](ServeOptions options) -> std::string {
         options.host = "127.0.0.1";

@@ -1,4 +1,4 @@
-// The groups of one Coordinator on one listening port.
+// Tests several groups of one Coordinator that share a listening port.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -15,7 +15,7 @@ std::string unused_endpoint() {
     return "tcp://127.0.0.1:" + std::to_string(unused_port(SOCK_STREAM));
 }
 
-/// A component with one port, in groups of two.
+/// A component that joins several two-member groups, all on one listening port.
 struct HostOfGroups {
     HostOfGroups(const std::string& name, const std::vector<std::string>& seeds,
                  const Security& security)
@@ -39,7 +39,7 @@ struct HostOfGroups {
 
     CoordinatorOptions options;
     Coordinator coordinator;
-    std::map<std::string, std::vector<std::string>> heard;  ///< by the group's type
+    std::map<std::string, std::vector<std::string>> heard;  ///< received messages, by group type
     std::map<std::string, int> left;
 };
 
@@ -130,7 +130,7 @@ TEST_P(OnePort, routes_queries_without_a_group_name_to_the_first_group) {
     EXPECT_EQ(answering(), "plant.A");
 }
 
-TEST_P(OnePort, is_refused_to_a_group_with_other_keys) {
+TEST_P(OnePort, cannot_be_shared_with_a_group_that_uses_different_keys) {
     north_.join("feeder");
     const TemporaryKeys other_keys;
     MemberOptions member = north_.options.member();

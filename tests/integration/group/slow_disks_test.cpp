@@ -29,7 +29,7 @@ struct HeldUpDisk final : io::LogStore {
     }
 };
 
-/// Collects sent frames, which arrive in the next step.
+/// A fake transport that collects sent frames, for step() to deliver.
 struct Wires final : io::Transport {
     explicit Wires(std::size_t place) : own(place_at(place)) {}
     const std::string own;
@@ -104,7 +104,7 @@ protected:
     std::array<std::unique_ptr<Place>, members> places;
 };
 
-TEST_F(SlowDisks, on_a_majority_delay_commits_but_cause_no_election) {
+TEST_F(SlowDisks, stalled_disks_on_a_majority_delay_commits_but_cause_no_election) {
     ASSERT_TRUE(run_until([&] { return find_leader() != nullptr; }));
     Place& leader = *find_leader();
     const raft::Term term = leader.loop->raft()->term();

@@ -47,7 +47,7 @@ private:
     int status_ = 0;
 };
 
-/// A durable group of one, or an observer of it.
+/// The only member of a durable group or, if `seeds` is not empty, an observer of that group.
 struct ClosingComponent {
     ClosingComponent(const std::string& name, const std::vector<std::string>& seeds,
                      const std::filesystem::path& folder, const Security& security)

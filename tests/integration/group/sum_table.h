@@ -56,7 +56,7 @@ struct SumTable : StateMachine {
     std::function<void()> before_restore;
 };
 
-/// A replica of the machine "table", and what its handlers have received.
+/// A replica of a SumTable that records the calls of its on_current and on_error handlers.
 struct TableReplica {
     explicit TableReplica(Group& its_group, const ReplicatedOptions& options = {},
                           const std::string& name = "table")

@@ -1,4 +1,4 @@
-// The steps that tests of a replicated table share, whether its group is real or simulated.
+// Helpers shared by the tests of a replicated table, whether its group is real or simulated.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -14,7 +14,8 @@
 
 namespace quorate::testing {
 
-/// A subclass runs the members, which are addressed by their index. Each may run a TableReplica.
+/// A group whose members are addressed by index, and may each run a TableReplica. A subclass runs
+/// the members.
 class TableGroupBase {
 public:
     explicit TableGroupBase(std::uint32_t size) : spec{.size = size} {}
@@ -48,7 +49,7 @@ public:
             });
         });
     }
-    /// Returns the outcome of the request that `issue` makes with the given completion.
+    /// Calls `issue` with a completion callback, waits for its request, and returns the outcome.
     RequestDone outcome_of(const std::function<Request(Completion)>& issue) {
         const auto outcome = std::make_shared<std::optional<RequestDone>>();
         const Request request = issue([outcome](const RequestDone& done) { *outcome = done; });

@@ -49,7 +49,7 @@ TEST(VoteCallback, EachRequestReceivesItsOwnResult) {
     EXPECT_EQ(room.leader().results[0].request, 0U) << "request ids are local to the requester";
 }
 
-TEST(VoteCallback, RunsBeforeLeftIfThePollIsStillOpen) {
+TEST(VoteCallback, ReportsAnOpenVoteAsLostWhenTheRequesterLeaves) {
     Room room(3);
     Member& requester = room.follower();
     std::vector<VoteResult> results;
@@ -63,7 +63,7 @@ TEST(VoteCallback, RunsBeforeLeftIfThePollIsStillOpen) {
     EXPECT_EQ(results[0].outcome, Outcome::lost);
 }
 
-TEST(VoteCallback, SurvivesAFullEventQueue) {
+TEST(VoteCallback, IsCalledEvenIfTheEventQueueIsFull) {
     Room room(1, [](CoordinatorOptions& options) { options.mailbox_events = 16; });
     Group& group = room[0].group;
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(group.await(group.send_ordered("fills the queue")));

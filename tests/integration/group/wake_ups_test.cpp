@@ -1,4 +1,4 @@
-// A component that never requests descriptor() does not pay for one.
+// A component that never calls descriptor() makes no system calls to read a wake-up descriptor.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -8,7 +8,7 @@
 namespace quorate::testing {
 namespace {
 
-/// Returns the calling thread's read system calls; 0 if the kernel does not count them.
+/// Returns the number of read system calls by this thread, or 0 if the kernel does not count them.
 long reads_of_this_thread() {
     std::ifstream io("/proc/thread-self/io");
     std::string name;
@@ -18,7 +18,7 @@ long reads_of_this_thread() {
     return 0;
 }
 
-TEST(WakeUps, dispatch_and_await_read_no_descriptor) {
+TEST(WakeUps, dispatch_and_await_make_no_read_system_call_per_event) {
     Room room(1);
     Member& member = room[0];
     const long first = reads_of_this_thread();

@@ -53,7 +53,7 @@ std::size_t default_stack() {
     return bytes;
 }
 
-/// Sets the options of docs/how-to/small_devices.md.
+/// Sets the memory limits that docs/how-to/small_devices.md recommends.
 void use_small_bounds(MemberOptions& options) {
     options.mailbox_commands = 32;
     options.mailbox_events = 256;
@@ -162,7 +162,7 @@ private:
         });
     }
 
-    /// Requests actions until one runs, because a busy machine may miss one.
+    /// Requests timed actions until one runs, because a busy machine may miss an action's deadline.
     void act() {
         dispatch_until([this] { return static_cast<bool>(group_->leader()); });
         while (!acted_) {

@@ -14,7 +14,8 @@
 namespace quorate::blackbox {
 namespace {
 
-/// Makes the figures independent of the inherited limits. Only a privileged process can then lock.
+/// Shell commands that make the measurements independent of inherited resource limits. Only a
+/// privileged process can then lock memory.
 constexpr const char* fixed_limits = "ulimit -S -s 8192; ulimit -S -l 0; ";
 
 struct Measured {
@@ -79,17 +80,17 @@ protected:
     }
 };
 
-TEST_F(LockedMemory, DefaultGroupsLockLittleMoreThanTheirRequestReserves) {
+TEST_F(LockedMemory, DefaultGroupsLockLittleMoreThanTheirPreallocatedRequestBuffers) {
     EXPECT_LT(Measured("lock").locked(), 27);
     EXPECT_LT(Measured("lock groups=4").locked(), 4 * 26);
 }
 
-TEST_F(LockedMemory, SmallGroupsLockLittle) {
+TEST_F(LockedMemory, GroupsWithSmallDeviceOptionsLockOnlyAFewMebibytes) {
     EXPECT_LT(Measured("lock small").locked(), 2);
     EXPECT_LT(Measured("lock small groups=4").locked(), 5);
 }
 
-TEST_F(LockedMemory, FurtherThreadsAddLittleAndCallbacksKeepDeepStacks) {
+TEST_F(LockedMemory, OptionalThreadsLockLittleMemoryAndCallbacksStillHaveLargeStacks) {
     for (const auto& [options, bound] : {std::pair("", 30), {" small", 6}}) {
         const testing::TemporaryFolder keys;
         const testing::TemporaryFolder data;
@@ -101,20 +102,20 @@ TEST_F(LockedMemory, FurtherThreadsAddLittleAndCallbacksKeepDeepStacks) {
     }
 }
 
-TEST_F(LockedMemory, SmallOptionsBoundASaturatedGroupWithAStoppedFollower) {
+TEST_F(LockedMemory, SmallDeviceOptionsBoundMemoryUnderFullLoadWithAStoppedFollower) {
     std::deque<Measured> members;
     ASSERT_NO_FATAL_FAILURE(load_three(members, "lock small", "exec"));
     for (const Measured& member : members) EXPECT_LT(member.locked(), 5.5);
 }
 
-TEST_F(LockedMemory, RealTimeWorkerKeepsItsOwnArenaUnlessALimitIsTight) {
+TEST_F(LockedMemory, RealTimeWorkerHasItsOwnMallocArenaUnlessAddressSpaceIsLimited) {
     const Measured unlimited("lock small fifo");
     if (sizeof(void*) < 8 || !unlimited.error().empty()) GTEST_SKIP() << unlimited.error();
     EXPECT_GT(unlimited.mib("locked"), 64);
     EXPECT_LT(Measured("lock small fifo", with_limit("-v", 500)).locked(), 2);
 }
 
-TEST(MemoryLimits, LowLockLimitFailsTheJoinWithTheAmountAndLocksNothing) {
+TEST(MemoryLimits, JoinUnderALowMemlockLimitReportsTheRequiredAmountAndLocksNothing) {
     const Measured member("lock", with_limit("-l", 0));
     ASSERT_NE(member.error().find("RLIMIT_MEMLOCK"), std::string::npos) << member.report;
     EXPECT_GT(member.needed_mib(), 23);
@@ -132,22 +133,22 @@ void expect_named_amount_to_suffice(const std::string& flag, int too_low, const 
     EXPECT_TRUE(members[2].run("rejoin"));
 }
 
-TEST(MemoryLimits, NamedAddressSpaceSufficesForLoadAndRejoining) {
+TEST(MemoryLimits, AddressSpaceLimitSuggestedByTheErrorSufficesForLoadAndRejoining) {
     expect_named_amount_to_suffice("-v", static_cast<int>(Measured("").mib("program")) + 2, "");
 }
 
-TEST(MemoryLimits, NamedDataLimitSufficesForLoadAndRejoining) {
+TEST(MemoryLimits, DataLimitSuggestedByTheErrorSufficesForLoadAndRejoining) {
     expect_named_amount_to_suffice("-d", 8, "");
 }
 
-TEST(MemoryLimits, NamedLockLimitSufficesForLoadAndRejoining) {
+TEST(MemoryLimits, MemlockLimitSuggestedByTheErrorSufficesForLoadAndRejoining) {
     rlimit limit{};
     getrlimit(RLIMIT_MEMLOCK, &limit);
     if (limit.rlim_max < (100 << 20)) GTEST_SKIP() << "the hard RLIMIT_MEMLOCK is below 100 MiB";
     expect_named_amount_to_suffice("-l", 8, "lock");
 }
 
-TEST(MemoryLimits, LoweredBoundsAreLogged) {
+TEST(MemoryLimits, LogsOptionsThatWereLoweredToFitTheAddressSpaceLimit) {
     EXPECT_TRUE(Measured("observe", with_limit("-v", 200)).process.await_error("kept_bytes to "));
 }
 
@@ -157,11 +158,11 @@ TEST(MemoryLimits, ThreadsStartDespiteLargeThreadLocalData) {
     EXPECT_TRUE(member.run("act"));
 }
 
-TEST(MemoryLimits, AThousandDistinctGroupsExhaustNothing) {
+TEST(MemoryLimits, JoiningAndLeavingAThousandGroupsExhaustsNeitherMemoryNorDescriptors) {
     Measured member("small", "ulimit -n 256; " + with_limit("-v", 200));
     ASSERT_TRUE(member.run("cycle 10"));
     const double before = member.mib("mapped");
-    ASSERT_TRUE(member.run("cycle 1000"));  // also rejoins the first ten
+    ASSERT_TRUE(member.run("cycle 1000"));  // also rejoins the ten groups of the first cycle
     EXPECT_LT(member.mib("mapped") - before, 13);
 }
 

@@ -43,14 +43,14 @@ TEST_F(BusyPoller, ReportsAReadyDescriptorUntilItIsRead) {
     }
 }
 
-TEST_F(BusyPoller, FollowsAChangeOfOrder) {
+TEST_F(BusyPoller, ReportsTheRightEntryAfterDescriptorsAreReordered) {
     ASSERT_EQ(eventfd_write(second_.get(), 1), 0);
     std::swap(fds_[0], fds_[2]);
     EXPECT_EQ(wait(20s), 1u);
     EXPECT_EQ(fds_[0].revents, POLLIN);
 }
 
-TEST_F(BusyPoller, FollowsAChangeOfEvents) {
+TEST_F(BusyPoller, HonoursAChangedEventMask) {
     fds_[0].events = POLLOUT;
     EXPECT_EQ(wait(20s), 1u);
     EXPECT_EQ(fds_[0].revents, POLLOUT);
@@ -62,7 +62,7 @@ TEST_F(BusyPoller, SleepsForAFractionOfAMillisecond) {
     EXPECT_GE(io::read_monotonic() - begun, 200us);
 }
 
-TEST_F(BusyPoller, TimesOutAgainAfterAnUnreportedExpiry) {
+TEST_F(BusyPoller, WaitsTheFullTimeoutAfterAnEarlierTimerExpiredBetweenWaits) {
     ASSERT_EQ(eventfd_write(second_.get(), 1), 0);
     ASSERT_EQ(wait(100us), 1u);
     eventfd_t count = 0;
@@ -80,28 +80,28 @@ TEST_F(BusyPoller, ClosesItsEpollSetWhenIdle) {
     EXPECT_FALSE(poller_.uses_epoll());
 }
 
-TEST(BusyTransport, ReadsAConnectionThatReusesTheNumberOfAClosedOne) {
-    // Repeated, because a preemption also resets the Poller.
+TEST(BusyTransport, ReadsAConnectionThatReusesTheFileDescriptorOfAClosedOne) {
+    // Try several times, because being preempted resets the Poller, which would hide the bug.
     for (int attempt = 0; attempt < 5; ++attempt) {
         Node ann;
         const Fd former = plain_client(ann.endpoint());
         ASSERT_TRUE(former);
         for (int i = 0; i < 2 * Poller::busy_waits; ++i) ann.turn(0s);
-        // One collect() closes the former connection and accepts the next. The client's own
-        // descriptor stays open, so that the only free number is the former connection's.
+        // One collect() closes the old connection and accepts the next. The client's socket stays
+        // open, so that the new connection reuses the old one's file descriptor.
         const Fd next = plain_client(ann.endpoint());
         ASSERT_TRUE(next);
         ASSERT_EQ(shutdown(former.get(), SHUT_WR), 0);
         ann.turn(0s);
         ASSERT_TRUE(eventually({&ann}, [&] { return ann.closed.size() == 1; }));
         ASSERT_EQ(shutdown(next.get(), SHUT_WR), 0);
-        // A long wait would reset the Poller, too.
+        // Poll without blocking, because a long wait would also reset the Poller.
         for (int i = 0; i < 10'000 && ann.closed.size() < 2; ++i) ann.turn(0s);
         EXPECT_EQ(ann.closed.size(), 2u);
     }
 }
 
-TEST(BusyTransport, FlushWritesAShortQueueAndLeavesALongOne) {
+TEST(BusyTransport, FlushWritesASmallSendQueueImmediatelyButDefersALargeOne) {
     Node ann;
     Node bob;
     bob.send(ann.endpoint(), "opens the link");

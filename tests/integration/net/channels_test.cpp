@@ -1,4 +1,4 @@
-// Tests channels between real transports on the loopback.
+// Tests channels, which send short frames over UDP, between real transports on the loopback.
 #include "key_box.h"
 #include "net/transport/shared_port.h"
 #include "node.h"
@@ -11,7 +11,8 @@ TcpOptions with_channels(TcpOptions options = {}) {
     return options;
 }
 
-/// A UDP socket. As a member's further endpoint, it receives copies of that member's datagrams.
+/// A UDP socket. If a member lists it in also_advertise, it receives copies of the datagrams that
+/// are sent to that member.
 struct DatagramTap {
     explicit DatagramTap(std::uint16_t port = 0) {
         const SocketAddress own = *numeric_address({"127.0.0.1", port});
@@ -48,7 +49,8 @@ bool await_paths(PathState state, Node& one, Node& other) {
     return eventually({&one, &other}, [&] { return both_paths_are(state, one, other); });
 }
 
-/// Sends `text` until the tap has a datagram with it. Returns that datagram once all has arrived.
+/// Sends `text` repeatedly until `tap` captures a datagram that carries it. Waits until `to` has
+/// received all frames, and returns that datagram.
 std::string capture(const std::string& text, Node& from, Node& to, const DatagramTap& tap) {
     std::string datagram;
     EXPECT_TRUE(eventually({&from, &to}, [&] {
@@ -191,7 +193,7 @@ TEST_F(ChannelsWithKeys, DropTheDatagramsOfARevokedKey) {
     EXPECT_TRUE(bert.frames.empty());
 }
 
-TEST_F(ChannelsWithKeys, DoNotStartBetweenDeployments) {
+TEST_F(ChannelsWithKeys, StayDownBetweenPeersWithDifferentDeploymentTokens) {
     const TcpOptions of_anna = options_for("anna", "one token");
     Node bert(options_for("bert", "another token")), anna(of_anna);
     ASSERT_TRUE(await_paths(PathState::down, anna, bert));
@@ -201,7 +203,7 @@ TEST_F(ChannelsWithKeys, DoNotStartBetweenDeployments) {
     EXPECT_EQ(tap.read(), "");
 }
 
-TEST(NetworkOptions, RejectInvalidFurtherEndpointsAndCodePoints) {
+TEST(NetworkOptions, RejectInvalidAlsoAdvertiseEndpointsAndDscpValues) {
     const auto is_valid = [](const std::string& listen, const std::vector<std::string>& further) {
         return !find_problem(MemberOptions{
             .listen = listen, .advertise = "tcp://a:5600", .also_advertise = further});

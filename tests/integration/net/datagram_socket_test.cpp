@@ -14,7 +14,7 @@ namespace {
 TEST(DatagramQueue, SendsSeveralBatchesAndSkipsOnlyTheFailedDatagram) {
     DatagramPort port;
     auto slot = port.take_slot(plain_listener().get());
-    // Another program may own the UDP port with that number.
+    // Retry, because another program may own the UDP port with the TCP listener's port number.
     for (int i = 0; i < 10 && !slot; ++i) slot = port.take_slot(plain_listener().get());
     ASSERT_TRUE(slot);
     DatagramSocket socket(*slot, 0);

@@ -1,4 +1,4 @@
-// The HTTP server runs inside a controller, which a failing request must not terminate.
+// The HTTP server runs in the application's process, so a failing request must not terminate it.
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

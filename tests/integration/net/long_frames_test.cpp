@@ -1,4 +1,4 @@
-// Long frames cost each turn a bounded number of bytes, and heartbeats overtake them.
+// Each loop iteration processes only a bounded part of a long frame, and heartbeats overtake it.
 #include <gtest/gtest.h>
 
 #include "net/security/curve.h"
@@ -26,8 +26,8 @@ std::string counted_text(std::size_t bytes) {
     return text;
 }
 
-/// The receiver keeps up, so the sender's socket is writable in most turns.
-TEST(LongFrames, HoldUpTheLinkInEveryTurnUntilTheyAreWritten) {
+/// The receiver keeps up, so the sender's socket is writable in most loop iterations.
+TEST(LongFrames, KeepTheLinkMarkedAsBackloggedUntilTheyAreWritten) {
     Node ann;
     Node bob;
     open_link(ann, bob);
@@ -42,7 +42,7 @@ TEST(LongFrames, HoldUpTheLinkInEveryTurnUntilTheyAreWritten) {
     EXPECT_EQ(turns_not_held_up, 0u) << "a heartbeat would have waited behind 120 MiB";
 }
 
-TEST(LongFrames, AreEncryptedOverManyTurnsAndArriveInOrder) {
+TEST(LongFrames, AreEncryptedOverManyLoopIterationsAndArriveInOrder) {
     const KeyBox box;
     const KeyPair keys = box.make();
     box.let_in("both", keys);
@@ -66,7 +66,7 @@ TEST(LongFrames, AreEncryptedOverManyTurnsAndArriveInOrder) {
                 (std::vector<std::string>{"before", "head" + std::string(bytes, '\0'), "after"}));
 }
 
-TEST(LongFrames, AreSentAgainWholeIfTheConnectionBreaksDuringEncryption) {
+TEST(LongFrames, AreResentInFullIfTheConnectionBreaksDuringEncryption) {
     const KeyBox box;
     const KeyPair keys = box.make();
     box.let_in("both", keys);
@@ -84,7 +84,7 @@ TEST(LongFrames, AreSentAgainWholeIfTheConnectionBreaksDuringEncryption) {
 }
 
 /// libzmq offers no OpenSSL cipher, so both directions use BoxStream.
-TEST(LongFrames, InteroperateWithTheCurveOfLibzmq) {
+TEST(LongFrames, InteroperateWithLibzmqCurveEncryption) {
     const KeyBox box;
     const KeyPair keys = box.make();
     box.let_in("both", keys);

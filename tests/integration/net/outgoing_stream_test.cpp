@@ -49,11 +49,11 @@ protected:
     Fd other_;
 };
 
-/// The limit lets a worker with a long send queue service its timers between writes.
+/// The byte budget lets a worker with a long send queue service its timers between writes.
 TEST_F(Outgoing, WritesAtMostItsByteBudgetBetweenPolls) {
     constexpr std::size_t frame = 10'000;
     for (int i = 0; i < 10; ++i) stream_.push(Payload(std::string(frame, 'x')));
-    for (const std::size_t left : {8, 5, 2, 0}) {  // each frame has a header
+    for (const std::size_t left : {8, 5, 2, 0}) {  // with their headers, 3 frames exceed the budget
         stream_.write(3 * frame);
         stream_.write(3 * frame);
         EXPECT_EQ(stream_.waiting(), left);
@@ -62,7 +62,7 @@ TEST_F(Outgoing, WritesAtMostItsByteBudgetBetweenPolls) {
 }
 
 /// The receiver is slow, so frames on a new connection could overtake those on the old one.
-TEST(WornOutKey, IsReplacedWithoutLosingOrReorderingFrames) {
+TEST(WornOutKey, AKeyAtItsByteLimitIsReplacedWithoutLosingOrReorderingFrames) {
     constexpr std::uint64_t most_bytes = 100'000;
     constexpr std::size_t frames_a_turn = 7;
     const KeyBox box;

@@ -62,7 +62,7 @@ TEST_P(WalledIn, receives_queued_and_later_frames_over_a_reverse_connection) {
     EXPECT_EQ(texts(member), std::vector<std::string>{"question"}) << "an offer is no frame";
 }
 
-TEST_P(WalledIn, reaches_its_group_at_a_shared_port) {
+TEST_P(WalledIn, a_reverse_connection_reaches_the_right_group_on_a_shared_port) {
     SharedPorts ports;
     TcpOptions options = member_;
     options.listen = "tcp://127.0.0.1:" + std::to_string(unused_port(SOCK_STREAM));
@@ -76,8 +76,8 @@ TEST_P(WalledIn, reaches_its_group_at_a_shared_port) {
     EXPECT_TRUE(offers_until_answered(asker, second, first));
 }
 
-TEST_P(WalledIn, receives_no_frames_addressed_to_another_host) {
-    Node asker(walled_in("127.0.0.2"));  // but it dials from 127.0.0.1
+TEST_P(WalledIn, a_reverse_connection_receives_no_frames_addressed_to_another_host) {
+    Node asker(walled_in("127.0.0.2"));  // advertises 127.0.0.2, but dials from 127.0.0.1
     Node member(member_);
     ask(asker, member, member);
     asker.transport->offer_way_back(member.endpoint(), "");

@@ -82,8 +82,8 @@ protected:
     int rounds_ = 0;
 };
 
-// All three hosts move, so this covers a current or former leader too.
-TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
+// All three hosts change their address, so this covers a current or former leader too.
+TEST_F(MovingHosts, durable_encrypted_group_keeps_working_as_each_host_changes_address) {
     for (const std::string name : {"m0", "m1", "m2"}) keys_.of(name);
     for (const std::string name : {"m0", "m1", "m2"}) {
         start({"--size", "3", "--listen", name == "m1" ? "tcp://[::]:5600" : "tcp://*:5600",
@@ -103,9 +103,9 @@ TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
     }
 }
 
-// While the cable has no addresses, the members could connect through the router. They must return
-// to the cable afterwards.
-TEST_F(MovingHosts, all_move_at_once_and_meet_by_the_beacon) {
+// While their direct link ("cable") has no addresses, the members could connect through the router.
+// They must return to the direct link afterwards.
+TEST_F(MovingHosts, members_rediscover_each_other_by_beacon_after_all_addresses_change_at_once) {
     network_->join_by_cable(0, 1, "cable");
     int last = 1;
     for (const std::string kind : {"coordinated", "membership"}) {
@@ -146,7 +146,7 @@ TEST_F(MovingHosts, keeps_an_address_that_is_in_use_or_explicitly_advertised) {
     start({"--size", "2", "--listen", "tcp://*:5600"}, seed);
     Member& in_company = start({"--size", "2", "--listen", "tcp://*:5600"}, seed);
     ASSERT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
-    // These two have no connections, because no member runs at their seed.
+    // The next two members have no connections, because no member runs at their seed address.
     const auto lonely = [&](Arguments more) {
         more.insert(more.end(), {"--size", "1", "--log", "info", "--seed", at(address(2, 1))});
         return Member("alone", more, network_->space(1));
@@ -165,7 +165,7 @@ TEST_F(MovingHosts, keeps_an_address_that_is_in_use_or_explicitly_advertised) {
     EXPECT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
 }
 
-TEST_F(MovingHosts, a_program_started_after_a_move_receives_the_new_endpoint) {
+TEST_F(MovingHosts, a_program_started_after_an_address_change_receives_the_new_endpoint) {
     blackbox::Process run({"run", "--group", "test.A", "--size", "1", "--beacon", "off", "--listen",
                            "tcp://*:5600", "--", "sh", "-c", "echo at $QUORATE_ENDPOINT >&2"},
                           network_->space(0));
@@ -175,7 +175,7 @@ TEST_F(MovingHosts, a_program_started_after_a_move_receives_the_new_endpoint) {
     EXPECT_TRUE(run.await_error("at " + at(address(0, 77))));
 }
 
-/// Two members on one cable. The first host also holds a floating address.
+/// Two members on directly linked hosts. The first host also holds a floating (virtual) IP address.
 class FloatingAddress : public MovingHosts {
 protected:
     void SetUp() override {
@@ -194,7 +194,7 @@ protected:
         start({"--size", "2", "--listen", at(second), "--seed", at(first)});
         ASSERT_TRUE(all_are_at({first, second}));
     }
-    /// Whether the first host has dialled a connection from `address`.
+    /// Returns true if the first host has an outgoing connection with the source address `address`.
     bool has_connection_from(const std::string& address) const {
         return run_on_first("ss -Htn state established src \"" + address +
                             "\" dport :5600 | grep -q .");
@@ -208,7 +208,7 @@ protected:
     const std::string floating_ = "10.98.0.9";
 };
 
-TEST_F(FloatingAddress, IsNotAdvertisedDuringAShortGap) {
+TEST_F(FloatingAddress, IsNotAdvertisedWhileTheHostsOwnAddressIsBrieflyMissing) {
     ip(0, "address add " + floating_ + "/24 dev cable");
     start_both("tcp://*:5600", own_, peer_);
     ip(0, "address del " + own_ + "/24 dev cable");
@@ -218,7 +218,7 @@ TEST_F(FloatingAddress, IsNotAdvertisedDuringAShortGap) {
     EXPECT_TRUE(all_hear_each_other("send-ordered"));
 }
 
-TEST_F(FloatingAddress, IsLeftWhenTheOwnAddressReturnsAfterALongGap) {
+TEST_F(FloatingAddress, IsAdvertisedOnlyUntilTheHostsOwnAddressReturns) {
     ip(0, "address add " + floating_ + "/24 dev cable");
     start_both("tcp://*:5600", own_, peer_);
     ip(0, "address del " + own_ + "/24 dev cable");
@@ -230,7 +230,7 @@ TEST_F(FloatingAddress, IsLeftWhenTheOwnAddressReturnsAfterALongGap) {
     EXPECT_TRUE(watch_.until([&] { return !has_connection_from(floating_); }));
 }
 
-TEST_F(FloatingAddress, YieldsToANewLease) {
+TEST_F(FloatingAddress, IsNotAdvertisedIfTheHostHasANewDhcpAddress) {
     start_both("tcp://*:5600", own_, peer_);
     ip(0, "address add " + floating_ + "/24 dev cable");
     ip(0, "address add 10.98.0.77/24 dev cable valid_lft 600 preferred_lft 600");
@@ -239,7 +239,7 @@ TEST_F(FloatingAddress, YieldsToANewLease) {
     EXPECT_FALSE(first_moves_to(floating_, blackbox::Duration(1)));
 }
 
-TEST_F(FloatingAddress, WithAHostPrefixIsNotChosenAtTheStart) {
+TEST_F(FloatingAddress, IsNotAdvertisedAtStartupIfItHasA32BitPrefix) {
     ip(0, "address del " + own_ + "/24 dev cable");
     ip(0, "address add " + floating_ + "/32 dev cable");
     ip(0, "address add " + own_ + "/24 dev cable");
@@ -247,8 +247,9 @@ TEST_F(FloatingAddress, WithAHostPrefixIsNotChosenAtTheStart) {
               at(own_));
 }
 
-// An IPsec client gets such an address. The peer has no route to the host's other one.
-TEST_F(FloatingAddress, IsNotConfusedWithTheHostAddressOfAVpn) {
+// An IPsec client gets a /32 address, which looks like a floating one. The peer has no route to the
+// host's other address.
+TEST_F(FloatingAddress, AVpnAddressWithA32BitPrefixIsNotTreatedAsFloating) {
     ip(0, "address add 10.97.0.5/32 dev cable");
     ip(0, "route add 10.97.0.0/24 dev cable src 10.97.0.5");
     ip(1, "address del " + peer_ + "/24 dev cable");
@@ -258,7 +259,7 @@ TEST_F(FloatingAddress, IsNotConfusedWithTheHostAddressOfAVpn) {
 }
 
 // The kernel prefers the newest IPv6 address as a source.
-TEST_F(FloatingAddress, OfIpv6IsNeitherAdvertisedNorASource) {
+TEST_F(FloatingAddress, AFloatingIpv6AddressIsNeitherAdvertisedNorUsedAsSourceAddress) {
     ip(1, "address add fd00::2/64 dev cable nodad");
     ip(0, "address add fd00::100/64 dev cable nodad");
     ip(0, "address add fd00::900/64 dev cable nodad");

@@ -76,7 +76,7 @@ protected:
 
 // All members use the same seed name, which also resolves to the member itself and to a host that
 // is down.
-TEST_F(AddressesBetweenHosts, members_join_through_one_name_that_resolves_to_all) {
+TEST_F(AddressesBetweenHosts, members_join_through_one_seed_name_that_resolves_to_all_hosts) {
     write_hosts("relays.test", {"10.99.0.77", network_->address(0), network_->address(1)});
     const auto seeded = [&](std::size_t host) {
         return member(host, {"--listen", "tcp://" + network_->address(host) + ":5600", "--seed",
@@ -110,8 +110,9 @@ TEST_F(AddressesBetweenHosts, a_wildcard_advertises_the_address_that_routes_to_t
     EXPECT_EQ(endpoints[1], "tcp://" + network_->cable_address(1) + ":5600");
 }
 
-// Each host has its own name for its end of the cable, and another interface that leads elsewhere.
-TEST_F(AddressesBetweenHosts, members_meet_on_link_local_addresses) {
+// The hosts use different interface names for their direct link, and each also has an interface to
+// the router.
+TEST_F(AddressesBetweenHosts, members_form_a_group_over_link_local_addresses) {
     network_->join_by_cable(0, 1, "cable");
     must_run(1, "link set cable down");
     must_run(1, "link set cable name wire");
@@ -150,7 +151,7 @@ TEST_F(AddressesBetweenHosts, doctor_reports_a_host_name_that_resolves_to_loopba
     EXPECT_NE(with_others["why"].get<std::string>().find(seed), std::string::npos) << with_others;
 }
 
-TEST_F(AddressesBetweenHosts, doctor_reports_an_address_that_a_wildcard_does_not_advertise) {
+TEST_F(AddressesBetweenHosts, doctor_warns_if_a_wildcard_listener_has_an_unadvertised_address) {
     const auto examine = [&] {
         return run(0, {"doctor", "--json", "--beacon", "off", "--listen", "tcp://0.0.0.0:5600"})
             ->await([](const Json& json) { return json["check"] == "advertise"; });

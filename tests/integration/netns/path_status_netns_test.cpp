@@ -12,7 +12,7 @@ namespace {
 using blackbox::Arguments;
 using blackbox::Process;
 
-/// Three hosts behind a router. The first two also share the cables lan0 and lan1.
+/// Three hosts behind a router. The first two also have two direct links, lan0 and lan1.
 class PathStatusOnHosts : public testing::Test {
 protected:
     void SetUp() override {
@@ -44,7 +44,7 @@ protected:
         ASSERT_EQ(std::system(("ip netns exec " + network_->space(host) + " " + command).c_str()),
                   0);
     }
-    /// Starts a member with timeouts that a loaded machine does not reach.
+    /// Starts a member with timeouts long enough not to expire on a loaded machine.
     void start(std::size_t host, Arguments arguments) {
         arguments.insert(arguments.begin(),
                          {"member", "--group", "test.A", "--json", "--log", "net=warning", "--name",
@@ -96,15 +96,15 @@ protected:
     std::vector<std::unique_ptr<Process>> members_;
 };
 
-TEST_F(PathStatusOnHosts, MembersMeetByMulticastWithoutTheirFirstNetwork) {
+TEST_F(PathStatusOnHosts, MembersDiscoverEachOtherByMulticastWhileTheFirstNetworkIsDown) {
     expect_discovery_without(0, "239.192.7.7:17670");
 }
 
-TEST_F(PathStatusOnHosts, MembersMeetByBroadcastWithoutTheirFirstNetwork) {
+TEST_F(PathStatusOnHosts, MembersDiscoverEachOtherByBroadcastWhileTheFirstNetworkIsDown) {
     expect_discovery_without(0, "255.255.255.255:17670");
 }
 
-TEST_F(PathStatusOnHosts, MembersMeetWithoutTheirSecondNetwork) {
+TEST_F(PathStatusOnHosts, MembersDiscoverEachOtherWhileTheSecondNetworkIsDown) {
     expect_discovery_without(1, "239.192.7.7:17670");
 }
 
@@ -116,7 +116,7 @@ TEST_F(PathStatusOnHosts, StatusFindsAMemberWhoseFirstNetworkIsDown) {
     EXPECT_TRUE(prints({"status", "--group", "test.A", "--beacon", beacon}, "m1"));
 }
 
-TEST_F(PathStatusOnHosts, TheLeadersStatusShowsTwoFollowersCutApart) {
+TEST_F(PathStatusOnHosts, TheLeadersStatusShowsAPartitionBetweenTwoFollowers) {
     start_three();
     const Arguments status{"status", "--connect", routed(0)};
     ASSERT_TRUE(prints(status, "holds the lease"));
@@ -136,7 +136,7 @@ TEST_F(PathStatusOnHosts, StatusAndDoctorReportBlockedUdp) {
                        "warning  paths: UDP is blocked from m"));
 }
 
-TEST_F(PathStatusOnHosts, DoctorChecksTheFurtherEndpoints) {
+TEST_F(PathStatusOnHosts, DoctorChecksTheAlsoAdvertiseEndpoints) {
     const auto doctor = [](const std::string& further, const std::string& beacon = "off") {
         return Arguments{"doctor",   "--listen", "tcp://0.0.0.0:5600", "--advertise", on_lan(0, 0),
                          "--beacon", beacon,     "--also-advertise",   further};

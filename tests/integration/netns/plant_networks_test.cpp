@@ -1,5 +1,5 @@
 // Real members on one or two LANs that fail, refuse connections, block UDP or have a small MTU.
-// QUORATE_FAULTS sets how often the tests that cut LANs repeat their cuts (default: once).
+// QUORATE_FAULTS sets how often the outage tests take down each LAN (default: once).
 #include <gtest/gtest.h>
 
 #include <array>
@@ -21,11 +21,11 @@ using bench::Plant;
 using blackbox::Json;
 
 constexpr std::size_t hosts = LanGroup::hosts;
-/// Exceeds the lease and the longest election timeout of the `wan` profile, which the tests use to
-/// tolerate a loaded machine.
+/// The duration of a LAN outage. It exceeds the lease and the longest election timeout of the `wan`
+/// profile, which the tests use to tolerate a loaded machine.
 constexpr auto outage = 2200ms;
 
-/// Returns the number of cuts, which alternate between the two LANs.
+/// Returns the number of outages to inject, which alternate between the two LANs.
 std::size_t cuts() {
     const char* rounds = std::getenv("QUORATE_FAULTS");
     return 2 * (rounds == nullptr ? 1 : std::stoul(rounds));
@@ -68,7 +68,8 @@ protected:
         }
     }
 
-    /// Forms the group, waits for all its paths, and starts the load. Returns the leader's host.
+    /// Forms the group, waits until all network paths are up, and starts the load. Returns the
+    /// leader's host.
     std::size_t start_healthy() {
         const std::size_t leader = group_->form();
         for (std::size_t lan = 0; lan < lans().size(); ++lan) await_lan(lan, "up");
@@ -234,7 +235,7 @@ TEST_F(PlantNetworks, MarksTcpAndUdpWithDscp) {
     EXPECT_EQ(counted(0, "unmarked"), 0U);
 }
 
-TEST_F(PlantNetworks, BenchmarkReportsALeaseThatABlackoutEnds) {
+TEST_F(PlantNetworks, BenchmarkReportsALeaseLostDuringANetworkBlackout) {
     const auto ended = blackbox::run({"bench", "network", "--json", "--profile=wan", "--keys=off",
                                       "--fault=blackout-1500", "--seconds=1"});
     if (ended.errors.find("SCHED_FIFO") != std::string::npos) GTEST_SKIP() << ended.errors;
@@ -282,7 +283,7 @@ TEST_P(PlantNetworksWithOneLan, JoinsThroughOneSeedAndUsesTheRepairedLan) {
     expect_undisturbed();
 }
 
-TEST_P(PlantNetworksWithOneLan, RefusalsDeclareNoMemberDead) {
+TEST_P(PlantNetworksWithOneLan, RefusedConnectionsOnOneLanDoNotGetAMemberDeclaredDead) {
     create({.lans = 2});
     const std::size_t leader = start_healthy();
     lans().run(leader,

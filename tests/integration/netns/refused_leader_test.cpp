@@ -1,5 +1,5 @@
 // The leader's host starts to refuse all connections while its process keeps running. The others
-// declare it dead and elect a new leader at once, but am_leader() is never true on both.
+// declare it dead and elect a new leader at once, but am_leader() is never true on both leaders.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -58,7 +58,7 @@ protected:
     Watch watch_{{}};
 };
 
-TEST_F(RefusedLeader, lease_never_overlaps_the_next_leaders) {
+TEST_F(RefusedLeader, old_and_new_leader_never_hold_the_lease_at_the_same_time) {
     for (int round = 0; round < 5; ++round) {
         const std::size_t walled = await_leading_host();
         if (!network_->refuse_all(walled)) GTEST_SKIP() << "nft can't make a firewall here";

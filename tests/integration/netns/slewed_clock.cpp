@@ -1,5 +1,6 @@
-// For LD_PRELOAD: CLOCK_MONOTONIC and CLOCK_BOOTTIME run at the rate SLEW_RATE from the second
-// SLEW_FROM on, as if a time service slewed them. Hosts in namespaces share the kernel's own rate.
+// An LD_PRELOAD library that simulates clock slewing, because network namespaces share one kernel
+// clock. CLOCK_MONOTONIC and CLOCK_BOOTTIME run at the rate SLEW_RATE, starting at the time
+// SLEW_FROM (in seconds).
 #include <dlfcn.h>
 #include <sys/timerfd.h>
 

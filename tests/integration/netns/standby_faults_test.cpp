@@ -182,7 +182,7 @@ private:
             }
             case 16:
                 if (++disks_filled_ > 4)
-                    return "";  // each run adds a file or two to all three logs
+                    return "";  // limited, because this fault adds files to all three logs
                 fill_disk(turn.host);
                 return "disk full";
             default:
@@ -248,12 +248,12 @@ private:
     std::size_t known_ = 0;  ///< the number of activations before the current fault
 };
 
-TEST(StandbyUnderFaults, cold_standby_in_memory_never_overlaps_or_loses_a_set_point) {
+TEST(StandbyUnderFaults, in_memory_cold_standby_never_has_two_active_programs_or_loses_a_write) {
     if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
     FaultyPlant(false, false).play();
 }
 
-TEST(StandbyUnderFaults, warm_standby_on_disk_never_overlaps_or_loses_a_set_point) {
+TEST(StandbyUnderFaults, durable_warm_standby_never_has_two_active_programs_or_loses_a_write) {
     if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
     FaultyPlant(true, true).play();
 }

@@ -1,6 +1,6 @@
-// Heap calls and locks on the component's thread: the table "Calls from a control loop" in
-// docs/concepts/real_time.md. This thread is the component of all three members, so it sees both
-// the sender's and the receivers' side. There is no warm-up beyond the founding of the group.
+// Checks the heap calls and locks listed in the table "Calls from a control loop" in
+// docs/concepts/real_time.md. The test's thread is the application thread of all three members, so
+// it covers both sending and receiving. There is no warm-up beyond the founding of the group.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 using testing::Member;
 using testing::SumTable;
 
-/// More than fit into one chunk of libzmq's pipe.
+/// The number of requests per measurement: more than fit into one chunk of libzmq's pipe.
 constexpr std::size_t cycles = 600;
 
 class ComponentThread : public ::testing::Test {
@@ -45,7 +45,8 @@ protected:
                 [&group](const VoteRequest& asked) { group.send_vote(asked.poll, true); });
         }
         ASSERT_TRUE(room_.await([&] { return leader_.am_leader(); }));
-        // The subscriptions have reached the publisher once its news reaches all members.
+        // Publish until all three members receive a message, which shows that the publisher knows
+        // their subscriptions.
         ASSERT_TRUE(room_.await([&] {
             received_ = 0;
             for (Member* member : members_) EXPECT_TRUE(member->group.await(member->group.sync()));
@@ -68,7 +69,8 @@ protected:
         return true;
     }
 
-    /// Makes `cycles` requests, each after the outcome and the `events` of the one before.
+    /// Calls `request` `cycles` times, each time waiting for its completion and for `events`
+    /// events. Expects no heap call, and no lock without priority inheritance.
     void expect_no_heap_call(const char* name, std::size_t events,
                              const std::function<Request(Completion)>& request) {
         ThreadCalls calls;
@@ -103,7 +105,7 @@ protected:
     const std::string_view topic_ = topic_text_;
 };
 
-TEST_F(ComponentThread, CounterSeesHeapCallsAndLocks) {
+TEST_F(ComponentThread, TheCallCounterDetectsHeapCallsAndLocks) {
     ThreadCalls calls;
     {
         const CountCalls counting(calls);
@@ -244,7 +246,7 @@ TEST_F(ComponentThread, DueActionMakesNoHeapCall) {
     EXPECT_EQ(calls.heap, 0U);
 }
 
-TEST_F(ComponentThread, FailedOutcomesMakeNoHeapCall) {
+TEST_F(ComponentThread, FailedRequestsMakeNoHeapCall) {
     std::size_t refused = 0;
     ThreadCalls calls;
     for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
@@ -256,7 +258,7 @@ TEST_F(ComponentThread, FailedOutcomesMakeNoHeapCall) {
     EXPECT_EQ(calls.heap, 0U);
 }
 
-TEST_F(ComponentThread, PayloadsKeptFromPulledEventsReturnToTheWorker) {
+TEST_F(ComponentThread, KeepingAndReleasingPayloadsOfPulledEventsMakesNoHeapCall) {
     follower_.pull_events();
     std::vector<Payload> kept;
     kept.reserve(cycles);
@@ -292,7 +294,7 @@ TEST_F(ComponentThread, HeldLockAndIdleWatchAddNoHeapCall) {
     });
 }
 
-TEST_F(ComponentThread, FullQueueRefusesAndDrainsWithoutHeapCall) {
+TEST_F(ComponentThread, FullQueueRejectsRequestsAndDrainsWithoutHeapCall) {
     const std::size_t capacity = MemberOptions{}.mailbox_commands;
     ThreadCalls calls;
     std::size_t answered = 0;

@@ -13,7 +13,8 @@ void count_heap_call() {
     if (counted != nullptr) ++counted->heap;
 }
 
-/// POSIX has no way to query a mutex. This is glibc's PTHREAD_MUTEX_PRIO_INHERIT_NP.
+/// Returns true if `mutex` uses priority inheritance. POSIX has no such query, so this tests
+/// glibc's internal flag PTHREAD_MUTEX_PRIO_INHERIT_NP.
 bool inherits_priority(const pthread_mutex_t& mutex) {
     return (mutex.__data.__kind & 32) != 0;
 }

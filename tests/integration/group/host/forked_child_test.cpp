@@ -26,8 +26,8 @@ int status_of_child(const std::function<int()>& test) {
     return waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-/// Returns the sockets, files and directories among this process's descriptors. libzmq's event
-/// descriptors, which hold nothing, are not among them.
+/// Returns this process's descriptors for sockets, files and directories. Omits anonymous inodes
+/// such as libzmq's eventfds, which keep no port or file open.
 std::set<int> sockets_and_files() {
     std::set<int> found;
     for (const int fd : descriptors_of_this_process()) {
@@ -55,7 +55,7 @@ protected:
     }
 };
 
-TEST_F(ForkedChild, InheritsOnlyTheHostsSocketsAndFiles) {
+TEST_F(ForkedChild, InheritsTheApplicationsSocketsAndFilesButNotTheLibrarys) {
     std::set<int> hosts = sockets_and_files();
     const TemporaryFolder data;
     Room room(2, [](CoordinatorOptions& options) { options.listen = "tcp://127.0.0.1:0"; });
@@ -99,7 +99,7 @@ TEST_F(ForkedChild, InheritsOnlyTheHostsSocketsAndFiles) {
     for (const int client : clients) close(client);
 }
 
-TEST_F(ForkedChild, KeepsNumbersThatItHasReusedWhenItDestroysTheParentsObjects) {
+TEST_F(ForkedChild, DestroyingInheritedObjectsDoesNotCloseReusedFileDescriptors) {
     auto member = std::make_unique<Member>("parent", spec_of(1));
     auto metrics = MetricsServer::start("127.0.0.1:0", {&member->group});
     ASSERT_TRUE(metrics);
@@ -111,7 +111,7 @@ TEST_F(ForkedChild, KeepsNumbersThatItHasReusedWhenItDestroysTheParentsObjects) 
             const std::set<int> open = descriptors_of_this_process();
             metrics->reset();
             member.reset();
-            // A grandchild must keep them, too.
+            // A second fork() must not close the reused descriptors either.
             return status_of_child([&] { return descriptors_of_this_process() == open ? 0 : 1; });
         }),
         0);
@@ -129,7 +129,7 @@ TEST_F(ForkedChild, JoinsWithACoordinatorThatWasConstructedBeforeTheFork) {
               0);
 }
 
-TEST_F(ForkedChild, ReturnsFromTheHandlerThatForked) {
+TEST_F(ForkedChild, DispatchesNoFurtherEventsAfterAForkInsideAHandler) {
     Member member("parent", spec_of(1));
     ASSERT_TRUE(await({&member}, [&] { return member.group.am_leader(); }));
     std::optional<pid_t> child;

@@ -42,7 +42,7 @@ void deny_call(std::uint32_t call, std::uint32_t action) {
                     BPF_STMT(BPF_RET | BPF_K, action)});
 }
 
-/// Denies `call` only if the low half of its argument number `index` has one of `bits` set.
+/// Denies the system call `call` only if the low 32 bits of argument `index` contain one of `bits`.
 void deny_call_with(std::uint32_t call, std::size_t index, std::uint32_t bits,
                     std::uint32_t action) {
     const auto argument = static_cast<std::uint32_t>(offsetof(seccomp_data, args) + 8 * index);
@@ -76,7 +76,7 @@ void expect_working_member() {
     ASSERT_TRUE(await({&member}, [&] { return member.group.am_leader(); }));
     EXPECT_TRUE(MetricsServer::start("127.0.0.1:0", {&member.group}));
     EXPECT_TRUE(member.group.await(member.group.send_ordered("works")));
-    // The thread names itself after its scheduling calls.
+    // libzmq's thread sets its name after its scheduling calls, so the name shows it survived them.
     EXPECT_TRUE(await({&member}, [&] { return threads_named("ZMQbg/Reaper") == 1; }));
 }
 
@@ -95,7 +95,8 @@ void expect_refused_join(const std::string& advice, const ThreadOptions& thread 
 TEST(Sandbox, RefusesToJoinWhenSchedSetschedulerIsDenied) {
     for (const std::uint32_t action : denials) {
         run_sandboxed([action] {
-            // The host must notice nothing of the probe.
+            // The library tries the system call in a probe process, which must not trigger the
+            // application's signal handlers.
             std::signal(SIGCHLD, [](int) { _exit(2); });
             std::signal(SIGSYS, [](int) { _exit(3); });
             deny_call(SYS_sched_setscheduler, action);
@@ -104,7 +105,7 @@ TEST(Sandbox, RefusesToJoinWhenSchedSetschedulerIsDenied) {
     }
 }
 
-TEST(Sandbox, MemberAndDoctorReportTheDeniedCall) {
+TEST(Sandbox, MemberAndDoctorCommandsReportTheDeniedSystemCall) {
     for (const std::uint32_t action : denials) {
         run_sandboxed([action] {
             deny_call(SYS_sched_setscheduler, action);
@@ -118,8 +119,9 @@ TEST(Sandbox, MemberAndDoctorReportTheDeniedCall) {
     }
 }
 
-// The rest of systemd's set @resources, as far as threads can reach it.
-TEST(Sandbox, NeedsNoOtherResourceCallUnlessAnOptionDoes) {
+// Denies the system calls in systemd's @resources set that a thread might use, other than
+// sched_setscheduler.
+TEST(Sandbox, WorksWithOtherResourceSyscallsDeniedUnlessCpuAffinityIsRequested) {
     for (const std::uint32_t action : denials) {
         run_sandboxed([action] {
             for (const int call :
@@ -133,7 +135,7 @@ TEST(Sandbox, NeedsNoOtherResourceCallUnlessAnOptionDoes) {
     }
 }
 
-TEST(Sandbox, RunStartsItsProgramWithoutOtherSchedulingCalls) {
+TEST(Sandbox, QuorateRunNeedsNoSchedulingSyscallExceptSchedSetscheduler) {
     run_sandboxed([] {
         for (const std::uint32_t call : {SYS_sched_setattr, SYS_sched_setparam, SYS_setpriority}) {
             deny_call(call, SECCOMP_RET_KILL_PROCESS);
@@ -154,9 +156,9 @@ TEST(Sandbox, CallsSchedSetschedulerDirectlyIfTheProbeProcessCannotStart) {
     });
 }
 
-TEST(Sandbox, IsNotMisledByAFilterThatKillsTheProbeAtAnotherCall) {
+TEST(Sandbox, JoinsIfSeccompKillsTheProbeProcessForAnUnrelatedSyscall) {
     run_sandboxed([] {
-        prctl(PR_SET_DUMPABLE, 0);  // this probe cannot limit its core dump
+        prctl(PR_SET_DUMPABLE, 0);  // the filter stops the probe from disabling core dumps itself
         deny_call_with(SYS_prlimit64, 2, ~0U, SECCOMP_RET_KILL_PROCESS);
         expect_working_member();
         deny_call(SYS_sched_setscheduler, SECCOMP_RET_KILL_PROCESS);
@@ -164,7 +166,7 @@ TEST(Sandbox, IsNotMisledByAFilterThatKillsTheProbeAtAnotherCall) {
     });
 }
 
-TEST(Sandbox, JoinsFromAFifoThreadThatHasDroppedRoot) {
+TEST(Sandbox, JoinsFromASchedFifoThreadThatHasDroppedRoot) {
     for (const int policy : {SCHED_FIFO, SCHED_FIFO | SCHED_RESET_ON_FORK}) {
         run_sandboxed([policy] {
             const sched_param priority{10};
@@ -179,7 +181,8 @@ TEST(Sandbox, JoinsFromAFifoThreadThatHasDroppedRoot) {
     }
 }
 
-// libzmq's thread sets its policy at an unknown time, by which the host may have dropped root.
+// libzmq's thread sets its scheduling policy asynchronously, possibly after the application has
+// dropped root.
 TEST(Sandbox, LibzmqRequestsNoRealTimePolicyAfterResetOnFork) {
     run_sandboxed([] {
         const sched_param priority{10};

@@ -35,7 +35,7 @@ struct Piece {
     std::string text;
     void (*run)();
 };
-/// Returns the snippets in the order of the page.
+/// Returns the snippets in the order in which they appear in docs/how-to/registry.md.
 const std::vector<Piece>& pieces();
 
 // The first snippet redeclares the group.

@@ -123,7 +123,7 @@ TEST(RegistryManual, CommitsATransaction) {
     EXPECT_FALSE(registry.find("/c"));
 }
 
-TEST(RegistryManual, OpensAGate) {
+TEST(RegistryManual, StartsWaitingWorkWhenTheGateNodeIsCreated) {
     run_until_told("registry.create(\"/go\")", "start");
 }
 
