@@ -6,8 +6,8 @@
 
 namespace quorate::tests {
 
-/// Reduces the number of runs to an eighth if QUORATE_FEWER_RUNS is set, or under AddressSanitizer,
-/// where each run takes ten times as long. CI runs all of them in a release build.
+/// Returns `in_release`, or an eighth of it if QUORATE_FEWER_RUNS is set or under AddressSanitizer,
+/// where each run takes ten times as long. CI runs the full number in a release build.
 inline std::uint64_t runs(std::uint64_t in_release) {
 #ifdef __SANITIZE_ADDRESS__
     constexpr bool fewer = true;

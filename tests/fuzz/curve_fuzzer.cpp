@@ -17,7 +17,7 @@ using Step = net::zmtp::Mechanism::Step;
 
 constexpr std::string_view cipher_property = "X-Frame-Cipher";
 
-/// A deterministic random generator, so that the same input always takes the same path.
+/// The state of a deterministic random generator, so that an input always takes the same code path.
 std::uint64_t drawn = 0;
 std::uint32_t draw() {
     drawn = drawn * 6364136223846793005u + 1442695040888963407u;
@@ -180,7 +180,8 @@ void answer_dialler(Input& input) {
     const Step welcomed = dialler.take(liar.welcome(half, input.bytes()), answer);
     require(welcomed == Step::incomplete, "a welcome is answered");
     const auto told = liar.take_initiate(answer);
-    if (how % 8 == 2) return;  // the two sides have no shared key
+    // The server's ephemeral key was arbitrary, so the two sides share no session key.
+    if (how % 8 == 2) return;
     require(told.has_value(), "it says who it is");
 
     const std::string properties = any_properties(input, false);

@@ -28,20 +28,20 @@ public:
 
     // ---- client side ----
     std::string hello();
-    /// Returns false if the command is malformed or cannot be decrypted.
+    /// Processes the server's WELCOME. Returns false if it is malformed or cannot be decrypted.
     bool take_welcome(std::string_view command);
     /// Returns the plaintext of INITIATE: the long-term key, the vouch and the properties.
     std::string identity(std::string_view properties) const;
     static constexpr std::size_t proof_at = 48;  ///< offset of the 80-byte vouch in identity()
     std::string initiate(std::string_view identity);
-    /// Returns the peer's properties, or nullopt if the command is invalid.
+    /// Decrypts READY and returns the server's properties, or nullopt if the command is invalid.
     std::optional<std::string> take_ready(std::string_view command);
 
     // ---- server side ----
     bool take_hello(std::string_view command);
-    /// `half` is the server's ephemeral public key.
+    /// Returns a WELCOME command that carries `half` as the server's ephemeral public key.
     std::string welcome(std::string_view half, std::string_view cookie);
-    /// Returns the peer's properties, or nullopt if the command is invalid.
+    /// Decrypts INITIATE and returns the client's properties, or nullopt if the command is invalid.
     std::optional<std::string> take_initiate(std::string_view command);
     std::string ready(std::string_view properties);
 

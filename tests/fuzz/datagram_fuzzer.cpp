@@ -1,5 +1,5 @@
-// Fuzzes the decoders of datagrams and control frames, and a channel whose peer sends anything.
-// An input is a series of steps, each with one byte for its kind and one for its length.
+// Fuzzes the decoders of datagrams and control frames, and a Channel whose peer sends arbitrary
+// bytes. An input is a series of steps, each with one byte for its kind and one for its length.
 #include "channel/channel.h"
 #include "net/datagram/control_frames.h"
 #include "tests/fuzz/fuzz.h"

@@ -55,8 +55,8 @@ public:
     bool ended = false;
 
 private:
-    /// A read can use up its frame budget exactly at the end of the scratch buffer. The remaining
-    /// bytes are then in the socket, where has_more() does not see them but the inbox's poll does.
+    /// Returns true if unread bytes remain in the socket. has_more() misses them if a read reaches
+    /// its frame limit exactly at the end of the scratch buffer, so a real member polls too.
     bool socket_is_readable() const {
         pollfd socket{stream_->socket(), POLLIN, 0};
         return poll(&socket, 1, 0) > 0;

@@ -1,4 +1,4 @@
-// The request heads that the page and the metrics server read.
+// Fuzzes the HTTP request header parser of the status page and the metrics server.
 #include "http/message.h"
 #include "tests/fuzz/fuzz.h"
 

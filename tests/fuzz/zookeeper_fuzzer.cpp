@@ -21,7 +21,8 @@ struct Served {
         do server.turn({});
         while (store.has_work());
     }
-    /// Appends the client's pending output to `heard`. Returns true if the connection must close.
+    /// Appends the server's pending output for `client` to `heard`. Returns true if the connection
+    /// must close.
     bool read(ConnectionId client, std::string& heard) {
         turn();
         const Server::Output output = server.output(client, {});

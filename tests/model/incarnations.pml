@@ -17,11 +17,11 @@
 byte connected = ALL;
 byte current = ALL;  /* the voters of the newest incarnation */
 byte former = 0;     /* the members of earlier incarnations */
-byte crashed = 0;    /* the hosts whose voter of the newest incarnation has crashed */
-byte holders = 0;    /* the processes that hold the write, in their log or as an heir */
+byte crashed = 0;    /* the hosts that have crashed while voters of the newest incarnation */
+byte holders = 0;    /* the hosts that have the write, in their log or in carried-over state */
 byte crashes = 0;
 bool acknowledged = false;
-bool excused = false;  /* the documentation allows the write to be lost */
+bool excused = false;  /* true after crashes that are documented to permit losing the write */
 bool healed = false;
 
 #define OUTSIDE (ALL & ~(current | former))
@@ -45,7 +45,7 @@ end:
         crashes++; crashed = crashed | (current & ME); leave(); discard();
         excused = excused || (acknowledged && holders == 0) }
     :: d_step { LED && !acknowledged -> acknowledged = true; holders = current & connected }
-    /* Join the incarnation that has a leader, from outside or from an earlier one. */
+    /* A host with no incarnation, or an earlier one, joins the incarnation that has a leader. */
     :: d_step { LED && (connected & ~current & ME) ->
         leave(); discard();
         holders = holders | ((holders & current & connected) -> ME : 0);
@@ -73,9 +73,9 @@ end:
 
 active proctype observer() {
     if
-    /* Safety: every quorum has the acknowledged write. Only a crash can excuse its loss. */
+    /* Safety: every quorum has the acknowledged write, unless crashes permit its loss. */
     :: d_step { LED && acknowledged -> assert(excused || (holders & current & connected)) }
-    /* Progress: once the faults end, the members cannot get stuck outside one incarnation. */
+    /* Liveness: once the faults end, a run can stop only with all members in one incarnation. */
     :: d_step { healed = true; connected = ALL }
        timeout -> assert(current == ALL)
     fi

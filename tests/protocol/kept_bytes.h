@@ -30,8 +30,8 @@ inline std::string from_hex(std::string_view text) {
     return bytes;
 }
 
-/// Returns the samples in `file`. `written` holds this version's encodings in the same order, and
-/// may have further samples at its end.
+/// Returns the samples stored in `file`. `written` holds this version's encodings of the same
+/// values, followed by any new samples. It replaces the file if QUORATE_WRITE_PROTOCOL is set.
 inline std::vector<std::string> kept_bytes(const std::string& file,
                                            const std::vector<std::string>& written) {
     const std::string path = std::string(QUORATE_PROTOCOL) + '/' + file;

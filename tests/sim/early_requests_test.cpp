@@ -1,4 +1,4 @@
-// Requests that a component makes before its member has joined wait for the join.
+// Tests that requests submitted before a member has joined its group are queued until it joins.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 class Newcomer : SmallWorld {
 public:
     explicit Newcomer(bool durable = false) : SmallWorld(group_of(3, durable)) {
-        world_.dismiss_referee();  // it can only check requests from a Workload
+        world_.dismiss_referee();  // the invariant checkers support only Workload's requests
         world_.on_event = [this](Process& process, const Event& event) {
             const auto* done = std::get_if<RequestDone>(&event);
             if (done == nullptr || process.life != life_) return;
@@ -44,7 +44,7 @@ public:
         for (Node node = 0; node < world_.machines(); ++node) world_.kill(node);
         start(machines);
     }
-    /// Adds `request` to the inputs of the member's next loop iteration, without triggering one.
+    /// Queues `request` for the member's next loop iteration, without waking the loop.
     void ask_in_next_turn(Node node, io::Command request) {
         Process& process = *world_.process(node);
         std::visit([&](auto& each) { each.request = ++process.last_request; }, request);
@@ -138,7 +138,7 @@ int turns_until_led(Newcomer& here, int change_in = 0) {
     return led_in;
 }
 
-TEST(EarlyRequests, are_not_overtaken_by_a_registry_write) {
+TEST(EarlyRequests, still_succeed_if_a_registry_write_is_submitted_just_as_the_leader_is_found) {
     Newcomer before(true);
     const int turn = turns_until_led(before);
     Newcomer here(true);

@@ -1,5 +1,5 @@
-// Growing a durable group, with members that start before it has capacity for them. Each test runs
-// with several seeds while the referee checks the invariants.
+// Tests growing a durable group, also with new members that start while the group is still full.
+// Each test runs with several seeds and with the invariant checkers enabled.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -86,7 +86,7 @@ TEST(GroupOfOne, grows_to_three_despite_a_crash_of_any_member) {
     }
 }
 
-TEST(MemberWithoutAPlace, waits_until_an_eviction_or_a_resize_frees_capacity) {
+TEST(MemberWithoutAPlace, waits_to_join_a_full_group_until_an_eviction_or_a_resize) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         GrowingGroup group(seed, 3, 4);

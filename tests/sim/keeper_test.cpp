@@ -1,5 +1,5 @@
-// Keeper, the simulated component that maintains a lock and a presence, detects faults in their
-// nodes.
+// Tests that Keeper, a simulated component with a lock and an ephemeral presence node, detects
+// duplicate and missing registry nodes.
 #include "tests/sim/world/keeper.h"
 
 #include <gtest/gtest.h>
@@ -30,7 +30,7 @@ protected:
     std::uint64_t at_ = 0;
 };
 
-TEST_F(KeeperTest, detects_two_own_nodes_in_the_lock_queue) {
+TEST_F(KeeperTest, detects_two_nodes_of_its_session_in_the_lock_queue) {
     Keeper keeper(world_, process());
     const std::string queue = LocksHeld::queue;
     show(queue + "/one", own_session);
@@ -40,7 +40,7 @@ TEST_F(KeeperTest, detects_two_own_nodes_in_the_lock_queue) {
     EXPECT_THROW(keeper.follow(), RuleBroken);
 }
 
-TEST_F(KeeperTest, reports_a_missing_presence) {
+TEST_F(KeeperTest, reports_that_its_ephemeral_presence_node_is_missing) {
     Keeper keeper(world_, process());
     EXPECT_EQ(keeper.what_is_missing(), "its presence is not there");
 }

@@ -1,4 +1,5 @@
-// Forces two schedules that random seeds rarely reach. The referee checks the invariants.
+// Tests messages that are delayed until their sender has left or lost leadership. Random seeds
+// rarely reach these cases. The invariant checkers are enabled.
 #include <gtest/gtest.h>
 
 #include "tests/sim/rules/sender_order.h"
@@ -39,7 +40,7 @@ protected:
     std::uint64_t lost_ = 0;
 };
 
-TEST_F(DelayedMessages, AreReportedLostIfTheLeaveOvertakesThem) {
+TEST_F(DelayedMessages, AreReportedLostIfTheSenderLeavesBeforeTheyArrive) {
     const Node sender = (world_.leader().value() + 1) % 3;
     world_.network().cut(sender, (sender + 1) % 3);
     send(sender);
@@ -48,7 +49,7 @@ TEST_F(DelayedMessages, AreReportedLostIfTheLeaveOvertakesThem) {
     EXPECT_EQ(lost_, 1U);
 }
 
-TEST_F(DelayedMessages, OfAReplacedLeaderAreDropped) {
+TEST_F(DelayedMessages, FromAFormerLeaderAreDropped) {
     const Node former = world_.leader().value();
     for (const Node step : {1U, 2U}) world_.network().cut(former, (former + step) % 3);
     send(former);

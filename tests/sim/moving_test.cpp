@@ -1,5 +1,5 @@
-// Machines change their addresses while their members run. The referee checks that leases never
-// overlap.
+// Tests hosts that change their IP addresses while their members run. The invariant checkers verify
+// that leases never overlap.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -21,7 +21,7 @@ void PrintTo(Sort sort, std::ostream* out) {
     *out << names.at(static_cast<std::size_t>(sort));
 }
 
-/// Three members and an observer. Without a beacon the first is the only seed.
+/// A group of three members and an observer. Without a beacon, node 0 is the only discovery seed.
 class MovingWorld : public SmallWorld {
 public:
     static constexpr Node observer = 3;
@@ -78,7 +78,7 @@ class Moving : public testing::TestWithParam<Sort> {};
 INSTANTIATE_TEST_SUITE_P(Groups, Moving,
                          testing::Values(Sort::in_memory, Sort::durable, Sort::leaderless));
 
-TEST_P(Moving, one_member_at_a_time_causes_no_eviction) {
+TEST_P(Moving, no_member_is_evicted_when_addresses_change_one_at_a_time) {
     MovingWorld group(GetParam(), false);
     for (const Node node : {1u, 2u, MovingWorld::observer, 0u}) {
         group.world().renumber(node, 50 + node, false);
@@ -89,7 +89,7 @@ TEST_P(Moving, one_member_at_a_time_causes_no_eviction) {
     EXPECT_EQ(group.departures, 0);
 }
 
-TEST_P(Moving, all_members_at_once_reconnects_through_the_beacon) {
+TEST_P(Moving, members_reconnect_through_the_beacon_when_all_addresses_change_at_once) {
     MovingWorld group(GetParam(), true);
     for (Node node = 0; node < 4; ++node) group.world().renumber(node, 50 + node, false);
     group.run_for(1s);
@@ -97,7 +97,7 @@ TEST_P(Moving, all_members_at_once_reconnects_through_the_beacon) {
     EXPECT_EQ(group.departures, 0);
 }
 
-TEST_P(Moving, all_but_one_member_reconnects_through_that_member) {
+TEST_P(Moving, members_reconnect_through_the_only_member_that_keeps_its_address) {
     MovingWorld group(GetParam(), false);
     for (Node node = 1; node < 4; ++node) group.world().renumber(node, 50 + node, false);
     group.run_for(2s);
@@ -112,8 +112,8 @@ TEST_P(Moving, two_members_can_swap_addresses) {
     group.expect_all_together();
 }
 
-// The leader is partitioned during the move, so the others see the refusal before they learn its
-// new address.
+// The leader is partitioned while its address changes, so its peers get "connection refused" from
+// the old address before they learn the new one.
 TEST_P(Moving, leader_is_evicted_and_rejoins_if_its_old_address_refuses_connections) {
     MovingWorld group(GetParam(), true);
     World& world = group.world();
@@ -144,9 +144,10 @@ TEST_P(Moving, peers_stop_sending_to_the_old_address) {
     group.expect_all_together();
 }
 
-// The observer misses an Append, so it cannot learn the leader's new endpoint from the log: it must
-// first reply to the leader. The endpoint is a seed, so the observer does not treat it as new.
-TEST(MovingLeader, IsFollowedByALaggingObserverWithoutDataDirectory) {
+// The observer misses an Append, so it must reply to the leader before the log can give it the
+// leader's new endpoint. That endpoint is a configured seed, so it is not reported as newly
+// discovered either.
+TEST(MovingLeader, LaggingObserverWithoutADataDirectoryCatchesUpFromTheNewAddress) {
     MovingWorld group(Sort::durable, false, false);
     World& world = group.world();
     const Node leader = 0;

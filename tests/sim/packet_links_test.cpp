@@ -1,4 +1,4 @@
-// Tests the links between two processes on a network that carries packets.
+// Tests the links between two processes on a network that is simulated at packet level.
 #include <gtest/gtest.h>
 
 #include "testing/sim/packet_transport.h"
@@ -70,7 +70,7 @@ TEST(PacketLinks, DeliverEveryFrameInOrderDespiteLossResetsAndShortOutages) {
     }
 }
 
-TEST(PacketLinks, FallSilentAfterABurstOnALongLink) {
+TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     LinkedPair pair(1);
     pair.network.weather = {.delay_min = 40ms, .delay_max = 40ms};
     for (int step = 0; step < 1000; ++step) {
@@ -83,7 +83,7 @@ TEST(PacketLinks, FallSilentAfterABurstOnALongLink) {
     EXPECT_LT(pair.network.frames() - before, 100U);
 }
 
-TEST(PacketLinks, MayBeHeldUpUntilALongFrameIsAcknowledged) {
+TEST(PacketLinks, ReportPossibleCongestionUntilALargeFrameIsAcknowledged) {
     LinkedPair pair(1);
     const std::string& peer = pair.ends[1]->endpoint();
     pair.send(0, 20'000);
@@ -94,7 +94,7 @@ TEST(PacketLinks, MayBeHeldUpUntilALongFrameIsAcknowledged) {
     EXPECT_FALSE(pair.ends[0]->may_be_held_up(peer));
 }
 
-TEST(PacketLinks, WaitForTcpToBackOffIfUdpIsBlocked) {
+TEST(PacketLinks, DeliverAfterAnOutageOnlyWhenTcpRetransmitsIfUdpIsBlocked) {
     for (const auto& [outage, arrival] :
          {std::pair{10ms, 200ms}, {500ms, 820ms}, {1000ms, 1650ms}}) {
         LinkedPair pair(1);
@@ -110,7 +110,7 @@ TEST(PacketLinks, WaitForTcpToBackOffIfUdpIsBlocked) {
     }
 }
 
-TEST(LinkOrderChecker, AcceptsLateFramesOnlyOnceAndFromAReplacedConnection) {
+TEST(LinkOrderChecker, AcceptsAnOutOfOrderFrameOnlyFromAReplacedConnectionAndOnlyOnce) {
     const auto deliver = [](std::initializer_list<std::pair<const char*, unsigned>> frames) {
         LinkedPair pair(1);
         LinkOrder order(pair.network);

@@ -103,8 +103,8 @@ struct Changes {
     std::uint64_t step = 1;
 };
 
-/// Runs once for each selected file operation. Returns the total number of members that exited
-/// without being killed.
+/// Repeats the run with the fault `trouble` injected at each file operation that `which` selects.
+/// Returns the total number of members that exited without being killed.
 int strike_at(Changes which, Trouble trouble) {
     ShortRun whole;
     whole.run();
@@ -140,11 +140,11 @@ TEST(DiskTroubles, failed_sync_stops_the_member_and_violates_no_invariant) {
     EXPECT_GT(strike_at({0, 3}, Trouble::failed_sync), 0);
 }
 
-TEST(DiskTroubles, slow_syncs_stop_no_member) {
+TEST(DiskTroubles, no_member_exits_because_of_slow_syncs) {
     EXPECT_EQ(strike_at({1, 3}, Trouble::slow_syncs), 0);
 }
 
-TEST(DiskTroubles, full_disk_stops_no_member) {
+TEST(DiskTroubles, no_member_exits_because_of_a_temporarily_full_disk) {
     EXPECT_EQ(strike_at({2, 3}, Trouble::no_room), 0);
 }
 

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 class RefusedMembers : public testing::Test, protected SmallWorld {
 protected:
     RefusedMembers() : SmallWorld(group_of(3, true)) {
-        world_.dismiss_referee();  // it assumes that no frame is forged
+        world_.dismiss_referee();  // the invariant checkers assume that no frame is forged
         for (Node node = 0; node < 3; ++node) world_.start(node);
         run_for(5s);
     }
@@ -43,7 +43,7 @@ protected:
     static constexpr std::uint64_t run_of_others = 1;
 };
 
-TEST_F(RefusedMembers, forged_appends_to_all_members_stop_none) {
+TEST_F(RefusedMembers, no_member_exits_when_all_receive_forged_appends) {
     for (int i = 0; i < 50; ++i) {
         for (Node node = 0; node < 3; ++node) contradict(node, (node + 1) % 3, 1000);
         run_for(100ms);
@@ -69,7 +69,7 @@ TEST_F(RefusedMembers, member_paused_after_one_forged_append_keeps_running) {
     EXPECT_NE(world_.process(follower), nullptr);
 }
 
-TEST_F(RefusedMembers, outdated_copy_exits_despite_a_flood_of_appends) {
+TEST_F(RefusedMembers, member_restored_from_an_old_backup_exits_despite_a_flood_of_appends) {
     const CutFolder::Copy copy = world_.folder(2).copy();
     for (int starts = 0; starts < 2; ++starts) {
         world_.kill(2);
@@ -89,12 +89,13 @@ TEST_F(RefusedMembers, outdated_copy_exits_despite_a_flood_of_appends) {
     EXPECT_EQ(world_.process(2), nullptr);
 }
 
-TEST_F(RefusedMembers, outdated_copy_is_refused_by_a_peer_that_it_records_as_evicted) {
+TEST_F(RefusedMembers,
+       member_restored_from_an_old_backup_exits_even_if_the_backup_lists_its_only_peer_as_evicted) {
     const MemberId evicted = world_.process(0)->loop->id();
     world_.pause(0);
     run_for(5s);
     ASSERT_EQ(world_.process(2)->loop->machine()->find_member(evicted), nullptr);
-    // A clean stop stores the applied index.
+    // Stop the member cleanly, so that the backup includes its applied index.
     world_.submit(*world_.process(2), io::LeaveGroup{0, true});
     run_for(3s);
     const CutFolder::Copy copy = world_.folder(2).copy();

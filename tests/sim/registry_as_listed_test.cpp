@@ -1,4 +1,5 @@
-// RegistryAsListed detects deviations from its reference model.
+// Tests that the RegistryAsListed checker detects a registry that deviates from the reference
+// model.
 #include "tests/sim/rules/registry_as_listed.h"
 
 #include <gtest/gtest.h>
@@ -48,7 +49,7 @@ TEST_F(RegistryAsListedTest, detects_a_registry_that_differs_from_the_model) {
     EXPECT_THROW(commit(create("/d", "4444")), RuleBroken);
 }
 
-TEST_F(RegistryAsListedTest, detects_a_wrongly_reported_outcome) {
+TEST_F(RegistryAsListedTest, detects_a_request_outcome_that_differs_from_the_model) {
     commit(create("/a", "1"));
     commit(create("/a", "22"));  // fails with node_exists
     const auto tell = [&](std::uint64_t at, RequestDone done) {

@@ -64,7 +64,7 @@ TEST(LocksHeld, detects_two_simultaneous_holders) {
     EXPECT_NO_THROW(rule.looked(bob, first_life, without_ann, session_of_bob, 9s, 6s));
 }
 
-TEST(LocksHeld, accepts_a_new_holder_after_release_or_death) {
+TEST(LocksHeld, accepts_a_new_holder_after_the_previous_one_releases_the_lock_or_dies) {
     Changes changes;
     const registry::Tree alone = changes.queue("ann", session_of_ann);
     changes.queue("bob", session_of_bob);
@@ -78,7 +78,7 @@ TEST(LocksHeld, accepts_a_new_holder_after_release_or_death) {
     EXPECT_NO_THROW(rule.looked(3, second_life, Changes(9).queue("cem", 13), 13, 5s, 2s));
 }
 
-TEST(LocksHeld, detects_a_decreasing_token) {
+TEST(LocksHeld, detects_a_decreasing_fencing_token) {
     const registry::Tree early = Changes().queue("ann", session_of_ann);
     const registry::Tree late = Changes(5).queue("bob", session_of_bob);
     LocksHeld rule(true);
@@ -87,7 +87,7 @@ TEST(LocksHeld, detects_a_decreasing_token) {
     EXPECT_THROW(rule.looked(ann, first_life, early, session_of_ann, 6s, 5s), RuleBroken);
 }
 
-TEST(LocksHeld, can_check_each_incarnation_separately) {
+TEST(LocksHeld, accepts_simultaneous_holders_in_different_incarnations_if_configured_to) {
     const registry::Tree early = Changes().queue("ann", session_of_ann);
     const registry::Tree late = Changes(5).queue("bob", session_of_bob);
     LocksHeld rule(false);
@@ -113,7 +113,7 @@ TEST(WrittenByHolder, detects_a_write_with_a_former_holders_token) {
     EXPECT_THROW(expect_written_by_holder("ann", alone, changes.at()), RuleBroken);
 }
 
-TEST(ReadsGoForward, detects_a_read_that_goes_back_within_an_incarnation) {
+TEST(ReadsGoForward, detects_a_non_monotonic_read_within_an_incarnation) {
     ReadsGoForward rule;
     rule.shown(ann, first_life, 0);
     rule.shown(ann, first_life, 7);
@@ -157,7 +157,7 @@ void follow(const registry::Differences& told, const registry::Tree& after) {
     view.told(told, after.find("/a")->children);
 }
 
-TEST(ViewsFollowed, detects_missing_and_spurious_differences) {
+TEST(ViewsFollowed, detects_missing_and_spurious_change_notifications) {
     Changes changes;
     const registry::Tree same = changes.make("/a/1", 0, Lifetime::persistent, "old");
     const registry::Tree written = changes.apply(registry::Set{"/a/1", Payload("new")});

@@ -24,7 +24,7 @@ protected:
     }
 };
 
-TEST_F(Rejoin, KeepsItsIncarnationWhileItReplaysConfigurationsOfDeadVoters) {
+TEST_F(Rejoin, MemberDoesNotResetWhileReplayingOldConfigurationsWhoseVotersAreDead) {
     Process& sender = *world_.process(0);
     for (std::uint64_t i = 1; i <= 300; ++i) {
         const std::string text = compose_message('o', sender.life, i, 2000);
@@ -37,7 +37,7 @@ TEST_F(Rejoin, KeepsItsIncarnationWhileItReplaysConfigurationsOfDeadVoters) {
     world_.on_event = [&](Process&, const Event& event) {
         resets += std::holds_alternative<GroupReset>(event) ? 1 : 0;
     };
-    // At this speed the member has the founders' configuration for 600 ms.
+    // Limit the bandwidth, so that the replaying member keeps the initial configuration for 600 ms.
     world_.network().weather.per_byte = 1us;
     world_.kill(follower);
     run_for(1s);

@@ -1,5 +1,6 @@
-// Changing a group's timing. Members always start with the original timing. Each test runs with
-// several seeds while the referee checks the invariants.
+// Tests changing the heartbeat interval and timeouts of a running group (a retime). Members always
+// start with the original timing. Each test runs with several seeds and with the invariant checkers
+// enabled.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -54,8 +55,8 @@ private:
                               bool durable) {
         Profile profile = group_of(3, durable);
         profile.anchors = 3;
-        // With keeps_lease, a lease lasts until its latest published expiry, even under a faster
-        // timing.
+        // With keeps_lease, a successor must wait for the last published lease expiry, even after
+        // the timeouts have been shortened.
         profile.member.keeps_lease = seed % 3 == 0;
         profile.spec.timing = first;
         profile.other_timing = other;
@@ -70,7 +71,7 @@ private:
     }
 };
 
-TEST(RetimedGroups, keep_their_leader_its_lease_and_all_members) {
+TEST(RetimedGroups, lose_no_leader_lease_or_member_when_the_timing_changes) {
     for (std::uint64_t seed = 1; seed <= 8; ++seed) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::lan(), Timing::riaps(), seed % 2 == 0);
@@ -112,7 +113,7 @@ TEST(RetimedGroups, keep_the_sessions_of_lock_holders_valid) {
 }
 
 TEST(RetimedGroups, keep_a_lock_until_its_lease_under_the_old_timing_expires) {
-    // Seeds without keeps_lease, so leadership transfers are immediate.
+    // These seeds leave keeps_lease off, so leadership transfers are immediate.
     for (const std::uint64_t seed : {1, 2, 4, 5}) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::wan(), Timing::lan());
@@ -121,12 +122,13 @@ TEST(RetimedGroups, keep_a_lock_until_its_lease_under_the_old_timing_expires) {
         const registry::Create lock{.path = "/holder", .lifetime = registry::Lifetime::lock};
         world.submit(*world.process(node), io::SendTransaction{0, {lock}});
         group.run_for(2s);
-        // The holder stays alive, misses the retime and is declared dead.
+        // The lock holder stays alive, but misses the timing change and is declared dead.
         world.refuse(node, 5s);
         world.pause(node);
         group.retime(Timing::lan());
         group.run_for(20ms);
-        // The next leader doesn't know until when the session was confirmed.
+        // Transfer leadership to a member that does not know when the holder's session lease
+        // expires.
         const MemberId next = group.status(group.beside_leader(1)).id;
         world.submit(*world.process(group.leader), io::TransferLeadership{0, next});
         const Process& holder = *world.process(node);
@@ -194,7 +196,7 @@ TEST(RetimedGroups, admit_members_configured_with_the_old_timing) {
     }
 }
 
-TEST(RetimedGroups, take_the_timing_into_the_next_incarnation) {
+TEST(RetimedGroups, keep_the_new_timing_in_the_next_incarnation) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::lan(), Timing::wan());
@@ -209,7 +211,7 @@ TEST(RetimedGroups, take_the_timing_into_the_next_incarnation) {
     }
 }
 
-TEST(RetimedGroups, readmit_a_member_whose_retime_the_new_incarnation_has_lost) {
+TEST(RetimedGroups, readmit_a_member_that_has_the_new_timing_after_a_reset_restored_the_old_one) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         RetimedGroup group(seed, Timing::wan(), Timing::lan());

@@ -39,7 +39,7 @@ TEST_F(SaturatedLeader, FollowersDeliverTheLastMessageWithoutWaitingForAHeartbea
     EXPECT_EQ(delivered_, std::vector(3, messages));
 }
 
-TEST_F(SaturatedLeader, FollowersDeliverEveryMessageIfItDiesBeforeReportingTheLastCommit) {
+TEST_F(SaturatedLeader, FollowersDeliverAllMessagesIfTheLeaderDiesBeforeAnnouncingItsLastCommit) {
     const Node leader = world_.leader().value();
     send_all_from(leader);
     world_.kill(leader, true);

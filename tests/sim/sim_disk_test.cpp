@@ -1,4 +1,4 @@
-// The notifications and the surviving data of a simulated disk that is full, slow or failing.
+// Tests what a simulated disk reports, and which data it keeps, when it is full, slow or failing.
 #include "testing/sim/sim_disk.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ protected:
             scheduler_, folder_, owner, ++seed_, std::move(found->log_state),
             [this](io::Written written) { told_.push_back(std::move(written)); });
     }
-    /// Writes the founding snapshot, which recovery requires.
+    /// Writes the group's initial snapshot, which recovery requires.
     void found() {
         auto beginning = std::make_shared<raft::Snapshot>();
         beginning->configuration.voters = {owner};

@@ -1,4 +1,4 @@
-// Messages that take longer than an election timeout to arrive.
+// Tests messages that take longer than an election timeout to arrive.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 class SlowNetwork : SmallWorld {
 public:
     SlowNetwork() : SmallWorld(group_of(3)) {
-        world_.dismiss_referee();  // it can only check requests from a Workload
+        world_.dismiss_referee();  // the invariant checkers support only Workload's requests
         world_.on_event = [this](Process&, const Event& event) {
             if (std::holds_alternative<LeaderElected>(event)) ++elected_;
             if (std::holds_alternative<Seats>(event)) ++told_of_seats_;
@@ -73,8 +73,9 @@ TEST(LongMessages, from_a_follower_cause_no_election) {
     EXPECT_EQ(here.elected(), 0);
 }
 
-/// Heartbeats overtake long Appends, whose voter counts are therefore stale on arrival.
-TEST(LongMessages, cause_no_stale_seats_events) {
+/// Heartbeats overtake large Appends, so the count of live voters in such an Append is stale when
+/// it arrives.
+TEST(LongMessages, cause_no_seats_event_with_a_stale_voter_count) {
     SlowNetwork here;
     const Node leader = here.leader();
     here.say_at_once(leader, ordered);

@@ -1,5 +1,5 @@
-// Active and standby controllers: the lease moves when its holder hangs, resigns or leaves, and the
-// set point survives. Each test runs with many seeds.
+// Tests active and standby controllers: the lease moves when its holder hangs, resigns or leaves,
+// and registry data survives. Each test runs with many seeds.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -13,7 +13,7 @@ class Controllers : SmallWorld {
 public:
     Controllers(std::uint64_t seed, std::uint32_t size, const MemberOptions& member = {})
         : SmallWorld(profile_of(size, member), seed) {
-        world_.dismiss_referee();  // it can only check requests from a Workload
+        world_.dismiss_referee();  // the invariant checkers support only Workload's requests
         world_.on_event = [this](Process&, const Event& event) {
             resets += std::holds_alternative<GroupReset>(event) ? 1 : 0;
         };
@@ -84,7 +84,7 @@ TEST(HungComponent, loses_the_lease_until_it_responds_again) {
     });
 }
 
-TEST(HungComponent, on_every_member_loses_no_data) {
+TEST(HungComponent, no_data_is_lost_if_the_leader_dies_while_all_other_components_hang) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3, {.component_timeout = 100ms});
         plant.rank();
@@ -101,7 +101,7 @@ TEST(HungComponent, on_every_member_loses_no_data) {
     });
 }
 
-TEST(ThirdMember, catches_up_the_standby_and_transfers_leadership_to_it) {
+TEST(ThirdMember, replicates_missed_writes_to_the_standby_and_transfers_leadership_to_it) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3);
         plant.rank();
@@ -117,7 +117,7 @@ TEST(ThirdMember, catches_up_the_standby_and_transfers_leadership_to_it) {
     });
 }
 
-TEST(LeavingLeader, transfers_leadership_to_the_highest_priority) {
+TEST(LeavingLeader, transfers_leadership_to_the_member_with_the_highest_priority) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3);
         plant.rank();
@@ -144,7 +144,7 @@ TEST(KeptLease, blocks_the_successor_until_it_expires_or_its_holder_resigns) {
     });
 }
 
-TEST(KeptLease, IsRenewedUntilResignWithWaitsForResign) {
+TEST(KeptLease, IsRenewedUntilItsHolderResignsIfWaitsForResignIsSet) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 3, {.keeps_lease = true, .waits_for_resign = true});
         const Node holder = plant.acting().value();
@@ -197,7 +197,7 @@ TEST(CleanLeaves, lose_no_data_while_one_member_remains) {
     });
 }
 
-TEST(CleanLeaves, preserve_data_in_a_rolling_restart_of_a_pair) {
+TEST(CleanLeaves, preserve_data_in_a_rolling_restart_of_a_two_member_group) {
     with_many_seeds([](std::uint64_t seed) {
         Controllers plant(seed, 2);
         plant.create(0, "/setpoint");

@@ -31,14 +31,14 @@ TEST(SyncsTrue, detects_a_sync_that_completes_before_its_entries_are_applied) {
     SyncsTrue rule;
     rule.committed(incarnation, 7);
     for (RequestId request = 1; request <= 4; ++request) rule.asked(life, request, incarnation);
-    rule.committed(incarnation, 9);  // after the requests, so not required
+    rule.committed(incarnation, 9);  // committed after the syncs began, so they may miss it
     EXPECT_NO_THROW(rule.answered(life, done(1), incarnation, 7));
     EXPECT_THROW(rule.answered(life, done(2), incarnation, 6), RuleBroken);
     RequestDone boasts = done(3);
     boasts.index = 9;
     EXPECT_THROW(rule.answered(life, boasts, incarnation, 6), RuleBroken);
     EXPECT_NO_THROW(rule.answered(life, failed(4), incarnation, 0));
-    EXPECT_NO_THROW(rule.answered(life, done(5), incarnation, 0));  // not a sync
+    EXPECT_NO_THROW(rule.answered(life, done(5), incarnation, 0));  // request 5 is not a sync
 }
 
 TEST(SyncsTrue, ignores_a_sync_from_an_earlier_incarnation) {
@@ -69,7 +69,8 @@ TEST(AnswersMatch, detects_an_answer_to_the_wrong_question) {
     EXPECT_EQ(rule.answered(life, answer(1, "how warm")), bob);
     EXPECT_THROW(rule.answered(life, answer(2, "how much")), RuleBroken);
     EXPECT_EQ(rule.answered(life, failed(3)), std::nullopt);
-    EXPECT_EQ(rule.answered(life, answer(4, "anything")), std::nullopt);  // no such ask()
+    // Request 4 was never made, so the checker ignores its answer.
+    EXPECT_EQ(rule.answered(life, answer(4, "anything")), std::nullopt);
 }
 
 TEST(CompanyTold, detects_duplicate_or_spurious_join_and_leave_events) {
@@ -85,7 +86,7 @@ TEST(CompanyTold, detects_duplicate_or_spurious_join_and_leave_events) {
     EXPECT_NO_THROW(rule.left(life, cem));  // not checked after ends()
 }
 
-TEST(CompanyTold, detects_a_message_from_an_unannounced_member) {
+TEST(CompanyTold, detects_a_message_from_a_peer_whose_join_was_not_reported) {
     CompanyTold rule;
     rule.begins(life);
     rule.joined(life, bob, true);

@@ -1,4 +1,4 @@
-// ToldView detects missing and spurious change notifications.
+// Tests that the ToldView checker detects missing and spurious change notifications.
 #include "tests/sim/rules/told_view.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,5 @@
-// User state machines in groups with members of protocol level 3, and the checker of replicas.
+// Tests user state machines in groups whose members support different protocol levels, and tests
+// the ReplicasAgree checker.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -9,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Three voters, of which node 0 has a component that can run a machine.
+/// A group of three voters. Only node 0 can host a user state machine.
 class MachineLevels : public testing::Test, protected SmallWorld {
 protected:
     explicit MachineLevels(bool durable = false) : SmallWorld(group_of(3, durable)) {}
@@ -81,14 +82,14 @@ protected:
     DurableMachineLevels() : MachineLevels(true) {}
 };
 
-TEST_F(MachineLevels, AGroupWithoutMachinesStaysAtLevel3AndAdmitsALevel3Member) {
+TEST_F(MachineLevels, AGroupWithoutStateMachinesStaysAtProtocolLevel3AndAdmitsALevel3Member) {
     start_with_node_2_at(4);
     EXPECT_EQ(group().level(), 3);
     restart_node_2_at(3);
     EXPECT_TRUE(has_node_2());
 }
 
-TEST_F(MachineLevels, AGroupWithAMachineRefusesALevel3Member) {
+TEST_F(MachineLevels, AGroupWithAStateMachineRefusesAMemberOfProtocolLevel3) {
     start_with_node_2_at(4);
     host_->open(machine_);
     expect_machine_works();
@@ -96,7 +97,7 @@ TEST_F(MachineLevels, AGroupWithAMachineRefusesALevel3Member) {
     EXPECT_EQ(world_.process(2), nullptr);
 }
 
-TEST_F(MachineLevels, ALevel3MemberBlocksOnlyMachinesUntilItIsUpgraded) {
+TEST_F(MachineLevels, ALevel3MemberBlocksOnlyStateMachineCommandsUntilItIsUpgraded) {
     start_with_node_2_at(3);
     expect_only_submits_are_refused();
     EXPECT_TRUE(has_node_2());
@@ -104,15 +105,15 @@ TEST_F(MachineLevels, ALevel3MemberBlocksOnlyMachinesUntilItIsUpgraded) {
     expect_machine_works();
 }
 
-TEST_F(MachineLevels, AnEvictedLevel3VoterBlocksMachinesUntilItIsUpgraded) {
+TEST_F(MachineLevels, AnEvictedLevel3VoterBlocksStateMachinesUntilItIsUpgraded) {
     expect_evicted_voter_blocks_machines_until_upgraded();
 }
 
-TEST_F(DurableMachineLevels, AnEvictedLevel3VoterBlocksMachinesUntilItIsUpgraded) {
+TEST_F(DurableMachineLevels, AnEvictedLevel3VoterBlocksStateMachinesUntilItIsUpgraded) {
     expect_evicted_voter_blocks_machines_until_upgraded();
 }
 
-TEST_F(MachineLevels, AVersionIsRefusedUntilTheLastLevel4MemberIsUpgraded) {
+TEST_F(MachineLevels, AVersionedStateMachineIsRefusedUntilTheLastLevel4MemberIsUpgraded) {
     start_with_node_2_at(4);
     machine_.options.version = 2;
     host_->open(machine_);
@@ -123,7 +124,7 @@ TEST_F(MachineLevels, AVersionIsRefusedUntilTheLastLevel4MemberIsUpgraded) {
     EXPECT_EQ(group().level(), 5);
 }
 
-TEST_F(MachineLevels, AMachineWithoutAVersionKeepsAdmittingALevel4Member) {
+TEST_F(MachineLevels, AGroupWithAnUnversionedStateMachineStillAdmitsALevel4Member) {
     start_with_node_2_at(5);
     host_->open(machine_);
     expect_machine_works();
@@ -131,7 +132,7 @@ TEST_F(MachineLevels, AMachineWithoutAVersionKeepsAdmittingALevel4Member) {
     EXPECT_TRUE(has_node_2());
 }
 
-TEST(ReplicasAgreeChecker, DetectsEachViolation) {
+TEST(ReplicasAgreeChecker, DetectsDivergenceDuplicateCommandsWrongRepliesAndStaleReads) {
     const IncarnationId in{1, 1};
     const IncarnationId next{2, 2};
     const MemberId sender{3, 3};

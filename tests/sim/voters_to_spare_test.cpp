@@ -36,7 +36,7 @@ raft::Raft replica(MemberId self, const std::vector<raft::Configuration>& change
     return {options, {}, std::move(base), {1, {}}, std::move(log)};
 }
 
-TEST(VotersToSpare, one_of_three_may_die_and_one_of_two_may_not) {
+TEST(VotersToSpare, accepts_a_fault_tolerance_of_one_with_three_live_voters_but_not_with_two) {
     const raft::Raft a = replica(voter_1);
     const raft::Raft b = replica(voter_2);
     const raft::Raft c = replica(voter_3);
@@ -50,7 +50,8 @@ TEST(VotersToSpare, one_of_three_may_die_and_one_of_two_may_not) {
 
 /// voter_4 has replaced voter_3. While only voter_1 has the final configuration, the others have no
 /// quorum without it.
-TEST(VotersToSpare, detects_a_configuration_that_only_the_leader_has) {
+TEST(VotersToSpare,
+     detects_overstated_fault_tolerance_if_only_the_leader_has_the_final_configuration) {
     const raft::Configuration both{
         {voter_1, voter_2, voter_4}, {voter_1, voter_2, voter_3}, {}, {}, 3, 3};
     const raft::Configuration after{{voter_1, voter_2, voter_4}, {}, {}, {}, 3};

@@ -40,7 +40,8 @@ public:
 
 private:
     std::deque<Write> waiting_;
-    std::size_t covered_ = 0;  ///< the number of leading writes that the current sync covers
+    /// The number of writes at the front of `waiting_` that the running sync covers.
+    std::size_t covered_ = 0;
 };
 
 }  // namespace quorate::sim::core

@@ -1,6 +1,6 @@
-// Invariant: an action on the group clock runs at the real instant that its requester meant, or not
-// at all. Unlike ActionsAgreed, this checker measures simulated time, so it detects a group clock
-// that all members agree on but that has jumped.
+// Invariant: an action scheduled on the group clock runs after the real delay that its requester
+// intended, or not at all. Unlike ActionsAgreed, this checker measures simulated time, so it
+// detects a group clock that all members agree on but that has jumped.
 #pragma once
 
 #include <map>
@@ -25,12 +25,13 @@ public:
         const auto request = requests_.extract({life, done.request});
         if (request && done.ok()) polls_[done.poll] = request.mapped();
     }
-    /// `rate_error` is the largest rate error of any machine's clock.
+    /// Checks that the action of `poll`, performed at `now`, is on time. `rate_error` is the
+    /// largest rate error of any machine's clock.
     void performed(PollId poll, Nanos now, double rate_error) const {
         const auto found = polls_.find(poll);
         if (found == polls_.end()) return;
         const auto [read_at, delay, tolerance] = found->second;
-        // The requester's clock and the performing member's may each use up the tolerance.
+        // The clocks of the requester and of the performing member may each be off by `tolerance`.
         const Nanos drift = std::chrono::duration_cast<Nanos>((now - read_at) * 4 * rate_error);
         const Nanos allowed = 2 * tolerance + std::chrono::milliseconds(1) + drift;
         if (std::chrono::abs(now - read_at - delay) <= allowed) return;

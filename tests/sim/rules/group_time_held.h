@@ -20,12 +20,14 @@ namespace quorate::sim {
 
 class GroupTimeHeld {
 public:
-    /// Checks the estimate that `life` has after a loop iteration. `clock` is its machine's clock.
+    /// Checks `known`, the group time estimate of process `life`, after a loop iteration. `clock`
+    /// is the clock of the process's machine.
     void knows(Life life, const base::GroupTime& known, bool leads, SimClock& clock);
-    /// Returns the true time on the timeline of `known`, or nullopt if no leader was seen to start
-    /// that timeline.
+    /// Returns the true group time, read from the leader's clock that `known` estimates. Returns
+    /// nullopt if that leader has not been observed.
     std::optional<Nanos> truth(const base::GroupTime& known) const;
-    /// Returns the latest time on any timeline of `incarnation`.
+    /// Returns the highest current group time among the clocks of all past and present leaders of
+    /// `incarnation`.
     Nanos latest(IncarnationId incarnation) const;
 
 private:
@@ -47,7 +49,7 @@ private:
 
     std::map<Name, Timeline> timelines_;
     std::map<Life, base::GroupTime> known_before_;
-    std::map<Life, Nanos> passed_;  ///< the latest lower bound of each member's interval
+    std::map<Life, Nanos> passed_;  ///< each process's most recent lower bound on group time
 };
 
 }  // namespace quorate::sim

@@ -13,11 +13,11 @@ namespace quorate::sim {
 
 class LevelsUnderstood {
 public:
-    /// Checks a member that supports levels up to `understood`, after it has applied new entries.
-    /// Returns true if it is the first to show that the group's level has risen.
+    /// Checks a member that supports protocol levels up to `understood`, after it has applied new
+    /// entries. Returns true the first time that a rise of the group's level is observed.
     bool look(const std::string& who, MemberId id, const consensus::StateMachine& machine,
               std::uint16_t understood) {
-        // An evicted member may still apply the entry that raises the level.
+        // An evicted member is exempt: it may still apply the entry that raises the protocol level.
         if (machine.level() > understood && machine.find_member(id) != nullptr) {
             broken("nobody is in a group that it doesn't understand",
                    who + " knows level " + std::to_string(understood) + ", and its group goes by " +

@@ -1,7 +1,6 @@
 // Checks that a link delivers only frames that were sent on it, each at most once, and in order.
-// Heartbeats that were sent ahead are exempt, and a replaced connection may deliver its frames
-// late.
-// The frames of a process whose successor has already connected are not checked.
+// Heartbeats that bypass the send queue are exempt, and a replaced connection may deliver its
+// frames late. Frames from a process whose replacement has already connected are not checked.
 #pragma once
 
 #include <algorithm>

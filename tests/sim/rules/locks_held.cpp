@@ -31,7 +31,8 @@ void LocksHeld::died(Life life) {
 void LocksHeld::looked(Life life, IncarnationId incarnation, const registry::Tree& shown,
                        std::uint64_t session, Nanos end, Nanos now) {
     const registry::Node* own = find_own(shown, session);
-    if (own == nullptr) released_.erase(life);  // the released node is gone, so check the next one
+    // Once the released node is deleted, the process can hold the lock again.
+    if (own == nullptr) released_.erase(life);
     const bool first = own != nullptr && own->created_at == find_first(shown)->created_at;
     if (!first || end <= now || released_.contains(life)) {
         held_.erase(life);

@@ -21,17 +21,18 @@ public:
 
     explicit LocksHeld(bool across_incarnations) : across_(across_incarnations) {}
 
-    /// Returns the contender node of `session`, or null if it has none.
+    /// Returns the node of `session` in the lock's queue, or null if it has none.
     static const registry::Node* find_own(const registry::Tree& shown, std::uint64_t session);
 
-    /// Returns the first contender node, or null if the queue is empty.
+    /// Returns the oldest node in the lock's queue, or null if the queue is empty.
     static const registry::Node* find_first(const registry::Tree& shown);
 
     /// Records that the component has released the lock. Its node may still exist.
     void released(Life life) { released_.insert(life); }
     bool holds(Life life) const { return held_.contains(life); }
     void died(Life life);
-    /// Checks `life` after a loop iteration. Its session lease expires at the simulated time `end`.
+    /// Checks the lock invariants for process `life` after a loop iteration. Its session lease
+    /// expires at the simulated time `end`.
     void looked(Life life, IncarnationId incarnation, const registry::Tree& shown,
                 std::uint64_t session, Nanos end, Nanos now);
 
@@ -46,7 +47,8 @@ private:
     bool across_;
     std::map<Life, Held> held_;
     std::set<Life> released_;
-    std::map<IncarnationId, std::uint64_t> tokens_;  ///< the highest token of each incarnation
+    /// The highest fencing token seen in each incarnation.
+    std::map<IncarnationId, std::uint64_t> tokens_;
 };
 
 }  // namespace quorate::sim

@@ -21,7 +21,7 @@ namespace quorate::sim {
 
 class LossesTold {
 public:
-    /// `message` has the format of compose_message().
+    /// Records that a link has accepted `message`, which must come from compose_message().
     void taken(MemberId sender, MemberId receiver, std::string_view message);
     void received(MemberId receiver, MemberId sender, std::string_view message);
     void told(MemberId receiver, MemberId sender, std::uint64_t count);
@@ -43,9 +43,11 @@ private:
 
     struct Flow {
         std::deque<std::string> under_way;
-        std::uint64_t told = 0;    ///< losses reported since the last delivery
-        bool parted = false;       ///< parted() was called since the last delivery
-        std::uint64_t untold = 0;  ///< lost around parted(); may still be reported
+        std::uint64_t told = 0;  ///< losses reported since the last delivery
+        bool parted = false;     ///< parted() was called since the last delivery
+        /// The number of messages lost during a restart or an absence from the roster. Reporting
+        /// them is optional.
+        std::uint64_t untold = 0;
         std::uint64_t former = 0;  ///< messages in flight from before a restart
     };
     std::map<std::pair<MemberId, MemberId>, Flow> flows_;  ///< by receiver and sender

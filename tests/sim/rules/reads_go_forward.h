@@ -14,8 +14,8 @@ namespace quorate::sim {
 
 class ReadsGoForward {
 public:
-    /// Checks a member after a loop iteration. `changed_at` is its last change number, or 0 if
-    /// there is none.
+    /// Checks that the registry of process `life` has not moved backwards. `changed_at` is the
+    /// number of the registry's latest change, or 0 if there is none.
     void shown(Life life, IncarnationId incarnation, std::uint64_t changed_at) {
         std::uint64_t& before = seen_[life][incarnation];
         if (changed_at < before) {

@@ -16,7 +16,7 @@ constexpr const char* rule = "a registry is what a list would be";
 void RegistryAsListed::applies(const std::string& label, const consensus::StateMachine& machine,
                                const raft::Entry& entry) {
     Group& group = groups_[machine.founding().incarnation];
-    if (entry.index < group.next) return;  // another member applied it first
+    if (entry.index < group.next) return;  // the model has already applied this entry
     if (entry.index != group.next) {
         // This member received the skipped entries as a snapshot, so restart the model from its
         // state. same_commands.h compares that state with the other members'.
@@ -53,7 +53,8 @@ void RegistryAsListed::applies(const std::string& label, const consensus::StateM
     }
 }
 
-/// Ends the model's sessions that the previous entry ended. The locks of an evicted member remain.
+/// Removes from the model the ephemeral nodes and locks of the sessions that the previous log entry
+/// ended. The locks of an evicted member remain.
 void RegistryAsListed::end_sessions(Group& group, const consensus::StateMachine& machine) {
     const std::uint64_t number = machine.change_number(group.next - 2);
     for (const auto& [member, session] : group.sessions) {
@@ -78,7 +79,8 @@ void RegistryAsListed::change(Group& group, const consensus::StateMachine& machi
     }
     const auto session = machine.sessions().find(command.from);
     if (session == machine.sessions().end()) return;
-    if (command.visit != 0) {  // Such a change has neither a session nor a request number.
+    // A change forwarded for a non-member has neither a session nor a request number.
+    if (command.visit != 0) {
         group.list.apply(
             command.parts,
             {.at = machine.change_number(index), .session = 0, .identities = command.identities});
@@ -108,7 +110,7 @@ void RegistryAsListed::answered(Life life, const RequestDone& done) {
         same = *expected.failed < done.parts.size() &&
                done.parts[*expected.failed].error->code == done.error->code;
     }
-    // The outcome of a deduplicated request has no parts.
+    // A deduplicated request has no per-operation results to compare.
     if (same && !done.error && !done.parts.empty()) {
         same = done.parts.size() == expected.parts.size();
         for (std::size_t i = 0; same && i < done.parts.size(); ++i) {

@@ -32,7 +32,8 @@ private:
         PlainRegistry list;
         std::map<MemberId, std::uint64_t> sessions;
         std::uint64_t next = 0;  ///< the index of the next entry to apply to the model
-        std::map<std::uint64_t, PlainRegistry::Outcome> outcomes;  ///< by index
+        /// The expected outcome of each transaction, by log index.
+        std::map<std::uint64_t, PlainRegistry::Outcome> outcomes;
     };
 
     static void end_sessions(Group& group, const consensus::StateMachine& machine);

@@ -21,14 +21,15 @@ public:
     /// The hash of a chain of commands. The initial state is 0.
     using Hash = std::uint64_t;
 
-    /// In a durable group, acknowledged commands must also outlast their incarnation.
+    /// If `durable` is true, acknowledged commands must also survive into later incarnations.
     explicit ReplicasAgree(bool durable) : durable_(durable) {}
 
     // `who` names the replica, and `in` is the incarnation that it follows.
     /// Records that a replica applies `command` to the state `before`, and returns the new state.
     Hash apply(const std::string& who, IncarnationId in, Hash before, std::string_view command,
                const CommandInfo& info);
-    /// Checks that `state` is on the incarnation's path, and extends the path if necessary.
+    /// Checks that `state` is consistent with the command history of incarnation `in`, and extends
+    /// that history if `state` is newer.
     void observe(const std::string& who, IncarnationId in, Hash state);
     /// Records that the submitter has learned that `command` is committed at `index`.
     void acknowledge(IncarnationId in, std::uint64_t index, MemberId sender, std::string command);
@@ -62,9 +63,10 @@ private:
     Hash state_at(IncarnationId in, std::uint64_t index);
 
     const bool durable_;
-    std::map<Hash, Step> steps_{{0, {}}};       ///< by resulting state
+    std::map<Hash, Step> steps_{{0, {}}};       ///< the step that produced each state
     std::multimap<std::string, Hash> results_;  ///< the states that each command has produced
-    std::map<IncarnationId, std::vector<Hash>> paths_;  ///< the state after each command
+    /// Each incarnation's sequence of states, one per command.
+    std::map<IncarnationId, std::vector<Hash>> paths_;
     std::vector<Acknowledged> acknowledged_;
 };
 

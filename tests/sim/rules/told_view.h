@@ -32,7 +32,7 @@ private:
 
     const std::string path_;
     const Of of_;
-    Data known_;  ///< data by relative path; "" is the watched node
+    Data known_;  ///< node data by relative path; "" is the watched node
     bool is_told_anything_ = false;
     View view_;
 };

@@ -28,7 +28,8 @@ private:
 
 class ViewsFollowed {
 public:
-    /// Checks the tree that a component reads after a loop iteration.
+    /// Updates the view of process `life` from `tree`, its current registry, and checks that they
+    /// match.
     void shown(Life life, const registry::Tree& tree);
     void died(Life life) { views_.erase(life); }
 

@@ -1,5 +1,5 @@
-// Rule: a request with a result callback gets exactly one VoteResult, after its outcome and as soon
-// as its poll is no longer open at the member.
+// Invariant: a request with a result callback gets exactly one VoteResult, after its RequestDone
+// and as soon as its poll is no longer open at the member.
 #pragma once
 
 #include <algorithm>
@@ -32,7 +32,8 @@ public:
         if (answered->poll != result.poll) fail(life, result.request, "has another poll's result");
     }
 
-    /// Call it after each loop iteration of a member whose component reads its events.
+    /// Checks that no result of a closed poll is overdue. Call it after each loop iteration of a
+    /// member whose component reads its events.
     template <class IsOpen>
     void check(Life life, Nanos now, Nanos awake_since, IsOpen is_open) {
         for (auto& [request, answered] : expected_[life]) {
@@ -44,7 +45,8 @@ public:
         }
     }
 
-    /// Group itself fails the requests whose polls are still open when the member has left.
+    /// Stops expecting results for the open polls of a member that has left. The Group class, which
+    /// is not simulated, fails those requests.
     void left(Life life) {
         std::erase_if(expected_[life],
                       [](const auto& each) { return each.second && each.second->poll; });

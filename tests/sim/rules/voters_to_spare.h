@@ -14,13 +14,14 @@ namespace quorate::sim {
 
 class VotersToSpare {
 public:
-    /// A voter that counts as alive.
+    /// A voter that is presumed alive.
     struct Living {
         MemberId id;
         /// Null if the voter has just died, which the leader cannot know yet.
         const raft::Raft* raft = nullptr;
     };
-    /// Checks the value `may_fail` that member `who`, with the replica `own`, has reported.
+    /// Checks that a quorum survives any `may_fail` voter failures, as member `who` has reported.
+    /// `own` is that member's Raft state.
     static void look(const std::string& who, const raft::Raft& own, bool leads,
                      std::uint32_t may_fail, const std::vector<Living>& voters);
 };

@@ -14,7 +14,8 @@ namespace quorate::sim {
 /// The node that the lock guards.
 inline constexpr const char* guarded = "/guarded";
 
-/// `tree` must be a member's registry immediately after the change `number`.
+/// Throws RuleBroken if change `number` wrote the guarded node without the lock holder's fencing
+/// token. `tree` must be a member's registry immediately after that change.
 inline void expect_written_by_holder(const std::string& label, const registry::Tree& tree,
                                      std::uint64_t number) {
     const registry::Node* written = tree.find(guarded);

@@ -1,4 +1,4 @@
-// Faults of durable members' disks.
+// Injects disk faults into durable members: full disks, failed syncs and slow syncs.
 #include <algorithm>
 
 #include "tests/sim/world/faults.h"

@@ -11,7 +11,7 @@ namespace quorate::sim {
 using namespace std::chrono_literals;
 
 namespace {
-/// Returns the path that `life` watches, which varies between components.
+/// Returns the registry path that process `life` watches. Processes alternate between three paths.
 std::string watched_by(Life life) {
     static constexpr std::array paths = {"/a", "/b", LocksHeld::queue};
     return paths[life % paths.size()];
@@ -65,7 +65,7 @@ bool Keeper::answered(const RequestDone& done) {
     const auto open = open_.extract(done.request);
     if (open.empty()) return false;
     look();
-    registry_.follow();  // a completion must be able to read its own write
+    registry_.follow();  // the completion callback must see the request's write
     open.mapped()(done);
     return true;
 }
@@ -74,8 +74,8 @@ void Keeper::follow_later(Nanos pause) {
     world_.scheduler().after(pause, [this] { follow(); });
 }
 
-/// Copies the member's published state. Sets the news flag for each change that would wake a real
-/// component (group/thread/inproc_mailbox.cpp).
+/// Copies the member's registry and session into `published_`. Calls set_news() for each change
+/// that would wake a real component (group/thread/inproc_mailbox.cpp).
 void Keeper::look() {
     const Process* process = world_.find(life_);
     const registry::Tree& tree = process->mailbox.registry();

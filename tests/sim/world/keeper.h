@@ -22,7 +22,7 @@ namespace quorate::sim {
 class Keeper {
 public:
     Keeper(World& world, Process& process);
-    /// Destroying `lock_` releases it. `ended_` keeps that request from reaching the member.
+    /// Sets `ended_`, so that the release request from the destructor of `lock_` is not submitted.
     ~Keeper() { ended_ = true; }
     Keeper(const Keeper&) = delete;
     Keeper& operator=(const Keeper&) = delete;
@@ -32,13 +32,14 @@ public:
     void turned();
     /// Reads the member's published state and runs the callbacks, as dispatch() does.
     void follow();
-    /// Handles the outcome of one of its own requests. Returns false for any other outcome.
+    /// Runs the completion callback and returns true if `done` is for a request of this component.
     bool answered(const RequestDone& done);
     /// Alternates between acquire() and release(), whether or not the lock was granted.
     void contend();
     /// Writes the guarded node if this component holds the lock (written_by_holder.h).
     void write();
-    /// Describes how its nodes or its lock differ from the wanted state, or returns nullopt.
+    /// Returns a description of how this component's presence node or lock differs from the
+    /// requested state, or nullopt if neither does.
     std::optional<std::string> what_is_missing() const;
 
 private:
@@ -65,9 +66,10 @@ private:
     const std::shared_ptr<group::PersistentNode> presence_;
     Lock lock_;
     bool contends_ = false;
-    bool holds_ = false;  ///< according to the lock's callbacks
+    bool holds_ = false;  ///< true between the lock's on_granted() and its loss or release
     ToldView children_;
-    const bool watches_all_ = life_ % 2 == 0;  ///< if true, every change wakes the component
+    /// If true, the component watches the whole registry, so every change wakes it.
+    const bool watches_all_ = life_ % 2 == 0;
     ToldView all_{"/", ToldView::Of::whole_tree};
     registry::Tree told_;  ///< the tree against which the watches were last checked
 };

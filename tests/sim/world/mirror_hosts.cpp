@@ -69,7 +69,8 @@ void MirrorHosts::check(Process& process) {
         bytes != mirror_block(serial, block->size)) {
         broken("a mirror holds a published block", what + ", which was never published like that");
     }
-    // Two clocks drift apart during the block's life, and since their offset was measured.
+    // Allow for drift between the publisher's and the receiver's clocks, both since the block was
+    // published and since their offset was measured.
     const Profile& profile = world_.profile();
     const Nanos age = world_.scheduler().now() - block->published_at;
     const Nanos exposure = 2 * age + 3 * profile.slowest_timing().peer_timeout;

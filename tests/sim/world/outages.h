@@ -1,8 +1,8 @@
-// Long outages of the whole network, for seeds with Profile::outages, and their invariant: network
+// Injects long outages of the whole network in seeds with Profile::outages. Invariant: network
 // faults alone lose no acknowledged write.
 //
-// CommittedEntries shows that an incarnation loses no write. So this class checks that, once every
-// member has joined and knows all voters, no member ever leaves that incarnation.
+// CommittedEntries checks that no write is lost within an incarnation. So this class only checks
+// that no member leaves its incarnation once every member has joined and knows all voters.
 #pragma once
 
 #include "tests/sim/world/world.h"
@@ -14,9 +14,10 @@ public:
     Outages(World& world, std::uint64_t seed) : world_(world), random_(seed ^ 0x0a7a6e5ULL) {}
 
     void begin();
-    /// Repeatedly cuts one of the packet networks or blocks UDP, if the world has such networks.
+    /// Repeatedly disconnects one LAN or blocks UDP. Does nothing unless packets are simulated.
     void disturb_lans();
-    /// Checks the invariant after a loop iteration of `process`.
+    /// Checks, after a loop iteration, that `process` has not left the incarnation that all members
+    /// had joined.
     void turned(const Process& process);
 
 private:
@@ -25,7 +26,7 @@ private:
 
     World& world_;
     base::Random random_;
-    IncarnationId complete_;  ///< Empty until the group is complete.
+    IncarnationId complete_;  ///< the incarnation that all members have joined; empty until then
 };
 
 }  // namespace quorate::sim

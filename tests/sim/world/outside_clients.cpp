@@ -98,7 +98,7 @@ void OutsideClients::let_in(Client& client, const serving::ClientStore& store,
                             const zookeeper::Session& session) {
     const zookeeper::Session before = std::exchange(client.session, session);
     if (session.id == 0 || !is_confirmed(client, store)) {
-        // Either the session has expired, or the response is too late to be sent.
+        // The session has expired, or its confirmation is too old for the server to respond.
         if (session.id != 0) client.session = before;
         client.server = 0;
         return;
@@ -111,7 +111,8 @@ void OutsideClients::let_in(Client& client, const serving::ClientStore& store,
             broken("what went with a client is gone when its session is over",
                    client.path + " is that of a former one");
         }
-        // The client has used another incarnation meanwhile. Its old session here is still open.
+        // The node belongs to the client's earlier session, which stayed open in this incarnation
+        // while the client was connected to another one.
         client.server = 0;
         return;
     }
@@ -133,7 +134,7 @@ void OutsideClients::write(Client& client, serving::ClientStore& store) {
         parts.emplace_back(
             registry::Create{.path = client.path, .lifetime = registry::Lifetime::ephemeral});
     }
-    // Some transactions include an operation that is invalid, or that level 1 does not support.
+    // Some transactions include an operation that is invalid or needs protocol level 2.
     std::optional<ErrorCode> refusal;
     if (++client.writes % 7 == 0) {
         parts.emplace_back(registry::Check{std::string(registry::max_path_bytes + 1, '/')});

@@ -2,7 +2,7 @@
 // versioned writes, and moves to another member when its server stops responding.
 //
 // Invariants: a client's requests are applied once and in order. No session ends while its client
-// may still consider it valid. A request that the log cannot accept is rejected in request order.
+// may still consider it valid. Invalid or unsupported requests are rejected in request order.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +29,12 @@ private:
         std::string path;
         zookeeper::Session session;  ///< id 0 if the client needs a new session
         IncarnationId incarnation;   ///< the incarnation that granted the session
-        std::uint64_t since = 0;     ///< a log index at which the session exists
+        std::uint64_t since = 0;     ///< the server's applied index when it accepted the session
         Life server = 0;             ///< 0 while the client has no server
         bool is_served = false;      ///< the server has accepted the session
         bool waits = false;          ///< a request is outstanding
         bool has_node = false;
-        std::int64_t version = 0;  ///< of the client's node
+        std::int64_t version = 0;  ///< the expected version of the client's registry node
         Nanos heard_at{};          ///< simulated time of the last response
         std::uint64_t visit = 0;   ///< counts connections, to detect a former server's responses
         std::uint64_t writes = 0;

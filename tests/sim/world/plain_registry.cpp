@@ -100,7 +100,8 @@ struct OnList {
     static bool is_other(std::int64_t wanted, std::uint32_t version) {
         return wanted != any_version && wanted != version;
     }
-    /// Returns null if the node is missing, or if the client lacks `right` on it.
+    /// Returns the node at `path`, or null if it is missing or the client lacks the permission
+    /// `right`.
     PlainNode* find(const std::string& path, registry::Right right) {
         const auto found = nodes.find(path);
         if (found == nodes.end()) return nullptr;

@@ -19,8 +19,8 @@ bool is_in_the_same(const Process& one, const Process& other) {
            its->founding().incarnation == of_other->founding().incarnation;
 }
 
-/// Compares the logs by term only, so it misses a divergence between histories with equal terms.
-/// Returns false while `other` lags, because it may still receive different entries.
+/// Returns true if `other` has committed the leader's last committed entry, and false if it lags or
+/// has diverged. Compares terms only, so it misses a divergence between logs with equal terms.
 bool have_one_history(const raft::Raft& leader, const raft::Raft& other) {
     const raft::Index last = leader.commit_index();
     if (other.commit_index() < last) return false;
@@ -55,7 +55,7 @@ void PutBack::run() {
         if (!world_.profile().is_durable(node)) continue;
         const bool back = !random_.one_in(3);
         if (back) world_.folder(node).put_back(copies_[node]);
-        // Usually the members with the newer data start late.
+        // Usually the members restored from backups start first, and the others 5 s later.
         const Nanos delay = back == random_.one_in(6) ? 5s : 0s;
         if (world_.story().on()) {
             world_.story().tell(scheduler.now(), "n" + std::to_string(node),
@@ -74,7 +74,7 @@ void PutBack::run() {
     }
 }
 
-/// Members without a data directory keep running.
+/// Stops or kills all durable members. Members without a data directory keep running.
 void PutBack::end_durable_members() {
     const bool cleanly = random_.one_in(2);
     for (Process* process : world_.processes()) {

@@ -32,7 +32,7 @@ private:
 
     World& world_;
     base::Random random_;
-    std::vector<CutFolder::Copy> copies_;  ///< by node
+    std::vector<CutFolder::Copy> copies_;  ///< the backup of each node's data directory
 };
 
 }  // namespace quorate::sim

@@ -26,7 +26,7 @@ void Renumbering::strike() {
     const Node one = random_.one_in(2) ? world_.leader().value_or(first)
                                        : first + static_cast<Node>(random_.below(machines - first));
     const auto moves = [&](Node node) { return node >= first && (all || node == one); };
-    // The pool is small, so that addresses are reused.
+    // The address pool is small, so that machines often get each other's former addresses.
     std::vector<std::uint32_t> free(machines + 2);
     std::iota(free.begin(), free.end(), 1);
     for (Node node = 0; node < machines; ++node) {

@@ -37,7 +37,8 @@ struct ReplicaHost::Machine final : StateMachine {
     }
     std::string snapshot() const override {
         if (state.chain != 0 && draws_fault(20, "an exception in snapshot()")) {
-            // A restore that keeps failing, here in its verification, is reported only once.
+            // snapshot() also runs to verify a restore. A restore that keeps failing is reported
+            // only once, so expect no new report during its retries.
             unreported = unreported || !replica->status().retries_restore;
             throw std::runtime_error("injected");
         }
@@ -80,7 +81,8 @@ struct ReplicaHost::Machine final : StateMachine {
             (error.code == ErrorCode::lost && !host.world_.profile().spec.durable);
         if (!is_explained) broken("a replica reports only real faults", who + ": " + error.message);
     }
-    /// Checks a state that the library has declared fit for reading.
+    /// Checks that the state, which the library considers readable, is not corrupt and lacks no
+    /// commands.
     void check_usable() {
         if (state.corrupt != 0) broken("a corrupt state is never used", who + " offers one");
         check_complete(state);
@@ -97,7 +99,8 @@ struct ReplicaHost::Machine final : StateMachine {
             broken("repair keeps acknowledged commands", who + " has a state that lacks one");
         }
     }
-    /// Some commands throw everywhere, and others succeed only at their submitter's first attempt.
+    /// Returns true if apply() must throw for `command`. Some commands throw on every replica.
+    /// Others succeed only the first time that their submitter applies them.
     bool has_shared_fault(std::string_view command, const CommandInfo& info) {
         if (!host.injects_shared_faults) return false;
         const bool is_first =
@@ -105,7 +108,8 @@ struct ReplicaHost::Machine final : StateMachine {
         return state.chain % 32 == 0 || (state.chain % 32 == 1 && !is_first);
     }
 
-    /// The size varies, so that some uploads take several chunks.
+    /// Returns a snapshot of `value`, padded to a varying size so that some uploads take several
+    /// chunks.
     static std::string encode(const State& value) {
         std::string bytes(reinterpret_cast<const char*>(&value), sizeof value);
         while (bytes.size() < value.chain % 1500) bytes += std::to_string(bytes.size());
@@ -137,11 +141,11 @@ struct ReplicaHost::Machine final : StateMachine {
     ReplicaHost& host;
     MachineRecord& record;
     const std::string who;
-    std::shared_ptr<group::MachineReplica> replica;  ///< null once closed
+    std::shared_ptr<group::MachineReplica> replica;  ///< null after ReplicaHost::close()
     State state;
     /// The latest state that this replica has had since it last reported ErrorCode::lost.
     ReplicasAgree::Hash furthest = 0;
-    bool was_lost = false;            ///< true from that report until the next restore
+    bool was_lost = false;            ///< true from an ErrorCode::lost report to the next restore
     mutable bool unreported = false;  ///< true from an exception until on_error() gets it
 };
 
@@ -245,7 +249,7 @@ void ReplicaHost::complete(const RequestDone& posted) {
     if (posted.error) {
         last_error = posted.error;
         if (posted.error->code != ErrorCode::unknown_outcome || request.command.empty()) return;
-        // A second retry of the same request must not apply the command again either.
+        // Retry up to twice, to check that repeated retries do not apply the command again.
         for (std::uint64_t retries = random_.below(3); retries > 0; --retries) {
             const Nanos delay = random_.between(0ms, retries_promptly ? 1ms : 1s);
             world_.scheduler().after(delay, [this, request, of = posted.request] {
@@ -260,7 +264,8 @@ void ReplicaHost::complete(const RequestDone& posted) {
             return;
         }
         ++succeeded;
-        // After a reset, the state belongs to another history than the one that the sync covered.
+        // Skip the read check after a group reset, because the sync covered the previous
+        // incarnation.
         if (request.member != process_.loop->id() || !request.incarnation) return;
         local.check_usable();
         request.machine->history.check_read(local.who, request.incarnation, local.state.chain,

@@ -16,7 +16,7 @@
 
 namespace quorate::sim {
 
-/// What all replicas of one machine share.
+/// The options, history and injected faults of one state machine, shared by all its replicas.
 struct MachineRecord {
     std::string name;
     ReplicatedOptions options;
@@ -34,7 +34,8 @@ class ReplicaHost {
 public:
     struct State {
         ReplicasAgree::Hash chain = 0;
-        /// Injected faults change only this field, so that `chain` can be checked in every seed.
+        /// Injected nondeterminism changes this field instead of `chain`, so that `chain` can still
+        /// be checked.
         std::uint64_t taint = 0;
         std::uint64_t corrupt = 0;  ///< nonzero if restore() threw
         /// Identifies the commands whose effect this state lacks, because apply() threw.
@@ -55,19 +56,20 @@ public:
     const State& state(const MachineRecord& machine) const;
     const group::MachineReplica& replica(const MachineRecord& machine) const;
 
-    /// Takes the outcome of one of its own requests. Returns false for any other outcome.
+    /// Queues `done` for the next dispatch and returns true if it is for a request of this host.
     bool take(const RequestDone& done);
     /// Schedules a dispatch if there is work. Call it after each iteration of the member's loop.
     void wake();
     bool is_idle() const { return requests_.empty(); }
 
     bool injects_faults = false;
-    /// If true, apply() throws for the same commands on all such hosts.
+    /// If true, apply() throws for certain commands, which are the same on every host with this
+    /// flag.
     bool injects_shared_faults = false;
     /// If true, a retry is likely to reach the log while the first attempt is still uncommitted.
     bool retries_promptly = false;
-    std::size_t succeeded = 0;        ///< the number of requests without an error
-    std::optional<Error> last_error;  ///< of the last request that failed
+    std::size_t succeeded = 0;        ///< the number of requests that succeeded
+    std::optional<Error> last_error;  ///< the error of the last request that failed
 
 private:
     struct Machine;
@@ -77,7 +79,8 @@ private:
         std::string command;  ///< empty for a sync
         MemberId member;
         IncarnationId incarnation;
-        std::size_t acknowledged = 0;  ///< ReplicasAgree::acknowledged() when it was issued
+        /// For a sync, the number of commands acknowledged before it.
+        std::size_t acknowledged = 0;
     };
     void issue(io::Command command, Pending request);
     void dispatch();
@@ -85,7 +88,7 @@ private:
     void check_outcome(const RequestDone& tagged, const Pending& request);
 
     World& world_;
-    Process& process_;  ///< valid while World::find(life_) returns it
+    Process& process_;  ///< valid only while the simulated process is alive
     const Life life_;
     base::Random random_;
     group::Replicas replicas_;
@@ -94,7 +97,8 @@ private:
     std::deque<Event> outcomes_;
     std::uint64_t submitted_ = 0;
     bool scheduled_ = false;
-    /// A violation found inside a machine's function, whose exceptions the library catches.
+    /// An invariant violation found in apply() or restore(). The library would catch an exception
+    /// there, so dispatch() throws it later.
     std::optional<RuleBroken> violation_;
 };
 

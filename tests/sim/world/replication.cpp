@@ -24,7 +24,8 @@ Replication::Replication(World& world, std::uint64_t seed)
 }
 
 void Replication::begin(Process& process) {
-    // An old member runs the current code, so it must not be given what its version lacks.
+    // Simulated old versions run the current code, so skip members whose protocol level predates
+    // user state machines.
     if (machines_.empty() || process.level < consensus::level_of_machines ||
         world_.profile().role_of(process.node) == Role::witness) {
         return;
@@ -34,7 +35,7 @@ void Replication::begin(Process& process) {
     host->injects_faults = injects_faults_ && process.node == 0 && !calm_;
     host->injects_shared_faults = injects_shared_faults_ && !calm_;
     host->retries_promptly = retries_promptly_;
-    if (random_.one_in(5)) return;  // This process only stores the machines.
+    if (random_.one_in(5)) return;  // this process stores commands but runs no replica
     for (MachineRecord& machine : machines_) {
         if (!random_.one_in(5)) host->open(machine);
     }
@@ -42,7 +43,7 @@ void Replication::begin(Process& process) {
     repeat(process.life, request_gap_, [this](Process& self) { act(self); });
     repeat(process.life, publish_gap_, [this](Process& self) {
         const std::uint64_t largest = random_.one_in(20) ? MirrorHosts::capacity - 8 : 100;
-        // Bursts fill the subscribers' windows.
+        // Sometimes publish a burst, to reach the limit of unacknowledged blocks per subscriber.
         for (int count = random_.one_in(10) ? 3 : 1; count > 0; --count) {
             mirrors_.publish(self, random_.below(largest));
         }
@@ -61,7 +62,8 @@ void Replication::repeat(Life life, Nanos longest, std::function<void(Process&)>
 void Replication::act(Process& process) {
     ReplicaHost& host = *hosts_.at(process.life);
     MachineRecord& machine = machines_[random_.below(machines_.size())];
-    // A leader that reopens its mirror would reuse sequence numbers under the same token.
+    // A leader must not reopen its mirror: it would reuse sequence numbers under the same fencing
+    // token.
     const bool leads = process.mailbox.status().leader == process.loop->id();
     if (random_.one_in(50) && !leads) mirrors_.open(process);
     if (random_.one_in(host.is_open(machine) ? 60 : 4)) return host.open(machine);
@@ -116,7 +118,7 @@ std::optional<std::string> Replication::what_is_missing() {
         Process* const process = world_.find(life);
         if (process == nullptr) continue;
         if (!mirrors_.is_open(*process)) mirrors_.open(*process);
-        // Each member must complete a sync and a command on every machine.
+        // Each member must complete a sync and a command on every state machine.
         const auto [round, is_first] = final_round_.try_emplace(life);
         if (!is_first && host->succeeded == round->second + 2 * machines_.size()) continue;
         missing = process->label() + " cannot complete its requests: " +

@@ -24,9 +24,9 @@ public:
     bool take(Process& process, const Event& event);
     /// Ends the random requests and the injected faults.
     void calm_down();
-    /// Upgrades all old members, and gives every member replicas and a mirror. Throws RuleBroken
-    /// unless all of them converge and the stored commands are compacted. `settle` must run the
-    /// world until the group is complete.
+    /// Upgrades the members whose protocol level predates user state machines, and gives every
+    /// member replicas and a mirror. Throws RuleBroken unless all of them converge and the stored
+    /// commands are compacted. `settle` must run the simulation until all members have rejoined.
     void converge(const std::function<void()>& settle);
 
 private:
@@ -43,11 +43,11 @@ private:
     MirrorHosts mirrors_{world_};
     Nanos request_gap_{};
     Nanos publish_gap_{};
-    bool injects_faults_ = false;  ///< into the replicas of node 0
+    bool injects_faults_ = false;  ///< if true, faults are injected into node 0's replicas
     bool calm_ = false;
     bool injects_shared_faults_ = false;
     bool retries_promptly_ = false;
-    /// For each host, the value of ReplicaHost::succeeded before its last round of final requests.
+    /// Each process's ReplicaHost::succeeded count before converge() last submitted requests to it.
     std::map<Life, std::size_t> final_round_;
 };
 
