@@ -27,7 +27,7 @@ RETRY = {"max_tries": -1, "max_delay": 0.2}
 
 
 class Site:
-    """Five machines, numbered from 1."""
+    """Manages up to five local servers, numbered from 1, and their clients."""
 
     def __init__(self, folder):
         self.folder = pathlib.Path(folder)
@@ -110,7 +110,7 @@ class Writer(threading.Thread):
         assert not lost, lost
 
 
-def grows_and_shrinks_by_its_files(site):
+def grows_and_shrinks_when_config_files_change(site):
     site.start(1, [])
     site.await_serving(1)
     writer = Writer(site.client(1, 2, 3))
@@ -131,7 +131,7 @@ def grows_and_shrinks_by_its_files(site):
         site.start(n, range(1, 6))
     site.await_participants(1, 2, 3, 4, 5)
 
-    # This also removes the server that started as a standalone.
+    # Shrink the ensemble to servers 3 to 5. This removes even server 1, the original standalone server.
     site.start(3, [3, 4, 5])
     site.await_participants(3, 4, 5)
     await_that(lambda: site.mode(1) == site.mode(2) == "observer", "1 and 2 observe")
@@ -142,7 +142,7 @@ def grows_and_shrinks_by_its_files(site):
     writer.check(site.client(4))
 
 
-def is_changed_by_reconfig(site):
+def reconfig_changes_members_and_roles(site):
     settings = ["reconfigEnabled=true", f"DigestAuthenticationProvider.superDigest={servers.SUPER}"]
     for n in (1, 2, 3):
         site.start(n, [1, 2, 3], settings)
@@ -190,7 +190,7 @@ def is_changed_by_reconfig(site):
     writer.check(site.client(3))
 
 
-def tells_of_new_servers_that_came_too_early(site):
+def old_server_exits_if_new_servers_formed_their_own_ensemble(site):
     """Two new servers are a majority of three, so they found a separate ensemble."""
     site.start(1, [])
     site.await_serving(1)
@@ -202,7 +202,8 @@ def tells_of_new_servers_that_came_too_early(site):
     site.start(1, [1, 2, 3])
     assert site.all[1].process.wait(90) == 77
 
-    # Follow the advice in the error message. New servers that have had no client yield to the old one automatically.
+    # Follow the error message's advice: delete the new servers' data. If no client has used their new ensemble, they
+    # abandon it and join server 1 automatically.
     for client in site.clients:
         client.stop()
     for n in (2, 3):
@@ -216,7 +217,7 @@ def tells_of_new_servers_that_came_too_early(site):
     assert site.client(3).exists("/old")
 
 
-def obeys_a_file_or_names_the_line(site):
+def uses_a_dynamic_config_file_and_rejects_unsupported_setups(site):
     dynamic = site.folder / "zoo.cfg.dynamic.100000000"
     dynamic.write_text("\n".join(map(site.line, (1, 2, 3))))
     for n in (1, 2, 3):

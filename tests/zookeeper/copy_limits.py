@@ -1,4 +1,4 @@
-"""`quorate registry copy` at the limits of servers with default settings, and what its dry run predicts.
+"""Tests `quorate registry copy` at the servers' size limits, and checks that --dry-run predicts its failures.
 
 Usage: copy_limits.py [NAME...]      only the tests whose names contain one of these"""
 
@@ -14,7 +14,7 @@ SET_OVERHEAD, CREATE_OVERHEAD = 20, 47  # bytes besides path and data; create us
 
 
 def fill(tree: Tree, path: str, size: int | None = None) -> None:
-    """Creates a node with `size` bytes, by default with as many as a request can set."""
+    """Creates a node with `size` bytes of data. The default is the most that fits in one setData request."""
     tree.make(path)
     tree.set(path, b"x" * (size or LONGEST_REQUEST - SET_OVERHEAD - len(path)))
 
@@ -33,7 +33,7 @@ def test_copies_the_largest_nodes_in_both_directions(old: Tree, new: Tree) -> No
     fill(old, "/a/big", 1_048_540)
     fill(old, "/a/full")
     old.make("/a/full/child")
-    # Its ten digits were not part of the request that created it.
+    # The server appends a ten-digit sequence number, so recreating this node by its full path exceeds the size limit.
     numbered = old.make("/a/n", b"y" * (LONGEST_REQUEST - CREATE_OVERHEAD - len("/a/n")), mode=SEQUENTIAL)
     copy(old.address, new.address, "/a", "--dry-run")
     assert "reconnecting" not in copy(old.address, new.address, "/a")
@@ -49,14 +49,14 @@ def test_copies_the_largest_nodes_in_both_directions(old: Tree, new: Tree) -> No
     assert_same(wanted, found)
     assert "0 created, 0 changed" in copy(*back)
 
-    # A copy that was killed between the two writes left an empty node.
+    # Simulate a copy that was killed after it created the sequential node but before it set the data.
     new.make("/c")
     new.make("/c" + numbered[2:])
     copy(old.address + "/a", new.address + "/c")
     assert_same(old.dump("/a", TIMES), new.dump("/c", TIMES))
 
 
-def test_predicts_data_that_is_too_long(old: Tree, new: Tree) -> None:
+def test_dry_run_predicts_which_nodes_exceed_the_request_size_limit(old: Tree, new: Tree) -> None:
     for source, target, top in ((old, new, "/long"), (new, old, "/long_back")):
         source.make(top)
         fill(source, top + "/full")
@@ -72,7 +72,7 @@ def test_predicts_data_that_is_too_long(old: Tree, new: Tree) -> None:
         assert running.end(1).count("caught up") == 1, running.output
 
 
-def test_finds_a_lowered_limit(old: Tree, _: Tree) -> None:
+def test_detects_a_lowered_jute_maxbuffer_on_the_target(old: Tree, _: Tree) -> None:
     old.make("/low")
     fill(old, "/low/fits", 4096 - SET_OVERHEAD - len("/low/fits"))
     fill(old, "/low/over", 4097 - SET_OVERHEAD - len("/low/over"))
@@ -82,7 +82,7 @@ def test_finds_a_lowered_limit(old: Tree, _: Tree) -> None:
         assert named == named_in(copy(old.address, small.hosts, "/low", status=1)), named
 
 
-def test_predicts_what_apache_cannot_hold(old: Tree, new: Tree) -> None:
+def test_dry_run_predicts_paths_and_acls_that_apache_zookeeper_rejects(old: Tree, new: Tree) -> None:
     new.make("/odd")
     new.make("/odd/\N{GRINNING FACE}")
     new.make("/odd/signed", acl=[(ALL, "world", "anyone"), (READ, "x509", "CN=ann")])
@@ -92,7 +92,7 @@ def test_predicts_what_apache_cannot_hold(old: Tree, new: Tree) -> None:
     assert "U+FFFF" in named["/odd/\N{GRINNING FACE}"] and "x509:CN=ann" in named["/odd/signed"], named
 
 
-def test_predicts_changes_that_access_lists_deny(old: Tree, new: Tree) -> None:
+def test_dry_run_predicts_changes_that_acls_deny(old: Tree, new: Tree) -> None:
     locked = [(READ, "world", "anyone"), (ALL, "digest", digest("ann:secret"))]
     by_network = [(READ, "world", "anyone"), (ALL, "ip", "127.0.0.0/8")]
     for source, target, top in ((old, new, "/acl"), (new, old, "/acl_back")):

@@ -12,11 +12,11 @@ from wire import access, data, flag, listed, long_number, number
 
 NAMES = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/z", "/b/z/2", "/c"]
 ANN = [(31, "digest", "ann:kd8"), (1, "world", "anyone")]
-WATCHED = "/a"  # watched recursively; it gets no other watch, which in 3.8 would replace the recursive one
+WATCHED = "/a"  # gets only a recursive watch, because in ZooKeeper 3.8 any other watch would replace it
 CALLERS = 3
 KNOWN = {
     (-102, -101),  # deleting a missing node without permission: both errors apply
-    (0, -121),  # 3.8's checkWatches answers for the watches of other clients, too
+    (0, -121),  # in ZooKeeper 3.8, checkWatches also finds the watches of other clients
 }
 
 
@@ -126,7 +126,7 @@ class Script:
 
 
 class Side:
-    """The clients of one server."""
+    """The client connections to one of the two servers under comparison."""
 
     def __init__(self, port):
         self.callers = [wire.Connection(port) for _ in range(CALLERS)]

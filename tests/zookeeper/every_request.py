@@ -39,7 +39,7 @@ def outcome(client, request):
     return [part["err"] for part in answer["results"][:-1]] if "results" in answer else answer["err"]
 
 
-def ask_for_too_much(port):
+def check_oversized_requests_get_error_responses(port):
     client = wire.Connection(port)
     long_path = "/" + "x" * 4096
     for request, expected in [
@@ -54,7 +54,8 @@ def ask_for_too_much(port):
         got = outcome(client, request)
         assert got == expected, (request[0], request[1][:40], got)
 
-    # `auth` expands to every login of the client, so a short request can exceed the size limit of a log entry.
+    # An `auth` ACL entry expands to all the client's identities, so a short request can exceed the size limit of a log
+    # entry.
     for i in range(9):
         assert client.call(wire.AUTH, number(0) + data("digest") + data(f"{i}{'x' * 980}:secret"))["err"] == 0
     for_all = [(rights, "auth", "") for rights in range(1, 8)]
@@ -62,7 +63,7 @@ def ask_for_too_much(port):
     assert client.call(wire.GET_CHILDREN, data("/") + flag(False))["names"] == [b"zookeeper"]
 
 
-def outlast_a_restart(ensemble, port):
+def check_largest_node_and_its_stat_survive_a_restart(ensemble, port):
     client = wire.Connection(port)
     longest = os.urandom(LONGEST_FRAME - 8 - len(set_data("/queue", "")[1]))
     assert outcome(client, create("/queue")) == 0
@@ -85,8 +86,8 @@ def outlast_a_restart(ensemble, port):
 def main():
     with servers.Ensemble(3) as ensemble:
         for server in ensemble:
-            ask_for_too_much(server.port)
-        outlast_a_restart(ensemble, ensemble[0].port)
+            check_oversized_requests_get_error_responses(server.port)
+        check_largest_node_and_its_stat_survive_a_restart(ensemble, ensemble[0].port)
 
 
 if __name__ == "__main__":

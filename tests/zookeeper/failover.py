@@ -21,7 +21,7 @@ class Writer:
     def __init__(self, port, name):
         self.connection = wire.Connection(port)
         self.path = f"/{name}"
-        self.version = 0  # the version after the last request sent
+        self.version = 0  # the node's expected version once all sent requests are applied
         self.answered = 0
         made = self.connection.call(wire.CREATE, data(self.path) + data("0") + access(wire.OPEN) + number(1))
         assert made["err"] == 0, made

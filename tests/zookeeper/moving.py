@@ -1,8 +1,8 @@
-"""`quorate registry copy` between Apache's server and `quorate serve`.
+"""Tests `quorate registry copy` between Apache ZooKeeper and `quorate serve`.
 
 Follows docs/how-to/moving.md step by step, and checks each of its claims.
 
-Usage: moving.py [NAME...]      only the tests whose names have one of these in them"""
+Usage: moving.py [NAME...]      runs only the tests whose names contain a NAME"""
 
 import base64
 import hashlib
@@ -139,7 +139,7 @@ class Running:
 
 
 class Writer(threading.Thread):
-    """A client that writes without a pause, and remembers what was acknowledged."""
+    """A client thread that writes continuously and records which writes were acknowledged."""
 
     def __init__(self, address, name):
         super().__init__(daemon=True, name=name)
@@ -192,14 +192,14 @@ class Writer(threading.Thread):
 
 
 def count_connections(port: int) -> int:
-    """Sends each four-letter word of the page, which Apache's default whitelist must allow."""
+    """Returns the server's connection count. Also checks that it allows each four-letter command in moving.md."""
     words = re.findall(r"(?:four-letter word `|echo )(\w{4})\b", PAGE.read_text())
     answers = "".join(wire.word(port, word) for word in words)
     assert "whitelist" not in answers, answers
     return int(re.findall(r"^Connections: (\d+)", answers, re.M)[0])
 
 
-def test_the_guide_migrates_clients_and_rolls_back(old, new):
+def test_documented_migration_and_rollback_lose_no_acknowledged_write(old, new):
     commands = re.findall(r"^ +quorate registry copy (.*)", PAGE.read_text(), re.M)
     look, there, back = ([{"OLD": old.address, "NEW": new.address}.get(word, word) for word in command.split()]
                          for command in commands)
@@ -226,7 +226,7 @@ def test_the_guide_migrates_clients_and_rolls_back(old, new):
         # The same clients continue with new sessions.
         way.lead_to(new.port)
         let_them_write()
-        for name in old.children("/plant/queue"):  # instead of waiting for the old sessions to expire
+        for name in old.children("/plant/queue"):  # delete the lock nodes without waiting for session expiry
             if name.startswith("lock-"):
                 old.connection.call(wire.DELETE, wire.data(f"/plant/queue/{name}") + wire.number(-1))
         running = Running(*back, cwd=folder).await_line("caught up")
@@ -336,7 +336,7 @@ def test_copied_acls_do_not_lock_out_the_copier(old, new):
     copy(old.address, new.address, "/guarded", *AS_SUPER)
 
 
-def test_removes_nodes_only_with_trim(old, new):
+def test_removes_target_nodes_only_with_the_trim_option(old, new):
     for source, target, top in ((old, new, "/trimmed"), (new, old, "/trimmed_back")):
         words = (source.address, target.address, top)
         for path in ("", "/gone", "/gone/below", "/anew", "/edited"):
@@ -485,7 +485,7 @@ def main():
     of_jvm = ["-Djute.maxbuffer=2000000", "-XX:TieredStopAtLevel=1",
               "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"]
     of_ours = [f"DigestAuthenticationProvider.superDigest={servers.SUPER}"]
-    # Long ticks, so that sessions outlast a busy machine.
+    # Use a long tickTime, so that sessions do not expire on a busy machine.
     with servers.Apaches(10_000, of_jvm) as apaches, servers.Ensemble(3, 10_000, of_ours) as ours:
         for test in tests:
             began = time.monotonic()

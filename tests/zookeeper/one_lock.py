@@ -15,7 +15,7 @@ PATIENCE = 60  # seconds
 
 
 class Component:
-    """A member of the server's group."""
+    """A `quorate member` process that joins the server's group as an observer."""
 
     def __init__(self, folder, seed):
         self.process = subprocess.Popen(
@@ -87,7 +87,7 @@ class Curator:
         self.process.wait(PATIENCE)
 
 
-def take_turns(theirs, component):
+def check_mutual_exclusion(theirs, component):
     assert theirs.acquire()
     component.ask(f"view {LOCK}")
     component.ask(f"lock {LOCK}")
@@ -112,7 +112,7 @@ def main():
             server.run()
             theirs = Kazoo(server.address) if sys.argv[1] == "kazoo" else Curator(server.address, sys.argv[2])
             component = Component(folder, f"tcp://127.0.0.1:{peers_port}")
-            take_turns(theirs, component)
+            check_mutual_exclusion(theirs, component)
         finally:
             for each in (theirs, component):
                 if each is not None:

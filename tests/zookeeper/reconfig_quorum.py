@@ -17,7 +17,7 @@ SETTINGS = ["reconfigEnabled=true", "skipACL=yes"]
 
 
 def call(site: Site, server: int, operation: int, body: bytes) -> dict:
-    """Repeats the request until the server, which may be between two leaders, answers it."""
+    """Returns the server's response to a request. Retries until there is one, since an election may be under way."""
     def attempt() -> dict | None:
         with contextlib.closing(wire.Connection(site.ports[server - 1])) as connection:
             return connection.session and connection.call(operation, body)
@@ -44,7 +44,7 @@ def check(site: Site) -> None:
     for n in (1, 2, 3):
         assert reconfig(site, n, members=[1, 4, 5]) == NEW_CONFIG_NO_QUORUM
 
-    # A server that hangs keeps its connections open, and must not count either.
+    # A hung server keeps its connections open, but must not count towards the new configuration's quorum.
     site.all[3].process.send_signal(signal.SIGSTOP)
     for n in (1, 2):
         await_that(lambda: len(site.status(n).get("members", ())) == 2, "server 3 is evicted")
@@ -58,7 +58,7 @@ def check(site: Site) -> None:
     site.all[3].start()
     site.await_participants(1, 2, 3)
 
-    # New servers count while they wait for a place, also at a follower.
+    # New servers that are waiting to join count towards the new quorum, even if a follower receives the request.
     for n in (4, 5):
         site.start(n, [1, 2, 3, n], SETTINGS)
     follower = await_that(lambda: next((n for n in (1, 2, 3) if site.mode(n) == "follower"), None),

@@ -7,7 +7,7 @@ import threading
 
 
 class Relay:
-    """`frames` is the number of client frames after which a connection is closed.
+    """A proxy for the server at `port`. If `frames` is set, it closes each connection after that many requests.
     `change` rewrites each request, and must preserve its length."""
 
     def __init__(self, port, frames=None, change=lambda request: request):

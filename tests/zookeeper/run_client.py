@@ -1,4 +1,4 @@
-"""Runs a client against an ensemble of ours.
+"""Runs a client against an ensemble of three `quorate serve` processes.
 
 Usage: run_client.py c PROGRAM | run_client.py curator CuratorRecipes.java"""
 

@@ -2,7 +2,7 @@
 
 Usage: run_registry_tests.py apache|serve|ensemble PROGRAM [ARGUMENT...]
 apache: on Apache's server; serve: on one `quorate serve`;
-ensemble: on three, among which the components are divided."""
+ensemble: on three `quorate serve` processes, with the clients spread across them."""
 
 import os
 import subprocess

@@ -17,7 +17,7 @@ if shutil.which("javac") is None or JARS is None:
     servers.skip("Apache's client isn't there: apt-get install libzookeeper-java default-jdk-headless")
 
 
-def kazoo_gives_up(ensemble):
+def check_kazoo_reports_auth_failed(ensemble):
     client = KazooClient(ensemble.hosts, timeout=20,
                          sasl_options={"mechanism": "DIGEST-MD5", "username": "ann", "password": "secret"})
     # The client closes right after the failure, so only a listener can observe the reason.
@@ -28,7 +28,7 @@ def kazoo_gives_up(ensemble):
     assert reason == KeeperState.AUTH_FAILED, reason
 
 
-def java_gives_up(ensemble):
+def check_java_client_reports_auth_failed(ensemble):
     login = pathlib.Path(ensemble.folder.name) / "jaas.conf"
     login.write_text('Client { org.apache.zookeeper.server.auth.DigestLoginModule required '
                      'username="ann" password="secret"; };\n')
@@ -37,5 +37,5 @@ def java_gives_up(ensemble):
 
 
 with servers.Ensemble(1) as alone:
-    java_gives_up(alone)
-    kazoo_gives_up(alone)
+    check_java_client_reports_auth_failed(alone)
+    check_kazoo_reports_auth_failed(alone)

@@ -16,11 +16,11 @@ import time
 
 import wire
 
-# Debian's folder for jar files. The variable JARS can add others.
+# The directories searched for jar files: Debian's, plus any in the environment variable JARS.
 JARS = ["/usr/share/java", *os.environ.get("JARS", "").split(":")]
 NEEDED = ("zookeeper zookeeper-jute slf4j-api slf4j-nop netty-all metrics-core snappy-java commons-cli "
           "jackson-databind jackson-core jackson-annotations commons-io commons-lang3")
-SUPER = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="  # super:test
+SUPER = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="  # the digest of user "super" with password "test"
 SKIPPED = 77
 
 
@@ -79,7 +79,7 @@ def free_ports(count):
 
 
 def serves(port):
-    """Returns whether the server serves clients. An open port is not enough, because it listens earlier."""
+    """Returns whether the server is ready for clients. Queries `srvr`, because the port opens before it is ready."""
     try:
         return "Mode: " in wire.word(port, "srvr")
     except OSError:
@@ -190,7 +190,7 @@ class Ensemble:
 
 
 class Apaches:
-    """Apache's server. `settings` are JVM options, such as -Dznode.container.checkIntervalMs=100."""
+    """An Apache ZooKeeper process. `settings` are JVM options, such as -Dznode.container.checkIntervalMs=100."""
 
     def __init__(self, tick_ms=1000, settings=()):
         path = find_jars(NEEDED)

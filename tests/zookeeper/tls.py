@@ -20,8 +20,8 @@ def run(*command):
 
 
 def make_certificates(folder):
-    """Creates a CA, and a PEM certificate and key for the server and each client. Also exports the server's as PKCS
-    #12."""
+    """Creates a CA, and a PEM certificate and key for the server and each client. Also exports the server's certificate
+    and key as a PKCS #12 file."""
     run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
         "-subj", "/CN=plant", "-keyout", f"{folder}/plant.key", "-out", f"{folder}/plant.pem")
     for name in ("server", "ann", "bob"):
@@ -52,7 +52,7 @@ def is_let_in(port, tls):
         return False
 
 
-def try_clients(folder, port):
+def check_clients_are_authenticated_by_certificate(folder, port):
     ann = wire.Connection(port, tls=tls_of(folder, "ann"))
     bob = wire.Connection(port, tls=tls_of(folder, "bob"))
     # The request and the response each span several TLS records.
@@ -85,7 +85,7 @@ def main():
             server = servers.Served(f"{folder}/{secure}", port, [line.format(folder) for line in lines])
             server.run()
             try:
-                try_clients(folder, secure)
+                check_clients_are_authenticated_by_certificate(folder, secure)
                 assert is_let_in(port, None), "others go on in clear"
             finally:
                 server.stop()

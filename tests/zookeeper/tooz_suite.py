@@ -23,8 +23,8 @@ OF_OTHERS = "Zake or IPC or File"
 def main(arguments):
     folder = pathlib.Path(tooz.__file__).parent / "tests"
     with servers.Ensemble(3) as ensemble:
-        # The tests read this on import. All clients use one server, because they expect to see each other's writes
-        # immediately.
+        # tooz's tests read TOOZ_TEST_URL on import. All clients use one server, because they expect to see each other's
+        # writes immediately.
         os.environ["TOOZ_TEST_URL"] = f"zookeeper://{ensemble[0].address}"
         files = [str(folder / name) for name in OF_ANY_DRIVER]
         return pytest.main(["-p", "no:cacheprovider", "-k", f"not ({OF_OTHERS})", *files, *arguments])

@@ -21,7 +21,7 @@ GroupStatus group_with(std::uint32_t size, std::initializer_list<int> ids,
     return group;
 }
 
-TEST(EnsemblePlan, GrowsByOneWhenTheGroupIsFull) {
+TEST(EnsemblePlan, GrowsByOneSeatOnlyWhenAllSeatsAreTaken) {
     const EnsembleConfig wanted = participants({1, 2, 3, 4, 5});
     EXPECT_EQ(next_size(wanted, group_with(3, {1, 2, 3})), 4U);
     EXPECT_EQ(next_size(wanted, group_with(4, {1, 2, 3})), 4U);
@@ -39,7 +39,7 @@ TEST(EnsemblePlan, RemovesOneParticipantAtATime) {
     EXPECT_FALSE(changes_role(wanted, group_with(3, {1, 2, 3}, 0), 3, Role::member));
 }
 
-TEST(EnsemblePlan, KeepsAServerUntilItsSuccessorHasASeat) {
+TEST(EnsemblePlan, KeepsAServerUntilItsReplacementIsAVoter) {
     // If server 3 left while the group grew, only two voters would remain for four seats.
     const EnsembleConfig wanted = participants({1, 2, 4});
     EXPECT_EQ(next_size(wanted, group_with(3, {1, 2, 3})), 4U);
@@ -48,13 +48,13 @@ TEST(EnsemblePlan, KeepsAServerUntilItsSuccessorHasASeat) {
     EXPECT_TRUE(changes_role(wanted, group_with(4, {1, 2, 3, 4}), 3, Role::member));
 }
 
-TEST(EnsemblePlan, AppliesOnlyTheDifferenceBetweenTwoFileVersions) {
+TEST(EnsemblePlan, AppliesOnlyTheDifferenceBetweenOldAndNewConfigFiles) {
     const EnsembleConfig after = with_changes_of_file(
         participants({1, 2, 4, 5}), participants({1, 2, 3}), participants({1, 3, 6}));
     EXPECT_EQ(after.servers, participants({1, 4, 5, 6}).servers);
 }
 
-TEST(EnsemblePlan, GrowsToThreeToReplaceOneOfTwo) {
+TEST(EnsemblePlan, GrowsToThreeSeatsToReplaceOneOfTwoServers) {
     const EnsembleConfig wanted = participants({1, 3});
     GroupStatus group = group_with(2, {1}, 0);
     group.members.push_back(

@@ -1,4 +1,4 @@
-// A read waits for the writes that precede it, up to a deadline.
+// OrderedReads delays each read until all earlier writes complete or its deadline passes.
 #include "apps/member/ordered_reads.h"
 
 #include <gtest/gtest.h>

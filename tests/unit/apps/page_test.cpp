@@ -1,4 +1,4 @@
-// How the page presents responses that are hard to provoke from real members.
+// Tests how the status web page shows member states that are hard to provoke in a real group.
 #include <gtest/gtest.h>
 
 #include "apps/page/history.h"
@@ -39,7 +39,7 @@ Json page_of(const std::vector<StatusSample>& sightings) {
     return Present().describe("plant.A", sightings, {}, 0);
 }
 
-TEST(PagePresent, prefers_a_later_term_to_a_stale_leader) {
+TEST(PagePresent, shows_the_leader_of_the_latest_term) {
     const Json page =
         page_of({sighting_of(status_of(ada, ada, 1)), sighting_of(status_of(cleo, bob, 2))});
     EXPECT_EQ(page["leader"]["name"], "bob");
@@ -51,7 +51,7 @@ TEST(PagePresent, shows_a_lease_only_while_its_holders_status_is_fresh) {
     EXPECT_EQ(page_of({sighting_of(status_of(ada, ada, 1), 600ms)})["leader"]["may_act"], nullptr);
 }
 
-TEST(PagePresent, ranks_a_split_brain_above_a_full_disk) {
+TEST(PagePresent, ranks_a_split_brain_as_more_severe_than_a_full_disk) {
     InspectedStatus apart = status_of(cleo, cleo, 1);
     apart.status.incarnation = {0, 8};
     InspectedStatus full = status_of(bob, ada, 2);
@@ -64,7 +64,7 @@ TEST(PagePresent, ranks_a_split_brain_above_a_full_disk) {
               "bob has a full disk and cannot take part in decisions.");
 }
 
-TEST(PagePresent, lists_a_faulty_path_first_and_warns_only_if_the_fault_lasts) {
+TEST(PagePresent, lists_a_faulty_network_path_first_and_warns_only_if_the_fault_persists) {
     for (const PathState state : {PathState::down, PathState::tcp_only, PathState::up}) {
         InspectedStatus leader = status_of(ada, ada, 1);
         leader.paths.assign(100, {three[bob].id, "bob", "tcp://b:1", PathState::up, 1ms, 0.03});
@@ -98,7 +98,7 @@ InspectedPolls action_at(std::size_t member, ActionFate fate) {
     return {"plant.A", three[member].name, three[member].id, {action}};
 }
 
-TEST(PageHistory, awaits_each_members_action_result_and_warns_of_a_miss_for_ten_minutes) {
+TEST(PageHistory, collects_timed_action_results_and_warns_of_a_missed_action_for_ten_minutes) {
     History history;
     history.take(action_at(ada, ActionFate::armed), true);
     history.take(action_at(bob, ActionFate::armed), false);

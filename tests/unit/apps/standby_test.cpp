@@ -1,4 +1,5 @@
-// The pure parts of a standby group: its history, its assessment and a member's back-off.
+// Tests the standby logic that needs no I/O: the switchover history, the redundancy assessment and
+// the back-off after a supervised program fails.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -11,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Switchovers, SurviveFastAndSlowCrashLoops) {
+TEST(Switchovers, CrashLoopsDoNotEvictAPlannedSwitchoverFromTheHistory) {
     for (const std::int64_t interval_ms : {100, 600'000}) {
         Switchovers history;
         append(history, {.to = "anna", .cause = Cause::start});
@@ -39,7 +40,7 @@ TEST(StandbyState, IgnoresInvalidData) {
     }
 }
 
-TEST(Assessment, TrustsOnlyWhatMembersCanStillUpdate) {
+TEST(Assessment, DerivesRedundancyFromQuorumLeaderAndLiveStandbys) {
     const auto member = [](char digit, const char* name, std::optional<ProgramState> state) {
         MemberInfo info{
             .id = *MemberId::from_hex(std::string(32, digit)), .name = name, .voter = true};
@@ -68,7 +69,8 @@ TEST(Assessment, TrustsOnlyWhatMembersCanStillUpdate) {
     EXPECT_EQ(after([](auto& it) { it.quorum = false; }), Redundancy::down);
 }
 
-/// Runs a cold program for `time`, ends it with `status`, and returns how long the member rests.
+/// Simulates a program that starts on activation, runs for `time` and ends with wait status
+/// `status`. Returns the resulting back-off delay, and advances `now` to its end.
 Duration rest_after(Candidacy& candidacy, Duration& now, Duration time, int status) {
     candidacy.activation_began(now);
     candidacy.program_started(now);
@@ -93,7 +95,7 @@ TEST(Candidacy, BacksOffToFourSecondsAndResetsAfterStableRun) {
     EXPECT_EQ(rest_after(candidacy, now, {}, SIGSEGV), 250ms);
 }
 
-TEST(Candidacy, KeepsPriorityWhenRepairedProgramStarts) {
+TEST(Candidacy, KeepsItsElectionPriorityWhenAProgramRecoversFromCrashes) {
     Candidacy candidacy({.priority = 3});
     Duration now = 1h;
     for (int round = 0; round < 2; ++round) rest_after(candidacy, now, {}, SIGSEGV);
@@ -105,7 +107,7 @@ TEST(Candidacy, KeepsPriorityWhenRepairedProgramStarts) {
     EXPECT_EQ(candidacy.status(now, Candidacy::Phase::active).state, ProgramState::active);
 }
 
-TEST(Candidacy, ReportsHangLoopAsFailed) {
+TEST(Candidacy, ReportsARepeatedlyHangingProgramAsFailed) {
     Candidacy candidacy({});
     Duration now = 1h;
     for (int round = 0; round < 5; ++round) {
@@ -118,7 +120,7 @@ TEST(Candidacy, ReportsHangLoopAsFailed) {
     }
 }
 
-TEST(Candidacy, DoesNotBackOffFromWorkingProgramThatIsKilled) {
+TEST(Candidacy, DoesNotIncreaseTheBackOffWhenAHealthyProgramIsKilled) {
     Candidacy candidacy({});
     Duration now = 1h;
     for (int round = 0; round < 10; ++round)

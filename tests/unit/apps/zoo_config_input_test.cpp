@@ -1,4 +1,4 @@
-// zoo.cfg and the files that it names, as people mistype and save them.
+// Tests how typos and unusual text encodings are handled in zoo.cfg and the files it refers to.
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
@@ -37,7 +37,7 @@ protected:
     std::string folder_ = std::filesystem::temp_directory_path() / "zoo_config_XXXXXX";
 };
 
-TEST_F(ZooConfigInput, RefusesNearMissesOfCriticalSettings) {
+TEST_F(ZooConfigInput, RejectsMisspelledCriticalSettingsAndSuggestsTheName) {
     for (const std::string name :
          {"Server.1", "SERVER.1", "server1", "server_1", "server-1", "servers.1", "sever.1",
           "server 1", "zookeeper.server.1", "\"server.1\"", "\xC2\xA0server.1", "peer.1",
@@ -63,7 +63,7 @@ TEST_F(ZooConfigInput, RefusesNearMissesOfCriticalSettings) {
     EXPECT_TRUE(fails_with(read("sever.1=a:1:2"), "is not a setting; did you mean"));
 }
 
-TEST_F(ZooConfigInput, AcceptsApachesOtherSettingsAndNearMissesWithoutEffect) {
+TEST_F(ZooConfigInput, AcceptsUnusedZooKeeperSettingsAndHarmlessMisspellings) {
     for (const std::string line :
          {"dataLogDir=/nowhere", "serverId=1", "admin.serverPort=8080", "maxCnxns=10",
           "clientPortListenBacklog=5", "observerMasterPort=2191", "portUnification=false",
@@ -76,7 +76,7 @@ TEST_F(ZooConfigInput, AcceptsApachesOtherSettingsAndNearMissesWithoutEffect) {
     }
 }
 
-TEST_F(ZooConfigInput, OnlyWarnsOfNearMissesThatWouldGrantAccess) {
+TEST_F(ZooConfigInput, ReportsAndIgnoresMisspelledSettingsThatWouldGrantAccess) {
     const auto config =
         read("zookeeper.skipACL=yes\nzookeeper.DigestAuthenticationProvider.superDigest=super:x");
     ASSERT_TRUE(config) << config.error().message;
@@ -102,7 +102,7 @@ TEST_F(ZooConfigInput, RefusesConflictingServersAndReportsOtherDuplicates) {
     EXPECT_EQ(config->overridden, std::vector<std::string>{"clientPort"});
 }
 
-TEST_F(ZooConfigInput, RefusesValuesThatItWouldMisread) {
+TEST_F(ZooConfigInput, RejectsEmptyValuesQuotedPathsAndTrailingComments) {
     for (const std::string name :
          {"dataDir", "clientPort", "secureClientPort", "dynamicConfigFile"}) {
         EXPECT_TRUE(fails_with(read(name + '='), name + " is empty"));
@@ -134,7 +134,7 @@ TEST_F(ZooConfigInput, ReadsAllItsFilesInUtf16OrWithAByteOrderMark) {
     EXPECT_TRUE(fails_with(read_zoo_config(write("zoo.cfg", utf32)), "save it as UTF-8"));
 }
 
-TEST_F(ZooConfigInput, ChecksTheDynamicFileLikeTheMainOne) {
+TEST_F(ZooConfigInput, ValidatesTheDynamicConfigFileLikeZooCfg) {
     write("myid", "1");
     const std::string line = "dynamicConfigFile=" + folder_ + "/dynamic";
     EXPECT_TRUE(fails_with(read(line), "No such file"));
@@ -144,7 +144,7 @@ TEST_F(ZooConfigInput, ChecksTheDynamicFileLikeTheMainOne) {
     EXPECT_TRUE(fails_with(read(line), "defined twice"));
 }
 
-TEST_F(ZooConfigInput, NamesTheFaultOfMyid) {
+TEST_F(ZooConfigInput, ExplainsWhyTheMyidFileIsInvalid) {
     const std::string lines = "server.0=z:1:2\nserver.1=a:1:2\nserver.2=b:1:2";
     EXPECT_TRUE(fails_with(read(lines), "cannot read " + folder_ + "/myid: No such file"));
     const std::pair<std::string, std::string> files[] = {

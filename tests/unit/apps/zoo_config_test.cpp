@@ -30,13 +30,13 @@ TEST(ZooConfig, OmitsAllClientAddressesIfOneIsAWildcard) {
               "server.1=0.0.0.0:1:2:participant\nserver.2=b:1:2:participant\nversion=0");
 }
 
-TEST(ZooConfig, ContainerGraceDefaultsToAMinuteAndIsConfigurable) {
+TEST(ZooConfig, EmptyContainerGracePeriodDefaultsToAMinuteAndIsConfigurable) {
     EXPECT_EQ(parse_zoo_config(servers, "1")->member.container_grace, 60s);
     const std::string settings = std::string(servers) + "znode.container.checkIntervalMs=100\n";
     EXPECT_EQ(parse_zoo_config(settings, "1")->member.container_grace, 100ms);
 }
 
-TEST(ZooConfig, RefusesAServerWithoutItsTwoPorts) {
+TEST(ZooConfig, RejectsAServerLineWithoutQuorumAndElectionPorts) {
     EXPECT_FALSE(parse_zoo_config("dataDir=/d\nserver.1=10.0.0.1:2888\n", "1"));
     EXPECT_FALSE(parse_zoo_config("dataDir=/d\nserver.1=10.0.0.1:2888:x\n", "1"));
 }

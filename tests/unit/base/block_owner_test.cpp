@@ -1,4 +1,4 @@
-// A block that another thread gives back returns to the worker that allocated it.
+// A memory block that another thread frees is returned to the worker thread that allocated it.
 #include "base/block_owner.h"
 
 #include <gtest/gtest.h>
@@ -48,7 +48,7 @@ protected:
     }
 };
 
-TEST_F(BlockOwnerTest, WorkerReusesBlocksThatAnotherThreadGaveBack) {
+TEST_F(BlockOwnerTest, WorkerReusesBlocksFreedByAnotherThread) {
     run_as_worker([] {
         const std::set<void*> blocks = take_blocks(1000, 256);
         std::thread([&] {
@@ -61,7 +61,7 @@ TEST_F(BlockOwnerTest, WorkerReusesBlocksThatAnotherThreadGaveBack) {
     });
 }
 
-TEST_F(BlockOwnerTest, AnotherWorkerReturnsTheBlocksThatItCannotKeep) {
+TEST_F(BlockOwnerTest, AnotherWorkerReturnsBlocksToTheirOwnerOnCacheOverflowAndExit) {
     run_as_worker([] {
         const std::set<void*> blocks = take_blocks(2 * many_kept_bytes / 2048, 2048);
         run_as_worker([&] { give_back(blocks, 2048); });
@@ -69,10 +69,11 @@ TEST_F(BlockOwnerTest, AnotherWorkerReturnsTheBlocksThatItCannotKeep) {
     });
 }
 
-TEST_F(BlockOwnerTest, ReturnsLargeBlocksThatTheSharedStoreCannotKeep) {
+TEST_F(BlockOwnerTest, ReturnsLargeBlocksToTheirOwnerWhenTheSharedCacheIsFull) {
     constexpr std::size_t bytes = 1 << 20;
     run_as_worker([] {
-        // The first half empties the store, which may hold blocks of earlier tests.
+        // Allocating `others` drains the shared cache of any blocks from earlier tests. Freeing
+        // them fills the cache, so that `own` does not fit.
         const std::set<void*> others = take_blocks(most_large_bytes / bytes, bytes);
         const std::set<void*> own = take_blocks(4, bytes);
         give_back(others, bytes);
@@ -81,7 +82,7 @@ TEST_F(BlockOwnerTest, ReturnsLargeBlocksThatTheSharedStoreCannotKeep) {
     });
 }
 
-TEST_F(BlockOwnerTest, ReclaimsABacklogInBatches) {
+TEST_F(BlockOwnerTest, ReclaimsReturnedBlocksInBoundedBatches) {
     run_as_worker([] {
         const std::set<void*> blocks = take_blocks(2500, 64);
         std::thread([&] { give_back(blocks, 64); }).join();

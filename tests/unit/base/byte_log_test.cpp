@@ -9,7 +9,7 @@ void append_text(ByteLog& log, std::string_view text, std::size_t block_bytes = 
     text.copy(log.append(text.size(), block_bytes), text.size());
 }
 
-TEST(ByteLog, KeepsEachAppendInOnePiece) {
+TEST(ByteLog, StoresEachAppendContiguously) {
     ByteLog log(100);
     append_text(log, "abcde");
     append_text(log, "fg");

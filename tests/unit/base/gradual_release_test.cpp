@@ -1,4 +1,4 @@
-// A worker returns long blocks to the system in bounded steps.
+// GradualRelease unmaps a thread's large freed memory blocks in steps of bounded size.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t release_step = 4 << 20;
 
-/// write() fails with EFAULT on an unmapped address, also under an emulator that keeps it reserved.
+/// Returns true if the byte at `offset` in `block` is mapped. Probes it with write(), which fails
+/// with EFAULT on an unmapped address even if an emulator keeps the address reserved.
 bool is_mapped(void* block, std::size_t offset) {
     int ends[2] = {-1, -1};
     EXPECT_EQ(pipe(ends), 0);
@@ -20,7 +21,7 @@ bool is_mapped(void* block, std::size_t offset) {
     return readable;
 }
 
-TEST(GradualRelease, UnmapsALongBlockInSteps) {
+TEST(GradualRelease, UnmapsALargeBlockInSteps) {
     constexpr std::size_t bytes = 3 * release_step + 100;
     GradualRelease freed;
     void* const block = take_large_block(bytes);
@@ -36,7 +37,7 @@ TEST(GradualRelease, UnmapsALongBlockInSteps) {
     EXPECT_FALSE(is_mapped(block, 0));
 }
 
-TEST(GradualRelease, ReleasesAsMuchAsIsAllocatedAndTheRestOnDestruction) {
+TEST(GradualRelease, EachAllocationUnmapsAsManyPendingBytesAndDestructionUnmapsTheRest) {
     void* const first = take_large_block(4 * release_step);
     {
         GradualRelease freed;

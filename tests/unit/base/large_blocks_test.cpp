@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Empties the shared store first, because earlier tests may have left blocks in it.
+/// Empties the shared block cache first, because earlier tests may have left blocks in it.
 class LargeBlocks : public ::testing::Test {
 protected:
     void SetUp() override {
@@ -38,7 +38,7 @@ TEST_F(LargeBlocks, AreReturnedToTheSystemWhenIdle) {
     std::vector<void*> blocks;
     for (int i = 0; i < 4; ++i) blocks.push_back(take_large_block(4096));
     for (void* block : blocks) give_large_block_back(block, 4096);
-    rest();  // all four were in use during this interval
+    rest();  // frees nothing, because all four blocks were used since the previous call
     EXPECT_EQ(large_bytes_kept(), 4 * 4096u);
     give_large_block_back(take_large_block(4096), 4096);
     rest();

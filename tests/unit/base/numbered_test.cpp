@@ -1,5 +1,5 @@
-// Numbered holds each value until it is taken, in any order. Gaps in the numbers cost little
-// memory.
+// Numbered maps sequence numbers to values, which can be removed in any order. Gaps between the
+// numbers cost little memory.
 #include "base/numbered.h"
 
 #include <gtest/gtest.h>

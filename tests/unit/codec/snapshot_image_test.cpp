@@ -46,7 +46,7 @@ TEST(SnapshotImage, YieldsTheSameBytesForAnyChunkSize) {
 }
 
 /// A witness receives the open polls, but neither the client sessions nor the registry.
-TEST(SnapshotImage, WitnessPrefixContainsPollsButNoRegistry) {
+TEST(SnapshotImage, ThePartSentToWitnessesContainsPollsButNoRegistry) {
     const consensus::GroupStory group = busy_group();
     const SnapshotImage state(group.machine);
     ASSERT_LT(state.size_for_witnesses(), state.size());

@@ -1,5 +1,5 @@
-// Registry changes that create missing parents on an ensemble that other clients modify
-// concurrently.
+// Tests registry writes to a ZooKeeper ensemble, especially the creation of missing parent nodes
+// while other clients modify the tree.
 #include "zookeeper/ensemble/change.h"
 
 #include <gtest/gtest.h>
@@ -82,7 +82,7 @@ TEST(ChangeOnAnEnsemble, stops_retrying_if_parents_keep_changing) {
     }
 }
 
-TEST(ChangeOnAnEnsemble, reports_which_part_failed) {
+TEST(ChangeOnAnEnsemble, reports_which_operation_of_a_transaction_failed) {
     Change change(3, {Create{.path = "/a"}, Create{.path = "/b"}, registry::Remove{"/c"}});
     const auto operations = change.operations(registry::Tree());
     const Answer answer = failed(3, 2, ErrorCode::no_node);
@@ -116,7 +116,7 @@ TEST(ChangeOnAnEnsemble, rejects_invalid_changes_before_sending) {
     EXPECT_EQ(refusal({registry::Remove{"/"}}), ErrorCode::bad_argument);
     EXPECT_EQ(refusal({registry::Set{"/a", Payload(std::string(1'000'001, 'x'))}}),
               ErrorCode::too_large);
-    // Truncated to 32 bits, this is -1, which matches any version.
+    // As a signed 32-bit version, 0xffffffff would become -1, which matches any version.
     EXPECT_EQ(refusal({registry::Remove{"/a", 0xffffffff}}), ErrorCode::bad_version);
     const Create container{.path = "/a", .lifetime = registry::Lifetime::container};
     EXPECT_EQ(refusal({container, Create{.path = "/b"}}), ErrorCode::bad_argument);

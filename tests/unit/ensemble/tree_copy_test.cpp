@@ -161,7 +161,7 @@ TEST(TreeCopy, repeats_reads_interrupted_by_connection_loss) {
     EXPECT_EQ(copy.take_reads().size(), 3u);
 }
 
-TEST(TreeCopy, includes_a_node_without_read_permission) {
+TEST(TreeCopy, includes_the_stat_of_a_node_whose_data_it_may_not_read) {
     TreeCopy copy("");
     copy.begin();
     copy.take({What::children, "/"}, {.names = {"secret"}});

@@ -20,8 +20,8 @@ protected:
     std::unique_ptr<Curve> open(const KeyPair& keys) const {
         return std::move(*Curve::open(box_.options(keys).security));
     }
-    /// A hook that may alter each handshake command, given its index from 0. In connect(), Anna
-    /// dials Bert, and the result is Anna's final step followed by Bert's.
+    /// A hook that may alter each handshake command in transit, given its index from 0. connect()
+    /// runs the handshake and returns the final states of the dialler (Anna) and listener (Bert).
     using Between = std::function<void(int, std::string&)>;
     std::pair<Step, Step> connect(const Between& between = {}) {
         anna_ = std::make_unique<CurveDialler>(*annas_side_, *parse_key(berts_.public_key),
@@ -68,7 +68,7 @@ protected:
     std::size_t longest_ = 0;
 };
 
-TEST_F(Connected, AuthenticateAndEncryptFrames) {
+TEST_F(Connected, PeersAuthenticateAndEncryptFrames) {
     EXPECT_EQ(connect(), std::pair(Step::whole, Step::whole));
     EXPECT_EQ(to_text(bert_->sender()), annas_.public_key);
     for (const std::string& frame : {std::string(), std::string("open"), std::string(9000, 'x')}) {
@@ -79,7 +79,7 @@ TEST_F(Connected, AuthenticateAndEncryptFrames) {
 }
 
 /// Without a common cipher, the peers fall back to CURVE boxes, whose frames begin with "MESSAGE".
-TEST_F(Connected, UseACommonCipherOrFallBackToCurveBoxes) {
+TEST_F(Connected, PeersUseACommonCipherOrFallBackToCurveEncryption) {
     const std::string box = "\7MESSAGE";
     connect();
     EXPECT_EQ(sealed("open").starts_with(box), FrameCipher::names().empty());
@@ -102,7 +102,7 @@ TEST_F(Connected, UnauthorizedDiallerReceivesARefusal) {
 }
 
 /// A flipped bit fails the handshake on at least one side, and makes a frame undecryptable.
-TEST_F(Connected, DetectAFlippedBitInHandshakeOrFrame) {
+TEST_F(Connected, PeersDetectAFlippedBitInTheHandshakeOrAFrame) {
     constexpr std::size_t enough = 350;
     for (int place = 0; place < 4; ++place) {
         for (std::size_t at = 0; at < enough; ++at) {
@@ -128,7 +128,7 @@ TEST_F(Connected, DetectAFlippedBitInHandshakeOrFrame) {
     EXPECT_EQ(unsealed(frame), "open breaker 7");
 }
 
-TEST_F(Connected, RejectReplayedSkippedAndForeignFrames) {
+TEST_F(Connected, RejectsFramesThatAreReplayedOutOfOrderOrFromAnotherConnection) {
     connect();
     const std::string former = sealed("of another connection");
     connect();
@@ -143,7 +143,7 @@ TEST_F(Connected, RejectReplayedSkippedAndForeignFrames) {
     EXPECT_EQ(unsealed(second), "second");
 }
 
-TEST_F(Connected, HandshakeFailsIfTheListenerHasAnotherKey) {
+TEST_F(Connected, HandshakeFailsIfTheListenerHasAnUnexpectedKey) {
     const KeyPair eves = box_.make();
     berts_side_ = open(eves);
     EXPECT_EQ(connect(), std::pair(Step::incomplete, Step::broken));

@@ -31,7 +31,7 @@ protected:
     const AssignedAddress service_ = assign("10.0.0.9", 24);
 };
 
-TEST_F(Floating, WaitsForTheBaseThenReplacesItUntilItReturns) {
+TEST_F(Floating, AServiceAddressIsAdvertisedOnlyOnceTheHostAddressIsGoneForThreeSeconds) {
     floating_.update({service_, own_}, 0s);
     EXPECT_EQ(own_for(service_), "10.0.0.1");
     floating_.update({service_}, 10s);
@@ -56,7 +56,7 @@ TEST_F(Floating, AnAddressOnAnEmptyInterfaceIsUsedUntilTheOriginalAddressReturns
     EXPECT_EQ(own_for(service_), "waits");
 }
 
-TEST_F(Floating, ANewLeaseBecomesTheBaseWheneverItArrives) {
+TEST_F(Floating, ANewDhcpAddressReplacesTheOldHostAddressWithOrWithoutOverlap) {
     const AssignedAddress lease = assign("10.0.0.77", 24, true);
     for (const bool overlaps : {true, false}) {
         floating_ = {};
@@ -68,7 +68,7 @@ TEST_F(Floating, ANewLeaseBecomesTheBaseWheneverItArrives) {
     }
 }
 
-TEST_F(Floating, StaticRenumberingLeavesLaterAddressesFloating) {
+TEST_F(Floating, AfterStaticRenumberingTheNewHostAddressIsPreferredToAServiceAddress) {
     const AssignedAddress renumbered = assign("10.0.0.77", 24);
     floating_.update({own_, renumbered}, 0s);
     floating_.update({renumbered}, 1s);
@@ -76,13 +76,13 @@ TEST_F(Floating, StaticRenumberingLeavesLaterAddressesFloating) {
     EXPECT_EQ(own_for(service_), "10.0.0.77");
 }
 
-TEST_F(Floating, AHostOnlyAddressFloatsEvenIfItIsOlderAndOfAnotherSubnet) {
+TEST_F(Floating, ASlash32AddressCountsAsFloatingEvenIfOlderAndInAnotherSubnet) {
     const AssignedAddress host_only = assign("192.0.2.9", 32);
     floating_.update({host_only, assign("10.0.0.1", 24)}, 0s);
     EXPECT_EQ(own_for(host_only), "10.0.0.1");
 }
 
-TEST_F(Floating, TheSourceOfARouteIsReplacedOnlyWithinItsSubnet) {
+TEST_F(Floating, ARoutesSourceAddressIsReplacedOnlyByAHostAddressInTheSameSubnet) {
     const AssignedAddress tunnel = assign("192.0.2.9", 32);
     const AssignedAddress in_subnet = assign("10.0.0.10", 32);
     floating_.update({own_, tunnel, in_subnet}, 0s);
@@ -92,7 +92,7 @@ TEST_F(Floating, TheSourceOfARouteIsReplacedOnlyWithinItsSubnet) {
     EXPECT_EQ(own_for(tunnel, SelectedBy::route), "waits");
 }
 
-TEST_F(Floating, OtherSubnetsAndInterfacesDoNotFloat) {
+TEST_F(Floating, AddressesInOtherSubnetsOrOnOtherInterfacesDoNotCountAsFloating) {
     const AssignedAddress first = assign("10.1.0.1", 25);
     const AssignedAddress next_subnet = assign("10.1.0.129", 25);
     AssignedAddress elsewhere = assign("10.1.0.2", 25);
@@ -102,7 +102,7 @@ TEST_F(Floating, OtherSubnetsAndInterfacesDoNotFloat) {
     EXPECT_EQ(own_for(elsewhere), "10.1.0.2");
 }
 
-TEST_F(Floating, TheOldestIpv6AddressIsTheBaseUnlessItIsDeprecated) {
+TEST_F(Floating, TheOldestIpv6AddressIsAdvertisedUnlessItIsDeprecated) {
     AssignedAddress first = assign("fd00::1", 64);
     const AssignedAddress second = assign("fd00::9", 64);
     floating_.update({first, second}, 0s);

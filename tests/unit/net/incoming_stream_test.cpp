@@ -72,11 +72,11 @@ TEST_F(Stream, ReassemblesFramesFromArbitraryChunks) {
         ASSERT_TRUE(read(1 + random.below(5)));
         while (stream_->has_more()) ASSERT_TRUE(read(1 + random.below(5)));
     }
-    ASSERT_TRUE(read());  // the last budget may have run out with bytes still in the socket
+    ASSERT_TRUE(read());  // the previous read may have hit its frame limit with bytes unread
     EXPECT_EQ(frames(), sent);
 }
 
-TEST_F(Stream, StopsReadingAtTheFrameBudget) {
+TEST_F(Stream, ReadsAtMostTheAllowedNumberOfFramesPerCall) {
     say(opening() + frame_of("one") + frame_of("two") + frame_of("three"));
     ASSERT_TRUE(read(2));
     EXPECT_EQ(frames(), (std::vector<std::string>{"one", "two"}));
@@ -142,7 +142,7 @@ TEST_F(Stream, WaitsForAFrameThatComesOverASlowLink) {
     EXPECT_EQ(frames(), std::vector<std::string>{text});
 }
 
-TEST_F(Stream, DoesNotBlameTheSenderWhileBytesAreUnread) {
+TEST_F(Stream, DoesNotReportASlowSenderWhileTheSocketHasUnreadBytes) {
     say(opening() + frame_of(std::string(5000, 'x')).substr(0, 100));
     ASSERT_TRUE(read());
     say(std::string(20'000, 'x'));

@@ -68,7 +68,8 @@ protected:
         way.sender->end_seal(bytes);
         return bytes.substr(zmtp::read_header(bytes)->length);
     }
-    /// The buffer grows with each piece, and so moves now and then.
+    /// Decrypts `bytes` in chunks of `piece` bytes, in a buffer that may be reallocated as it
+    /// grows. Returns the plaintext, or nullopt if the frame is rejected.
     static std::optional<std::string> unsealed_in_pieces(Way& way, std::string_view bytes,
                                                          std::size_t piece) {
         std::string arrived;
@@ -108,7 +109,7 @@ TYPED_TEST(SealedFrames, RejectAnyFlippedBitOrTruncation) {
     EXPECT_EQ(this->unsealed(way, bytes), "open breaker 7proof");
 }
 
-TYPED_TEST(SealedFrames, RejectReplayedSkippedAndForeignFrames) {
+TYPED_TEST(SealedFrames, AreRejectedIfReplayedOutOfOrderOrFromAnotherConnection) {
     TypeParam way;
     TypeParam another;
     EXPECT_FALSE(this->unsealed(way, this->sealed(another, "first")));
@@ -123,8 +124,8 @@ TYPED_TEST(SealedFrames, RejectReplayedSkippedAndForeignFrames) {
     EXPECT_TRUE(this->unsealed(way, third));
 }
 
-/// Each side is checked against the one-step functions, which are what older members use.
-TYPED_TEST(SealedFrames, AreTheSameWhenProcessedInPieces) {
+/// Checks chunked encryption and decryption against the one-shot functions of older members.
+TYPED_TEST(SealedFrames, ChunkedAndOneShotEncryptionInteroperate) {
     TypeParam way;
     std::string frame;
     for (int i = 0; frame.size() < 5000; ++i) frame += std::to_string(i);

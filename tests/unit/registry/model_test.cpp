@@ -1,6 +1,6 @@
 // Compares the registry with a reference model (tests/sim/world/plain_registry.h): all outcomes,
-// fields and bytes must match. Also checks that an image loads in chunks of any size, and that an
-// invalid image is rejected.
+// fields and bytes must match. Also checks that a serialized tree (an image) loads in chunks of any
+// size, and that an invalid image is rejected.
 #include <gtest/gtest.h>
 
 #include "base/random.h"
@@ -86,7 +86,7 @@ TEST_P(OfSeed, RegistryMatchesTheReferenceModel) {
     }
     EXPECT_GT(done, 500u);
 
-    // Transfer the image in chunks and build a second registry from it.
+    // Transfer the serialized tree in chunks and build a second registry from it.
     const std::string image = image_of(registry.tree());
     ImageReader reader;
     for (std::size_t offset = 0; offset < image.size();) {
@@ -106,7 +106,7 @@ TEST_P(OfSeed, RegistryMatchesTheReferenceModel) {
     EXPECT_EQ(other.locks(), registry.locks());
 }
 
-TEST_P(OfSeed, DamagedImageIsRejectedOrReencodesIdentically) {
+TEST_P(OfSeed, CorruptedSnapshotIsRejectedOrReencodesIdentically) {
     Asking asking{base::Random(GetParam())};
     Registry registry;
     for (std::uint64_t at = 1; at <= 100; ++at) {

@@ -130,7 +130,7 @@ TEST(Registry, AppliesATransactionAtomically) {
     EXPECT_FALSE(plant.registry.ephemerals().contains(7));
 }
 
-TEST(Registry, NumbersNodesInCreationOrder) {
+TEST(Registry, NumbersSequentialNodesInCreationOrder) {
     Plant plant;
     plant.ask({Create{.path = "/queue"}});
     const Create next{.path = "/queue/n-", .numbered = true};
@@ -218,7 +218,7 @@ TEST(Registry, CreatesMissingParents) {
     EXPECT_EQ(plant.children("/a/b"), (std::vector<std::string>{"c", "d"}));
 }
 
-TEST(Registry, EndingASessionRemovesEphemeralsBeforeLocks) {
+TEST(Registry, EndingASessionRemovesItsEphemeralNodesButItsLocksAreReleasedSeparately) {
     Plant plant;
     plant.ask({Create{.path = "/web"}, Create{.path = "/disk"}});
     plant.ask({Create{.path = "/web/mine", .lifetime = Lifetime::ephemeral},
@@ -235,7 +235,7 @@ TEST(Registry, EndingASessionRemovesEphemeralsBeforeLocks) {
     EXPECT_TRUE(plant.children("/disk").empty());
     EXPECT_FALSE(plant.registry.locks().contains(7));
     EXPECT_EQ(plant.registry.ephemerals().at(8).size(), 1u);
-    plant.registry.end_session(7, 70);  // ending it again is harmless
+    plant.registry.end_session(7, 70);  // ending a session twice is harmless
 }
 
 TEST(Registry, ExpiresOnlyUnchangedChildlessNodes) {
@@ -282,7 +282,7 @@ TEST(Registry, EnforcesAccessLists) {
     EXPECT_EQ(plant.node("/a").access_version, 1u);
 }
 
-TEST(Registry, SessionOwnEntryGrantsAccessOnlyToTheOwningSession) {
+TEST(Registry, TheSessionOwnAclGrantsAccessOnlyToTheSessionThatOwnsTheNode) {
     Plant plant;
     const std::vector<Access> list{{"world:anyone", may_read}, {"session:own", may_write}};
     plant.ask({Create{.path = "/mine", .lifetime = Lifetime::ephemeral, .access = list},

@@ -37,14 +37,14 @@ protected:
 
 using Paths = std::vector<std::string>;
 
-TEST_F(TreeDiffers, AtAChangedNodeAndItsAncestors) {
+TEST_F(TreeDiffers, ReportsOnlyTheChangedNodeAndItsAncestors) {
     EXPECT_EQ(change(Set{"/a/b/c", Payload("new")}), (Paths{"/", "/a", "/a/b", "/a/b/c"}));
     EXPECT_EQ(change(Create{.path = "/f/g", .make_parents = true}), (Paths{"/", "/f", "/f/g"}));
     EXPECT_EQ(change(Remove{"/e"}), (Paths{"/", "/e"}));
     EXPECT_EQ(change(SetAccess{"/a/d", {}}), (Paths{"/", "/a", "/a/d"}));
 }
 
-TEST_F(TreeDiffers, NeverAtAnInvalidPathOrFromItself) {
+TEST_F(TreeDiffers, ReportsNoDifferenceForAnInvalidPathOrIdenticalTrees) {
     const Tree empty;
     for (const char* path : {"", "a", "a/b", "//", "/a/", "/a//b"}) {
         EXPECT_FALSE(registry_.tree().differs_at(path, empty)) << path;

@@ -1,5 +1,6 @@
-// External clients: ClientProxy proposes their requests, ClientSessionManager expires their
-// sessions, and ClientStore is the interface on the component's thread.
+// Tests the classes that serve ZooKeeper clients. ClientProxy proposes their requests,
+// ClientSessionManager expires their sessions, and ClientStore is the server's interface to the
+// group on the application's thread.
 #include <gtest/gtest.h>
 
 #include "group/log/appender.h"
@@ -34,7 +35,7 @@ struct TellingMailbox final : io::Mailbox {
     }
 };
 
-/// Member 1 leads, and serves clients.
+/// A group of three in which the member under test (member 1) is the leader and serves clients.
 struct Serving : AmongOthers {
     Serving() : AmongOthers(3) {
         enter();
@@ -259,7 +260,7 @@ TEST(ClientProxy, RejectsAChangeThatAnOlderMemberCannotDecode) {
     EXPECT_EQ(outcome.failed, 1u);
 }
 
-TEST(ClientProxy, ReportsALinkSupersededByADuplicateOpenRequest) {
+TEST(ClientProxy, ReportsAConnectionAsClosedWhenADuplicateOpenRequestSupersedesIt) {
     Serving here;
     const auto client = here.open();
     const consensus::OpenClient first{{}, ++here.request, client.session, {'p'}, 10'000};
@@ -272,7 +273,7 @@ TEST(ClientProxy, ReportsALinkSupersededByADuplicateOpenRequest) {
     const std::uint64_t link = here.told.news.back().opened.back().link;
     here.apply(copy);
     here.desk.publish();
-    // Requests on that link would never get a response, so it must be reported as closed.
+    // Requests on the superseded connection would get no response, so it must be reported closed.
     ASSERT_EQ(here.told.news.back().gone.size(), 1u);
     EXPECT_GE(here.told.news.back().gone[0].link, link);
     EXPECT_FALSE(here.told.news.back().gone[0].is_over);
@@ -344,7 +345,7 @@ TEST(ClientSessionManager, DoesNotExpireEarlyAtMaximumClockDrift) {
     EXPECT_EQ(here.proposed.size(), 1u);
 }
 
-TEST(ClientSessionManager, RestartsTimeoutsAfterItsOwnStall) {
+TEST(ClientSessionManager, RestartsSessionTimeoutsAfterTheLeaderStalls) {
     Serving here;
     here.open();
     here.keeper.on_turn();
@@ -357,7 +358,7 @@ TEST(ClientSessionManager, RestartsTimeoutsAfterItsOwnStall) {
     EXPECT_EQ(here.proposed.size(), 1u);
 }
 
-TEST(ClientSessionManager, ConfirmsOnlyKnownSessionsInItsCurrentTerm) {
+TEST(ClientSessionManager, AcknowledgesKeepalivesOnlyForKnownSessionsInTheCurrentTerm) {
     Serving here;
     const auto client = here.open();
     const wire::KeepClients ask{here.context.time.elapsed, {client.session, 7}};
@@ -369,7 +370,7 @@ TEST(ClientSessionManager, ConfirmsOnlyKnownSessionsInItsCurrentTerm) {
     EXPECT_FALSE(here.keeper.asked(ask, here.known.term() - 1));
 }
 
-/// A ClientStore for which the test acts as the worker.
+/// A ClientStore without a group. The test receives its requests and supplies the responses.
 struct Store {
     ClientsFeed feed;
     std::vector<io::ClientRequests> sent;

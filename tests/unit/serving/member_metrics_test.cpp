@@ -19,7 +19,7 @@ std::map<std::string, double> values_by(const Add& add, const GroupStatus& statu
     return values;
 }
 
-TEST(MemberMetrics, CountSyncsOfMoreThanASecondAsTooLong) {
+TEST(MemberMetrics, CountFsyncsOverOneSecondAsExceedingTheThreshold) {
     GroupMetrics group;
     for (const int ms : {1, 1000, 1001, 60'000})
         group.disk_syncs.add(std::chrono::milliseconds(ms));

@@ -10,7 +10,7 @@ namespace {
 
 using Mode = ServingMode::Mode;
 
-/// A joined follower in a group of three with a leader.
+/// A follower that has joined a group of three, which has a leader and a quorum.
 struct FollowerWithClients {
     FollowerWithClients() {
         status.id = {0, 1};

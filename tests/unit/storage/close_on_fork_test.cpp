@@ -1,4 +1,5 @@
-// Descriptors across fork(), also while other threads open and close them.
+// A forked child closes the library's file descriptors, even if other threads are opening and
+// closing descriptors during the fork().
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -25,7 +26,7 @@ Descriptor open_datagram_socket() {
     return Descriptor([] { return socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0); });
 }
 
-TEST(CloseOnFork, ChildNeitherUsesNorClosesAReusedNumber) {
+TEST(CloseOnFork, ChildNeitherUsesNorClosesAReusedDescriptorNumber) {
     Descriptor owned = open_datagram_socket();
     const int number = owned.get();
     EXPECT_TRUE(holds_in_forked_child([&] {
@@ -37,7 +38,7 @@ TEST(CloseOnFork, ChildNeitherUsesNorClosesAReusedNumber) {
     EXPECT_GE(fcntl(number, F_GETFD), 0);
 }
 
-TEST(CloseOnFork, ClosesANumberBeyondTheFirstPage) {
+TEST(CloseOnFork, ChildClosesAHighNumberedDescriptor) {
     static constexpr int number = 17'000;
     rlimit limit{};
     getrlimit(RLIMIT_NOFILE, &limit);
@@ -72,7 +73,7 @@ TEST(CloseOnFork, ChildInheritsNoSocketThatAnotherThreadOpensOrCloses) {
     }
 }
 
-// An open() can block like this on a hung file system.
+// Simulates an open() that blocks on a hung file system.
 TEST(CloseOnFork, BlockedOpenStopsNeitherForkNorOtherThreads) {
     std::promise<void> entered;
     std::promise<void> forked;
@@ -93,7 +94,8 @@ TEST(CloseOnFork, BlockedOpenStopsNeitherForkNorOtherThreads) {
     forked.set_value();
 }
 
-/// Runs while a fork() is in progress, like the handler of a host that loads the library later.
+/// A hook that runs during fork(). It simulates a pthread_atfork handler that the application
+/// registered before it loaded the library.
 void (*early_fork_handler)() = nullptr;
 
 __attribute__((constructor(101))) void register_early_fork_handler() {
@@ -104,7 +106,7 @@ __attribute__((constructor(101))) void register_early_fork_handler() {
         nullptr, nullptr);
 }
 
-TEST(CloseOnFork, AnEarlierForkHandlerMayOpenDescriptors) {
+TEST(CloseOnFork, AForkHandlerRegisteredBeforeTheLibrarysMayOpenDescriptors) {
     EXPECT_TRUE(holds_in_forked_child([] {
         alarm(30);
         early_fork_handler = [] {

@@ -40,7 +40,7 @@ struct Kept : testing::Test {
         const auto found = recover(folder, owner, nullptr);
         return found ? "none" : found.error().message;
     }
-    /// Returns true if `message` begins by naming `file` as the one that is at fault.
+    /// Returns true if the error `message` begins by naming `file`.
     static bool is_about(const std::string& message, const std::string& file) {
         return message.starts_with(file) || message.starts_with("cannot read " + file + ": ");
     }
@@ -65,7 +65,7 @@ struct Kept : testing::Test {
     std::string state;
 };
 
-TEST_F(Kept, RecoversCompletelyAndOnlyForItsOwner) {
+TEST_F(Kept, RecoversAllDataButRejectsADifferentMemberId) {
     const auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found && found->stored.base);
     EXPECT_EQ(found->stored.entries.size(), 20u);
@@ -76,7 +76,8 @@ TEST_F(Kept, RecoversCompletelyAndOnlyForItsOwner) {
 }
 
 TEST_F(Kept, ReportsAFlippedBitInLogOrSnapshot) {
-    // The last block proves that all earlier blocks were synced, but has no such proof itself.
+    // Skip the last block: no later block proves that it was synced, so corruption there looks like
+    // a torn write.
     expect_each_bit_told(false);
     std::string& held = folder.bytes_of(state);
     for (char& byte : held) {
@@ -117,7 +118,7 @@ TEST_F(Killed, FailsToStartIfTheLogIsCorruptedAfterRecovery) {
     EXPECT_TRUE(begun.error().message.starts_with(log)) << begun.error().message;
 }
 
-TEST_F(Kept, ReportsANewerFormat) {
+TEST_F(Kept, RejectsFilesWithANewerFormatVersion) {
     for (const std::string& name : {log, state}) {
         ++folder.bytes_of(name)[word];
         const std::string told = problem();

@@ -145,7 +145,7 @@ void expect_whole(const std::string& path) {
     EXPECT_EQ(kept->last_index, 43u);
     EXPECT_EQ(kept->told_index, 41u);
     EXPECT_TRUE(kept->stopped);
-    std::map<std::string, KeptFile> newest;  // by kind of file
+    std::map<std::string, KeptFile> newest;  // keyed by file name prefix, such as "log"
     for (const KeptFile& file : kept->files) {
         EXPECT_FALSE(file.damage) << file.damage->message;
         newest[file.name.substr(0, file.name.find('-'))] = file;
@@ -181,7 +181,7 @@ void expect_whole(const std::string& path) {
     EXPECT_EQ(registry::view(limit->children.find("hard")->data), "50");
 }
 
-TEST(DataFormat, OpensTheSampleOfEveryVersionCompletely) {
+TEST(DataFormat, ReadsAllDataFromTheSampleDirectoryOfEachFormatVersion) {
     const fs::path formats(QUORATE_FORMATS);
     const fs::path present = formats / std::to_string(format_version);
     // Never overwrite a sample: it represents directories that are already deployed.

@@ -47,7 +47,7 @@ protected:
     std::unique_ptr<Disk> disk_;
 };
 
-TEST_F(DiskCaller, FreesItsWritesOnItsOwnThread) {
+TEST_F(DiskCaller, WriteBuffersAreFreedOnTheCallersThread) {
     std::atomic<int> freed_here = 0;
     std::atomic<int> freed_elsewhere = 0;
     const auto count_free = [&, caller = std::this_thread::get_id()](const std::string* text) {
@@ -70,11 +70,11 @@ TEST_F(DiskCaller, FreesItsWritesOnItsOwnThread) {
     EXPECT_TRUE(await_write(writes));
     EXPECT_EQ(freed_here, writes);
     EXPECT_EQ(freed_elsewhere, 0);
-    disk_.reset();  // unfinished writes refer to the counters
+    disk_.reset();  // destroy the disk first, because pending writes refer to the counters
 }
 
-// Three threads share one CPU. The one of middle priority preempts the disk's thread at arbitrary
-// points, and keeps the CPU until the caller has completed two more cycles.
+// Provokes priority inversion on one CPU. A medium-priority thread preempts the disk thread at
+// arbitrary points, and spins until the high-priority caller has submitted two more writes.
 TEST_F(DiskCaller, ProgressesWhileTheDiskThreadIsStarved) {
 #ifdef QUORATE_EMULATED
     GTEST_SKIP() << "the emulator's locks do not inherit priority";
@@ -91,7 +91,7 @@ TEST_F(DiskCaller, ProgressesWhileTheDiskThreadIsStarved) {
         cpu_set_t one;
         CPU_ZERO(&one);
         CPU_SET(static_cast<std::size_t>(sched_getcpu()), &one);
-        ASSERT_EQ(sched_setaffinity(0, sizeof one, &one), 0);  // the other threads inherit it
+        ASSERT_EQ(sched_setaffinity(0, sizeof one, &one), 0);  // new threads inherit the affinity
         ASSERT_NO_FATAL_FAILURE(open_disk());
         disk_->write(1, {});
         ASSERT_TRUE(await_write(1));  // the disk's thread has finished starting
@@ -103,7 +103,8 @@ TEST_F(DiskCaller, ProgressesWhileTheDiskThreadIsStarved) {
             for (int burst = 0; !stalled && Clock::now() < end; ++burst) {
                 std::this_thread::sleep_for(std::chrono::microseconds(5 + burst % 20));
                 const std::uint64_t wanted = cycles + 2;
-                // Counts its own steps, so that a pause of the whole machine is not a stall.
+                // Count 1 ms steps instead of elapsed time, so that a pause of the whole machine is
+                // not mistaken for a stalled caller.
                 for (int step = 0; cycles < wanted && !stalled; ++step) {
                     const auto step_end = Clock::now() + std::chrono::milliseconds(1);
                     while (cycles < wanted && Clock::now() < step_end) continue;

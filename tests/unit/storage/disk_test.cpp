@@ -83,9 +83,9 @@ protected:
     sim::CutFolder kept_;
     Watch watch_;
     std::unique_ptr<Disk> disk_;
-    std::atomic<bool> started_ = false;  ///< enables the tests' hooks
+    std::atomic<bool> started_ = false;  ///< true once start() has finished; enables the hooks
     std::mutex asking_;  ///< serializes calls to the disk, which sync hooks also make
-    std::atomic<Disk*> asked_ = nullptr;  ///< if set, the wake-up callback calls its has_news()
+    std::atomic<Disk*> asked_ = nullptr;  ///< the disk, if any, that ring() calls has_news() on
     std::atomic<bool> answered_ = false;
 
 private:
@@ -171,7 +171,7 @@ TEST_F(DiskOnFolder, WritesASnapshotOnlyAfterTheEntriesThatItCovers) {
     EXPECT_EQ(last_kept(), last - 1);
 }
 
-TEST_F(DiskOnFolder, KeepsLoggingWithoutSpaceForASnapshot) {
+TEST_F(DiskOnFolder, KeepsAppendingEntriesWhenThereIsNoSpaceForASnapshot) {
     std::atomic<bool> room = true;
     std::atomic<int> refused = 0;
     std::atomic<int> states = 0;
@@ -204,7 +204,7 @@ TEST_F(DiskOnFolder, KeepsLoggingWithoutSpaceForASnapshot) {
     EXPECT_EQ(last_kept(), 2u);
 }
 
-TEST_F(DiskOnFolder, FillsTheCurrentSegmentWithoutSpaceForTheNext) {
+TEST_F(DiskOnFolder, KeepsFillingTheCurrentSegmentWhenThereIsNoSpaceForTheNext) {
     std::atomic<bool> room = true;
     std::atomic<int> refused = 0;
     watch_.has_room = [&](const std::string& name) {
@@ -280,7 +280,7 @@ TEST_F(DiskOnFolder, DestroysSnapshotsOnTheCallersThread) {
     EXPECT_EQ(elsewhere, 0);
 }
 
-TEST_F(DiskOnFolder, WritesNoSyncMarkBeforeTheIdleDelay) {
+TEST_F(DiskOnFolder, WritesNoSyncMarkerUntilTheDiskHasBeenIdleLongEnough) {
     std::atomic<int> writes = 0;
     watch_.written = [&](std::size_t) { ++writes; };
     start({.file_bytes = 64 * 1024, .mark_after = std::chrono::hours(1)});
@@ -293,7 +293,7 @@ TEST_F(DiskOnFolder, WritesNoSyncMarkBeforeTheIdleDelay) {
     disk_.reset();
 }
 
-TEST_F(DiskOnFolder, HasNewsIsCallableFromTheWakeUpCallback) {
+TEST_F(DiskOnFolder, TheWakeUpCallbackCanPollTheDiskWithoutDeadlock) {
     start();
     asked_ = disk_.get();
     write(2);
@@ -301,7 +301,7 @@ TEST_F(DiskOnFolder, HasNewsIsCallableFromTheWakeUpCallback) {
     disk_.reset();
 }
 
-TEST_F(DiskOnFolder, MakesDamageToTheLastWriteDetectableWhenIdle) {
+TEST_F(DiskOnFolder, CorruptionOfTheLastWriteBecomesDetectableOnceTheDiskIsIdle) {
     std::atomic<bool> noticed = false;
     watch_.written = [&](std::size_t) {
         if (noticed || count(kept_, "log-") == 0) return;
@@ -319,7 +319,7 @@ TEST_F(DiskOnFolder, MakesDamageToTheLastWriteDetectableWhenIdle) {
     disk_.reset();
 }
 
-TEST_F(DiskOnFolder, MarksAPerformedActionUntilTheLogHasRoomAgain) {
+TEST_F(DiskOnFolder, RecordsAPerformedTimedActionInAMarkerFileWhileTheDiskIsFull) {
     const PollId action{1, 2};
     watch_.has_room = [this](const std::string&) { return !started_; };
     start();

@@ -62,7 +62,7 @@ struct Log {
     }
 };
 
-/// Extends one log across many restarts.
+/// Appends random records to one log across many simulated restarts, and checks each recovery.
 class Writer {
 public:
     explicit Writer(std::uint64_t seed) : random_(seed) {}
@@ -92,7 +92,7 @@ public:
         if (!log_writer.begin()) return;
         EXPECT_GT(log_writer.run(), run_) << "each start has its number";
         run_ = log_writer.run();
-        // The member now relies on the recovered records, so they must survive too.
+        // The member now relies on the recovered records, so they must survive later crashes.
         confirmed_ = records_.size();
         for (int i = 0; i < writes; ++i) {
             if (!write(log_writer)) return;

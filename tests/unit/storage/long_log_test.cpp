@@ -113,7 +113,7 @@ TEST_F(LongLog, RecoversDespiteDamageBeforeTheLastSnapshot) {
     EXPECT_FALSE(seen.files[1].damage);
 }
 
-TEST_F(LongLog, StartsReplayAfterASegmentWithADamagedStart) {
+TEST_F(LongLog, ReplayStartsAfterASegmentWhoseFirstBlockIsCorrupted) {
     write({.file_bytes = file_bytes, .entries_for_replays = 1'000'000});
     const std::vector<std::string> logs = files("log-");
     damage(logs[logs.size() / 2], FileHeader::bytes + 1);
@@ -142,7 +142,7 @@ TEST_F(LongLog, ToleratesExternalRemovalOfOldFiles) {
     EXPECT_EQ(problem(), "none");
 }
 
-TEST_F(LongLog, SurveyFallsBackToAnEarlierSnapshotIfTheLastIsDamaged) {
+TEST_F(LongLog, InspectionFallsBackToAnEarlierSnapshotIfTheLastIsDamaged) {
     write({.file_bytes = file_bytes, .entries_for_replays = 1'000'000});
     const std::string last = files("state-").back();
     damage(last, kept.bytes_of(last).size() - 1);
@@ -156,7 +156,7 @@ TEST_F(LongLog, SurveyFallsBackToAnEarlierSnapshotIfTheLastIsDamaged) {
     EXPECT_TRUE(seen.damage->message.starts_with(last)) << seen.damage->message;
 }
 
-TEST_F(LongLog, SurveyKeepsEntriesBeforeTheDamageAndTheLatestTerm) {
+TEST_F(LongLog, InspectionReturnsTheLatestTermAndTheEntriesBeforeTheDamage) {
     has_states = false;
     write({.file_bytes = file_bytes});
     const std::vector<std::string> logs = files("log-");

@@ -38,7 +38,7 @@ struct Reboot : testing::Test {
     base::Nanos acted_before{};
 };
 
-TEST_F(Reboot, IsReportedOnTheFirstRunAfterIt) {
+TEST_F(Reboot, IsReportedOnlyOnTheFirstRunWithANewBootId) {
     EXPECT_FALSE(told_in(7)) << "there was no run before";
     EXPECT_FALSE(told_in(7));
     EXPECT_TRUE(told_in(8));
@@ -51,7 +51,7 @@ TEST_F(Reboot, IsNotReportedIfEitherBootIdIsUnknown) {
     EXPECT_FALSE(told_in(0));
 }
 
-TEST_F(Reboot, IsReportedUntilANewActionIsRecorded) {
+TEST_F(Reboot, IsReportedUntilATimedActionIsRecordedUnderTheNewBootId) {
     told_in(7, base::Nanos(1000));
     EXPECT_FALSE(told_in(7, base::Nanos(900)));
     EXPECT_TRUE(told_in(8));

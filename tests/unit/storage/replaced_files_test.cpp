@@ -1,5 +1,5 @@
-// Setting aside or replacing a data directory's files is safe against an error or a crash at any
-// step.
+// Moving a data directory's files to a backup folder, or replacing them, must tolerate an error or
+// a crash at any step.
 #include "storage/replaced_files.h"
 
 #include <glob.h>
@@ -21,7 +21,8 @@ namespace {
 namespace fs = std::filesystem;
 using Listing = std::map<std::string, std::string>;
 
-/// A folder whose modification number `change` calls `then` and fails.
+/// A Folder that injects one failure: after `change` modifications, the next one calls `then` and
+/// returns an error.
 class Interrupted final : public Folder {
 public:
     Interrupted(Folder& folder, int change, std::function<void()> then)
@@ -180,13 +181,13 @@ protected:
     std::unique_ptr<RealFolder> folder_;
 };
 
-TEST_F(ReplacedData, IsSetAsideAtomically) {
+TEST_F(ReplacedData, MovingFilesToABackupRollsBackOnAnErrorAtAnyStep) {
     expect_old_files_in(
         fail_at_each_step([&](Folder& folder) { return set_aside(folder, path_); }));
     expect_others_files();
 }
 
-TEST_F(ReplacedData, IsReplacedAtomically) {
+TEST_F(ReplacedData, ReplacingFilesRollsBackOnAnErrorAtAnyStep) {
     const auto aside = fail_at_each_step([&](Folder& folder) { return replace(folder); });
     EXPECT_TRUE(has_label_of(new_owner_));
     EXPECT_EQ(listing()["log-00000000000000000001"], "new log");
@@ -194,7 +195,7 @@ TEST_F(ReplacedData, IsReplacedAtomically) {
     expect_others_files();
 }
 
-TEST_F(ReplacedData, IsSetAsideAfterACrashInTheMiddle) {
+TEST_F(ReplacedData, MovingFilesToABackupCanBeCompletedAfterACrashAtAnyStep) {
     crash_at_each_step([&](Folder& folder) { return set_aside(folder, path_); },
                        [&] {
                            if (has_label_of(old_owner_)) {
@@ -214,7 +215,7 @@ TEST_F(ReplacedData, IsSetAsideAfterACrashInTheMiddle) {
                        });
 }
 
-TEST_F(ReplacedData, IsReplacedAfterACrashInTheMiddle) {
+TEST_F(ReplacedData, ReplacingFilesCanBeCompletedAfterACrashAtAnyStep) {
     crash_at_each_step([&](Folder& folder) { return replace(folder); },
                        [&] {
                            const auto label = read_metadata(*folder_, path_);
@@ -239,7 +240,7 @@ TEST_F(ReplacedData, ReportsAnUnreadablePendingReplacement) {
     EXPECT_EQ(finished.error().code, ErrorCode::unusable_data);
 }
 
-TEST_F(ReplacedData, SettingAsideIsIdempotent) {
+TEST_F(ReplacedData, MovingFilesToABackupIsIdempotent) {
     const auto aside = set_aside(*folder_, path_);
     expect_old_files_in(aside);
     const Listing before = listing();
@@ -249,7 +250,7 @@ TEST_F(ReplacedData, SettingAsideIsIdempotent) {
     EXPECT_EQ(listing(), before) << "there was nothing to move";
 }
 
-TEST_F(ReplacedData, SettingAsideNoFilesReturnsAnEmptyPath) {
+TEST_F(ReplacedData, ReturnsAnEmptyBackupPathIfThereAreNoFilesToMove) {
     fs::remove_all(path_ + '/' + metadata_name);
     for (const auto& [name, text] : old_files_) fs::remove(path_ + '/' + name);
     const auto aside = set_aside(*folder_, path_);

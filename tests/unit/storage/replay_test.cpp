@@ -16,7 +16,7 @@ std::shared_ptr<const raft::Snapshot> state_at(raft::Index index, raft::Term ter
         raft::Snapshot{.index = index, .term = term, .configuration = {}, .state = {}});
 }
 
-/// A log of 1 to 5, all of term 1.
+/// A log with entries at indexes 1 to 5, all in term 1.
 struct FiveEntries : Replay {
     FiveEntries() : Replay(state_at(0, 0)) {
         for (raft::Index index = 1; index <= 5; ++index) EXPECT_TRUE(take(entry(index, 1)));

@@ -1,4 +1,4 @@
-// The stored list of timed actions that a restart must not arm again.
+// Tests the persisted list of timed actions that must not be scheduled again after a restart.
 #include <gtest/gtest.h>
 
 #include "storage/log_writer.h"
@@ -9,7 +9,7 @@
 namespace quorate::storage {
 namespace {
 
-TEST(SettledActionList, SurvivesNewSegmentsUntilItIsReplaced) {
+TEST(SettledActionList, TheLatestListSurvivesSegmentRolloverAndRestart) {
     sim::CutFolder folder;
     std::optional<std::vector<PollId>> stored;
     raft::Index applied = 0;

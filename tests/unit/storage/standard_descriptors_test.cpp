@@ -15,7 +15,7 @@
 namespace quorate::io {
 namespace {
 
-/// Evaluates `holds` in a child process whose standard descriptors are closed.
+/// Returns the result of `holds` in a child process whose stdin, stdout and stderr are closed.
 bool without_standard_descriptors(const std::function<bool()>& holds) {
     const pid_t child = fork();
     if (child == 0) {
@@ -50,7 +50,7 @@ TEST(StandardDescriptors, AreLeftUnchangedIfOpen) {
 
 TEST(StandardDescriptors, StayReservedWhileADescriptorMovesToAHigherNumber) {
     EXPECT_TRUE(without_standard_descriptors([] {
-        std::atomic<int> round = 0;  // 0 between rounds, when the number may be free
+        std::atomic<int> round = 0;  // 0 between rounds, when descriptor 0 may be unused
         std::atomic<int> seen_free = 0;
         std::atomic<bool> over = false;
         std::thread another([&] {

@@ -6,7 +6,7 @@
 namespace quorate::wire {
 namespace {
 
-/// Returns one body of each kind that ends with `payload`.
+/// Returns a frame body of each kind whose encoding ends with `payload`.
 std::vector<Body> bodies_ending_with(const Payload& payload) {
     std::vector<Body> bodies;
     for (const auto kind : {raft::EntryKind::command, raft::EntryKind::application}) {
@@ -24,7 +24,7 @@ std::vector<Body> bodies_ending_with(const Payload& payload) {
     return bodies;
 }
 
-TEST(LongTail, IsReferencedInPlaceAndEncodesLikeACopy) {
+TEST(LongTail, ALargeTrailingPayloadIsSentWithoutCopyingAndEncodesIdentically) {
     for (std::size_t size = 100'000; size <= 100'008; ++size) {
         const Payload payload(std::string(size - 1, 'x') + 'y');
         for (const Body& body : bodies_ending_with(payload)) {
@@ -43,7 +43,7 @@ TEST(LongTail, IsReferencedInPlaceAndEncodesLikeACopy) {
     }
 }
 
-TEST(LongTail, IsCopiedIfNothingOwnsItsBytes) {
+TEST(LongTail, ALargeTrailingPayloadIsCopiedIfItDoesNotOwnItsBuffer) {
     const std::string bytes(100'000, 'x');
     for (const Body& body : bodies_ending_with(Payload(bytes, nullptr))) {
         const base::OutgoingFrame sent = encode_for_sending(frame_of(body));

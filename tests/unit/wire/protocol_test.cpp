@@ -1,4 +1,4 @@
-// Frames of each protocol level are read by every later version.
+// Stored sample frames of each protocol level (wire format version) must stay decodable.
 #include <gtest/gtest.h>
 
 #include <cmath>
@@ -25,11 +25,11 @@ TEST(Protocol, FramesOfLevel1DecodeToTheirOriginalValues) {
     expect_frames_read_as_meant("1/frames.txt", all_bodies());
 }
 
-TEST(Protocol, DecodesTheMessageCountInAFarewellOfLevel5) {
+TEST(Protocol, DecodesTheMessageCountInALeaveMessageOfLevel5) {
     expect_frames_read_as_meant("5/messages_frames.txt", {Farewell{3, true, 41}});
 }
 
-TEST(Protocol, DecodesTheMirrorQueriesAndMachineStatusOfLevel5) {
+TEST(Protocol, DecodesMirrorRequestsAndStateMachineStatusOfLevel5) {
     const base::BlockVersion version{{2, 3}, 4};
     const ReplicaStatus replica{{5, 6}, "relay 7", 8, true, 48, "disk full"};
     expect_frames_read_as_meant(
@@ -39,11 +39,11 @@ TEST(Protocol, DecodesTheMirrorQueriesAndMachineStatusOfLevel5) {
          Inspection{55, "relay 7", status(), {MachineStatus{"table", 10, 96, 1000, {replica}}}}});
 }
 
-TEST(Protocol, DecodesTheFurtherEndpointsAndPathsOfLevel5) {
+TEST(Protocol, DecodesAdditionalEndpointsAndNetworkPathsOfLevel5) {
     expect_frames_read_as_meant("5/path_frames.txt", bodies_with_paths());
 }
 
-TEST(Protocol, RejectsInvalidFurtherEndpointsAndPaths) {
+TEST(Protocol, RejectsInvalidAdditionalEndpointsAndPathLossRates) {
     const auto is_rejected = [](const Body& body) {
         return std::holds_alternative<DecodeError>(decode(encode(frame_of(body)), group_name));
     };

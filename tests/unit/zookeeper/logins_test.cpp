@@ -39,7 +39,7 @@ TEST(ZooKeeperLogins, ResponseEchoesTheRequestsXid) {
     EXPECT_TRUE(caller.is_over());
 }
 
-TEST(ZooKeeperLogins, SaslFailsWithANullToken) {
+TEST(ZooKeeperLogins, SaslIsRejectedWithANullTokenInTheResponse) {
     for (const Settings& settings : {Settings(), needing({"digest"})}) {
         Plant plant(settings);
         Caller caller(plant);

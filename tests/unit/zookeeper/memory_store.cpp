@@ -9,7 +9,7 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr base::Nanos looks_every = std::chrono::milliseconds(100);
-/// Apache's server checks for empty containers at the same interval.
+/// The interval between checks for empty container nodes, as in Apache ZooKeeper.
 constexpr base::Nanos containers_every = std::chrono::minutes(1);
 
 }  // namespace
@@ -60,7 +60,7 @@ void MemoryStore::end_session(SessionId session) {
 
 bool MemoryStore::follow(std::vector<registry::Recorded>& changes) {
     if (!holds) {
-        // Requests that these callbacks submit wait for the next call.
+        // Requests that these callbacks submit are processed by the next follow() call.
         for (auto& asked : std::exchange(asked_, {})) asked();
     }
     changes.insert(changes.end(), records_.begin(), records_.end());

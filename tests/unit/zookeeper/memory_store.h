@@ -16,14 +16,14 @@ namespace quorate::zookeeper {
 
 class MemoryStore final : public Store {
 public:
-    /// The first change has the number after `changed_at`.
+    /// `changed_at` is the initial zxid, so the first change gets `changed_at + 1`.
     explicit MemoryStore(std::uint64_t changed_at = 0, std::uint64_t seed = 1);
 
     // ---- fault injection and settings ----
-    bool holds = false;                         ///< requests stay pending
-    bool loses = false;                         ///< requests end with an unknown outcome
-    bool confirms = true;                       ///< sessions are confirmed as alive
-    bool has_lists = true;                      ///< follow() reports a complete list
+    bool holds = false;                         ///< if true, requests stay pending
+    bool loses = false;                         ///< if true, requests end with an unknown outcome
+    bool confirms = true;                       ///< if true, pass() confirms all sessions as alive
+    bool has_lists = true;                      ///< if false, follow() reports missed changes
     std::int64_t began_ms = 1'700'000'000'000;  ///< the Unix time at simulated time 0
     std::optional<Mode> serves_as = Mode::standalone;
     void pass(base::Nanos time);
@@ -63,8 +63,8 @@ private:
     SessionId last_session_;
     base::Random random_;
     base::Nanos now_{};
-    base::Nanos looked_at_{};      ///< the last check for expired sessions and nodes
-    base::Nanos containers_at_{};  ///< the last check for empty containers
+    base::Nanos looked_at_{};      ///< when sessions and nodes were last checked for expiry
+    base::Nanos containers_at_{};  ///< when empty containers were last removed
 };
 
 }  // namespace quorate::zookeeper

@@ -121,7 +121,8 @@ TEST_F(ZooKeeperRequests, MultiIsAtomic) {
                                  .end();
     const Heard done = caller.call(Operation::several, good);
     RecordReader reader(done.body);
-    // The result has the plain create type, which all clients support, and contains only the path.
+    // In a multi response, a create2 result has the type of a plain create, which all clients
+    // support, and contains only the path.
     EXPECT_EQ(next_part(reader).type, 1);
     EXPECT_EQ(reader.string(), "/a");
     EXPECT_EQ(next_part(reader).type, 13);
@@ -145,7 +146,7 @@ TEST_F(ZooKeeperRequests, MultiIsAtomic) {
     EXPECT_EQ(caller.call(Operation::exists, path_body("/b")).code, Code::no_node);
 }
 
-TEST_F(ZooKeeperRequests, EmptyMultiCompletesWithoutTheStore) {
+TEST_F(ZooKeeperRequests, EmptyMultiCompletesEvenIfTheStoreIsStalled) {
     plant.store.holds = true;
     EXPECT_TRUE(codes_in(caller.call(Operation::several, Several().end())).empty());
 }
@@ -233,7 +234,7 @@ TEST_F(ZooKeeperRequests, AcceptAVersionThatHasWrappedToNegative) {
     EXPECT_EQ(caller.call(Operation::remove, remove_body("/a", -6)).code, Code::ok);
 }
 
-TEST_F(ZooKeeperRequests, AreRefusedByAccessLists) {
+TEST_F(ZooKeeperRequests, AreDeniedUntilTheClientAuthenticatesAsAUserInTheAcl) {
     EXPECT_EQ(caller.call(Operation::authenticate, credentials("ann:secret")).code, Code::ok);
     EXPECT_EQ(caller.call(Operation::create, create_body("/ann", "x", 0, "auth", "")).code,
               Code::ok);

@@ -99,7 +99,7 @@ TEST(ZooKeeperServer, SendsAWatchEventBeforeAReadShowsTheChange) {
     EXPECT_EQ(caller.next().code, Code::ok);
 }
 
-TEST(ZooKeeperServer, WithholdsResponsesWhileTheSessionIsUnconfirmed) {
+TEST(ZooKeeperServer, WithholdsResponsesUntilTheStoreConfirmsTheSessionIsAlive) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -124,7 +124,7 @@ TEST(ZooKeeperServer, WithholdsResponsesWhileTheSessionIsUnconfirmed) {
     EXPECT_TRUE(caller.is_over()) << "the client may as well look for another server";
 }
 
-/// The client may have been paused, and its session lasts for the whole timeout.
+/// A silent client may only be paused, so it must be served until its session times out.
 TEST(ZooKeeperServer, RespondsToAClientAfterALongSilence) {
     Plant plant;
     Caller caller(plant);
@@ -140,7 +140,7 @@ TEST(ZooKeeperServer, RespondsToAClientAfterALongSilence) {
     EXPECT_EQ(caller.next().code, Code::ok);
 }
 
-TEST(ZooKeeperServer, ClosesTheConnectionOnAnUnknownOutcome) {
+TEST(ZooKeeperServer, ClosesTheConnectionIfTheOutcomeOfAWriteIsUnknown) {
     Plant plant;
     Caller caller(plant);
     caller.greet();
@@ -252,7 +252,7 @@ TEST(ZooKeeperServer, ServesReadOnlyClientsWithoutAQuorum) {
     EXPECT_TRUE(again.is_over()) << "now it can be served as a whole";
 }
 
-TEST(ZooKeeperServer, ResolvesPendingConnectsWhenTheQuorumIsLost) {
+TEST(ZooKeeperServer, OnQuorumLossRejectsPendingConnectsUnlessTheyAllowReadOnlyMode) {
     Plant plant;
     Caller writer(plant);
     writer.greet();

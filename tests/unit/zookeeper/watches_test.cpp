@@ -121,7 +121,7 @@ TEST_F(ZooKeeperWatches, DoNotFireWithoutReadPermission) {
     EXPECT_TRUE(told().empty());
 }
 
-TEST_F(ZooKeeperWatches, WatchersAreDisconnectedIfTheChangeListIsIncomplete) {
+TEST_F(ZooKeeperWatches, WatchersAreDisconnectedIfTheServerMissedChanges) {
     caller.call(Operation::exists, path_body("/a", true));
     plant.store.has_lists = false;
     plant.turn();

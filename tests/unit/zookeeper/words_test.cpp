@@ -33,7 +33,7 @@ TEST(ZooKeeperWords, RuokSucceedsWithoutAQuorum) {
     EXPECT_EQ(answer_to(plant, "srvr").find("Mode: "), std::string::npos);
 }
 
-TEST(ZooKeeperWords, CountEphemeralNodesThroughAllChanges) {
+TEST(ZooKeeperWords, MntrKeepsTheEphemeralCountCorrectAsNodesAndSessionsChange) {
     constexpr std::int32_t ephemeral = 1;
     Plant plant(with_all_words());
     Caller caller(plant);
