@@ -1,4 +1,5 @@
-// Timed actions across restarts and resets: their real time, and their single outcome.
+// Across restarts and group resets, a timed action runs at the intended time, and each member
+// reports exactly one outcome for it.
 #include <array>
 
 #include "room.h"
@@ -8,7 +9,7 @@ namespace {
 
 using OutcomeList = std::vector<std::string>;
 
-/// Three members whose records survive restarts.
+/// A group of three that records each member's action outcomes, also across restarts.
 struct Feeder {
     Feeder(ActionClock action_clock, bool is_durable, std::uint64_t seed = 1)
         : clock(action_clock), durable(is_durable), cluster{{.seed = seed}} {
@@ -88,7 +89,7 @@ TEST(GroupClockContinuity, ARestartedLeaderContinuesTheSurvivorsClock) {
     }
 }
 
-TEST(GroupClockContinuity, TheLeaderCatchesUpWithASurvivorThatMissedTheElection) {
+TEST(GroupClockContinuity, TheLeadersClockCatchesUpWithASurvivorThatMissedTheElection) {
     for (const bool durable : {false, true}) {
         Feeder feeder(ActionClock::group, durable);
         feeder.forbid_going_back();
@@ -125,7 +126,7 @@ TEST(GroupClockContinuity, SurvivesAGroupReset) {
     feeder.expect_all_ran_at(meant);
 }
 
-TEST(GroupClockContinuity, AnOpenPollDoesNotMoveToARestartedClock) {
+TEST(GroupClockContinuity, AnActionWithAnOpenVoteDoesNotRunAfterAllMembersRestart) {
     Feeder feeder(ActionClock::group, true);
     feeder.votes = false;
     feeder.agree("trip", 6s, {.timeout = 5s});
@@ -173,7 +174,7 @@ TEST(ActionOutcome, StaysMissedAfterLeavingAndAPowerCut) {
     }
 }
 
-TEST(ActionOutcome, StaysDueAfterAPowerCutEvenIfTheClockIsSetBack) {
+TEST(ActionOutcome, IsReportedDueOnlyOnceAfterAPowerCutAndABackwardClockStep) {
     Feeder feeder(ActionClock::realtime, true);
     feeder.agree("trip", 2s, {.tolerance = 5s});
     feeder.cut_power_at_first_outcome();
@@ -215,7 +216,7 @@ TEST(ActionOutcome, IsMissedIfLatenessAndClockErrorTogetherExceedTheTolerance) {
     EXPECT_EQ(feeder.outcomes[0], OutcomeList{"missed trip"});
 }
 
-TEST(ActionDelay, MustExceedTheTimeoutAndBeFinite) {
+TEST(ActionDelay, MustBeFiniteAndExceedTheVoteTimeout) {
     Room room(1);
     for (const Duration delay : {Duration::min(), Duration(1s), Duration::max()}) {
         const Request request = room[0].group.request_action_in(std::string("trip"), delay);
@@ -224,7 +225,7 @@ TEST(ActionDelay, MustExceedTheTimeoutAndBeFinite) {
     }
 }
 
-TEST(ActionOutcome, IsReportedAfterACrashShortlyBeforeTheAction) {
+TEST(ActionOutcome, IsReportedMissedAfterACrashShortlyBeforeTheAction) {
     Feeder feeder(ActionClock::realtime, true);
     const Duration due = feeder.cluster.now() + 2s;
     feeder.agree("trip", 2s);

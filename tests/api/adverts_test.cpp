@@ -1,4 +1,4 @@
-// Member properties, and the adverts that are built on them.
+// Tests member properties, and the service discovery built on them: advertise() and discover().
 #include "quorate/recipes/adverts.h"
 
 #include "room.h"

@@ -21,7 +21,7 @@ TEST(Bounds, every_send_function_rejects_an_oversized_message) {
 }
 
 /// Covers requests from the leader and from a follower.
-TEST(Bounds, votes_beyond_open_polls_fail_with_would_block) {
+TEST(Bounds, vote_requests_beyond_the_open_polls_limit_fail_with_would_block) {
     Room room(3, [](CoordinatorOptions& options) { options.open_polls = 4; });
     std::size_t ended = 0;
     const auto all_are_told = [&] {
@@ -67,7 +67,8 @@ TEST(Bounds, the_bytes_of_the_log_in_memory_are_bounded) {
     for (int i = 0; i < 100; ++i) {
         ASSERT_TRUE(group.await(group.send_ordered(std::string(4 << 10, 'x'))));
     }
-    // The log grows by a quarter of the limit between compactions, and each retains a sixteenth.
+    // The log grows by a quarter of kept_bytes between compactions, and each compaction retains a
+    // sixteenth of kept_bytes.
     EXPECT_TRUE(room.await([&] {
         const GroupMetrics metrics = group.metrics();
         return metrics.commit_index >= 100 && metrics.log_entries <= 16;

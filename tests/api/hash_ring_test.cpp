@@ -20,7 +20,7 @@ std::map<std::string, std::string> owners_in(const HashRing& ring) {
     return owners;
 }
 
-/// Waits until `ring` sees `count` participants.
+/// Waits until `ring` has `count` participants. Returns false on timeout.
 bool await_members(Room& room, const HashRing& ring, std::size_t count) {
     return room.await([&] { return ring.owners_of("", 100).size() == count; });
 }

@@ -1,4 +1,4 @@
-// The registry locks of a component that exceeds component_timeout.
+// Tests that a component loses its registry locks if it hangs for longer than component_timeout.
 #include <algorithm>
 
 #include "room.h"
@@ -10,7 +10,7 @@ namespace {
 struct LockQueue : Room {
     explicit LockQueue(Duration timeout = 1s)
         : Room(3, [=](CoordinatorOptions& options) { options.component_timeout = timeout; }) {
-        // Only an identified member may remove a contender's node.
+        // The ACL lets only members that identify as user:relay remove the lock's child nodes.
         const Access access{.who = "user:relay", .read = true, .create = true, .remove = true};
         Group& first = (*this)[0].group;
         EXPECT_TRUE(first.await(first.registry().create("/lock", "", {.access = {access}})));
@@ -25,7 +25,7 @@ struct LockQueue : Room {
     std::deque<Lock> locks;
 };
 
-TEST(HungLocks, MoveOnAndAreRequestedAgainOnResumption) {
+TEST(HungLocks, PassToTheNextWaiterAndAreRequestedAgainWhenTheComponentResumes) {
     for (const std::size_t leader : {0U, 1U}) {
         LockQueue room;
         room.cluster.elect(room[leader].coordinator);
@@ -56,7 +56,7 @@ TEST(HungLocks, AHungWaiterDoesNotBlockTheQueue) {
     EXPECT_TRUE(room.cluster.run_until([&] { return room.locks[2].held(); }, 2s));
 }
 
-TEST(HungLocks, StayRevokedIfTheComponentResumesBeforeTheRemoval) {
+TEST(HungLocks, StayRevokedIfTheComponentResumesBeforeItsLockNodeIsRemoved) {
     LockQueue room;
     room.cluster.elect(room[1].coordinator);
     room.cluster.set_network({.min_delay = 10ms, .max_delay = 10ms});
@@ -70,7 +70,7 @@ TEST(HungLocks, StayRevokedIfTheComponentResumesBeforeTheRemoval) {
     EXPECT_TRUE(room.locks[1].held());
 }
 
-TEST(HungLocks, AreKeptWithoutComponentTimeout) {
+TEST(HungLocks, AreKeptIfComponentTimeoutIsDisabled) {
     LockQueue room(0s);
     room.cluster.hang(room[0].coordinator);
     room.cluster.run_for(10s);

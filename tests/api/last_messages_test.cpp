@@ -69,7 +69,7 @@ TEST(LastMessages, AreReportedLostInALeaderlessGroup) {
     EXPECT_EQ(record.received_before, 1U);
 }
 
-TEST(LastMessages, ToASilentReceiverDoNotPreventLeavingALeaderlessGroup) {
+TEST(LastMessages, APausedReceiverDoesNotPreventTheSenderFromLeavingALeaderlessGroup) {
     Room room;
     for (int i = 0; i < 2; ++i) room.add({.kind = Kind::membership});
     ASSERT_TRUE(room.await([&] { return room[0].group.size() == 2; }));
@@ -79,7 +79,7 @@ TEST(LastMessages, ToASilentReceiverDoNotPreventLeavingALeaderlessGroup) {
     EXPECT_TRUE(room.cluster.run_until([&] { return room[0].left; }, 2s));
 }
 
-TEST(LastMessages, DelayALeaveByOnlyARoundTrip) {
+TEST(LastMessages, DelayTheSendersDepartureByOnlyOneRoundTrip) {
     Room room(3);
     Member& sender = room.follower();
     sender.group.send("last");
@@ -87,7 +87,7 @@ TEST(LastMessages, DelayALeaveByOnlyARoundTrip) {
     EXPECT_TRUE(room.cluster.run_until([&] { return sender.left; }, 20ms));
 }
 
-TEST(LastMessages, ToASilentReceiverDoNotDelayTheNextLeader) {
+TEST(LastMessages, ALeavingLeaderHandsOverWithoutWaitingForAPausedReceiver) {
     Room room(5);
     room.cluster.elect(room[0].coordinator);
     room.cluster.pause(room[4].coordinator);
@@ -100,7 +100,7 @@ TEST(LastMessages, ToASilentReceiverDoNotDelayTheNextLeader) {
     EXPECT_TRUE(room.cluster.run_until([&] { return room[0].left; }, 2s));
 }
 
-TEST(StaleLeaderMessages, AreDroppedAndCountedOnlyWithTheOption) {
+TEST(StaleLeaderMessages, AreDroppedAndCountedOnlyIfDropStaleLeaderMessagesIsSet) {
     for (const bool drops : {false, true}) {
         Room room(3,
                   [&](CoordinatorOptions& options) { options.drop_stale_leader_messages = drops; });

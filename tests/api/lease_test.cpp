@@ -41,7 +41,7 @@ TEST(Lease, passes_to_another_holder_only_after_expiry_despite_leader_changes) {
     }
 }
 
-TEST(Lease, may_have_several_holders) {
+TEST(Lease, is_granted_to_at_most_the_configured_number_of_holders) {
     Room room(2);
     const auto take = [&](const char* holder) {
         return take_lease(room, room[1], {.holder = holder, .length = 1h, .holders = 2});

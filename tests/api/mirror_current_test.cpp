@@ -22,7 +22,7 @@ protected:
     std::optional<Mirror> active;
 };
 
-TEST_F(MirrorCurrent, LearnsThatNoBlockExistsFromMembersWithoutAMirror) {
+TEST_F(MirrorCurrent, BecomesCurrentWithoutDataIfNoOtherMemberHasAMirror) {
     EXPECT_FALSE(active->is_current());
     ASSERT_TRUE(becomes_current(*active));
     EXPECT_FALSE(active->info());
@@ -30,7 +30,7 @@ TEST_F(MirrorCurrent, LearnsThatNoBlockExistsFromMembersWithoutAMirror) {
     EXPECT_TRUE(plant.await([&] { return !active->is_current(); }));
 }
 
-TEST_F(MirrorCurrent, ALeaderThatOpensItsMirrorLateWaitsForTheStandbysBlock) {
+TEST_F(MirrorCurrent, ALeaderThatOpensItsMirrorLateIsCurrentOnlyOnceItHasThePublishedBlock) {
     ASSERT_TRUE(active->publish(block));
     plant.cluster.elect(plant.host(1));
     const Mirror late(plant.group(1), "pid", block.size());
@@ -48,7 +48,7 @@ TEST_F(MirrorCurrent, IsNotCurrentWhileTheNewestBlockExceedsItsCapacity) {
     ASSERT_TRUE(small.problem());
 }
 
-TEST_F(MirrorCurrent, BecomesCurrentWhenTheLastHolderOfAnOversizedBlockIsUpdated) {
+TEST_F(MirrorCurrent, BecomesCurrentOnceNoMemberHoldsTheOversizedBlock) {
     const Mirror small(plant.group(1), "pid", 8);
     ASSERT_TRUE(active->publish(block));
     ASSERT_TRUE(plant.await([&] { return small.problem().has_value(); }));
@@ -59,7 +59,7 @@ TEST_F(MirrorCurrent, BecomesCurrentWhenTheLastHolderOfAnOversizedBlockIsUpdated
     EXPECT_FALSE(small.problem());
 }
 
-TEST_F(MirrorCurrent, ASilentLeaderDoesNotDelayTheTakeover) {
+TEST_F(MirrorCurrent, TheNewLeaderBecomesCurrentWithoutWaitingForTheIsolatedOldLeader) {
     const Mirror first(plant.group(1), "pid", 16);
     const Mirror second(plant.group(2), "pid", 16);
     ASSERT_TRUE(active->publish(block));

@@ -1,4 +1,4 @@
-// A Mirror outlives its publisher.
+// The data published to a Mirror stays available after its publisher stops.
 #include <array>
 
 #include "room.h"

@@ -4,7 +4,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(Newcomers, ListsAWaitingMemberOnlyAtMembersThatHaveJoined) {
+TEST(Newcomers, OnlyJoinedMembersListAProcessThatIsWaitingToJoin) {
     Cluster cluster{{.seed = 1}};
     const auto start = [&](const std::string& name) -> Group& {
         MemberOptions options;

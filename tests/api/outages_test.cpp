@@ -6,7 +6,8 @@
 namespace quorate::testing {
 namespace {
 
-/// A group with a registry node and a state machine, which records resets and deletions.
+/// A group with one registry node and a state machine. The fixture records group resets and
+/// deletions of the node.
 struct OutageGroup : TableGroup {
     explicit OutageGroup(std::uint32_t size, bool keeps_state = false,
                          std::optional<Duration> refound_after = GroupSpec{}.refound_after,
@@ -34,7 +35,8 @@ struct OutageGroup : TableGroup {
             if (!connected.contains(i)) cluster.isolate(host(i));
         }
     }
-    /// Commits a write to the registry and the machine that only `quorum` receives.
+    /// Isolates all members outside `quorum`, and then commits one write to the registry and one to
+    /// the state machine.
     void write_on(const std::set<std::size_t>& quorum) {
         const std::size_t writer = *quorum.rbegin();
         cluster.elect(host(writer));
@@ -70,8 +72,8 @@ struct OutageGroup : TableGroup {
     }
 
     std::vector<GroupReset> resets;
-    int deletions = 0;     ///< as reported to member 0
-    std::string outcomes;  ///< of member 0's actions
+    int deletions = 0;     ///< deletions of /limit that member 0 has seen
+    std::string outcomes;  ///< "due" or "missed", appended for each action at member 0
     View view;
 };
 
@@ -90,7 +92,7 @@ TEST(Outage, LosesNoWriteInAnyOrderOfReconnection) {
     } while (std::next_permutation(order.begin(), order.end()));
 }
 
-TEST(Outage, AConnectedMinorityWaitsForTheOthers) {
+TEST(Outage, AMinorityPartitionWaitsForTheMajorityWithoutAReset) {
     OutageGroup plant(5);
     plant.write_on({2, 3, 4});
     plant.connect_only({0, 1});
@@ -111,7 +113,7 @@ TEST(Outage, AQuorumResumesAlthoughAThirdMemberHasRestarted) {
     EXPECT_TRUE(plant.resets.empty());
 }
 
-TEST(Outage, AQuorumResumesIfOnlyARestartedMemberReachesTheOtherVoterAtFirst) {
+TEST(Outage, NoResetOccursIfTheTwoSurvivorsAtFirstReachOnlyTheRestartedMember) {
     OutageGroup plant(3);
     plant.write_on({1, 2});
     plant.connect_only({});
@@ -124,7 +126,7 @@ TEST(Outage, AQuorumResumesIfOnlyARestartedMemberReachesTheOtherVoterAtFirst) {
     EXPECT_TRUE(plant.resets.empty());
 }
 
-TEST(Outage, AFurtherRestartDoesNotShortenTheTimeToReconnect) {
+TEST(Outage, ASecondRestartDoesNotResetTheGroupBeforeASurvivorCanReconnect) {
     OutageGroup plant(5);
     plant.write_on({2, 3, 4});
     plant.connect_only({});
@@ -139,7 +141,7 @@ TEST(Outage, AFurtherRestartDoesNotShortenTheTimeToReconnect) {
     EXPECT_TRUE(plant.resets.empty());
 }
 
-TEST(CarriedState, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
+TEST(CarriedState, ARestartLateInAnOutageReformsTheGroupWithoutTheUnreachableVoter) {
     OutageGroup plant(3);
     plant.connect_only({0, 2});
     plant.cluster.crash(plant.host(2));
@@ -150,7 +152,8 @@ TEST(CarriedState, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
     EXPECT_EQ(plant.limit(2), "old");
 }
 
-/// Hellos are rare with slow heartbeats, and in a large group. The parameter selects the latter.
+/// Members send discovery hellos rarely if the group is large (parameter true) or its heartbeats
+/// are slow (parameter false).
 class RareHellos : public ::testing::TestWithParam<bool> {
 protected:
     RareHellos() {
@@ -169,7 +172,7 @@ INSTANTIATE_TEST_SUITE_P(Groups, RareHellos, ::testing::Bool(), [](const auto& e
     return each.param ? "large_group" : "slow_heartbeats";
 });
 
-TEST_P(RareHellos, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
+TEST_P(RareHellos, ARestartLateInAnOutageReformsTheGroupWithoutTheUnreachableVoter) {
     plant.connect_only({0, 2});
     plant.cluster.crash(plant.host(2));
     plant.cluster.run_for(15s);
@@ -180,7 +183,7 @@ TEST_P(RareHellos, ALateRestartDoesNotWaitForASilentVoterToReconnect) {
               (timing.election_max + 3 * timing.heartbeat) / 1ms);
 }
 
-TEST_P(RareHellos, AQuorumResumesIfOnlyARestartedMemberReachesTheOtherVoterAtFirst) {
+TEST_P(RareHellos, NoResetOccursIfTheTwoSurvivorsAtFirstReachOnlyTheRestartedMember) {
     plant.write_on({1, 2});
     plant.cluster.crash(plant.host(2));
     plant.cluster.heal();
@@ -219,7 +222,7 @@ TEST(Outage, AnIsolatedMemberRejoinsAfterAllOthersWereRestartedInTurn) {
     EXPECT_EQ(plant.deletions, 0);
 }
 
-TEST(CarriedState, ComesFromTheMostRecentSurvivorAfterRefoundAfter) {
+TEST(CarriedState, AResetAfterTheRefoundTimeoutKeepsTheMostUpToDateSurvivorsState) {
     OutageGroup plant(5);
     plant.write_on({1, 3, 4});
     plant.connect_only({0, 1, 2});
@@ -234,7 +237,7 @@ TEST(CarriedState, ComesFromTheMostRecentSurvivorAfterRefoundAfter) {
     EXPECT_EQ(plant.deletions, 0);
 }
 
-TEST(CarriedState, ALateSurvivorReportsTheWritesThatAreMissing) {
+TEST(CarriedState, ASurvivorThatReconnectsAfterTheResetReportsItsLostWrites) {
     OutageGroup plant(3);
     plant.write_on({1, 2});
     plant.cluster.run_for(1s);
@@ -245,7 +248,7 @@ TEST(CarriedState, ALateSurvivorReportsTheWritesThatAreMissing) {
     EXPECT_TRUE(plant[2].has_error(ErrorCode::lost));
 }
 
-TEST(CarriedState, ASurvivorThatKnowsOfTheCrashesOutranksAnOutdatedOne) {
+TEST(CarriedState, AResetPrefersTheStateOfASurvivorThatSawTheCrashesToAnOutdatedState) {
     OutageGroup plant(5);
     plant.write_on({1, 2, 3, 4});
     plant.cluster.run_for(1s);
@@ -258,7 +261,7 @@ TEST(CarriedState, ASurvivorThatKnowsOfTheCrashesOutranksAnOutdatedOne) {
     EXPECT_EQ(plant.limit(2), "new");
 }
 
-TEST(CarriedState, TheSurvivorOfACrashedMajorityDoesNotActAlone) {
+TEST(CarriedState, TheOnlySurvivorKeepsItsDataButDoesNotRunAnAgreedAction) {
     OutageGroup plant(3);
     plant.agree_on_action(5s);
     plant.cluster.crash(plant.host(1));
@@ -268,7 +271,7 @@ TEST(CarriedState, TheSurvivorOfACrashedMajorityDoesNotActAlone) {
     EXPECT_EQ(plant.limit(0), "old");
 }
 
-TEST(Outage, ALaggingMemberAndAWitnessWaitForTheLeaderOrARestart) {
+TEST(Outage, ALaggingMemberAndAWitnessStayLeaderlessUntilTheLeaderReturnsOrTheWitnessRestarts) {
     for (const bool leader_returns : {true, false}) {
         TableGroup plant(3);
         plant.adjust = [](CoordinatorOptions& options) {
@@ -335,7 +338,7 @@ TEST(CarriedState, KeepStateOnResetKeepsDataButNeitherLocksNorActions) {
     EXPECT_EQ(plant.outcomes, "missed");
 }
 
-TEST(CarriedState, SurvivesCleanLeavesIfRefoundAfterIsNever) {
+TEST(CarriedState, SurvivesAMajorityLeavingCleanlyIfTheRefoundTimeoutIsDisabled) {
     OutageGroup plant(3, false, std::nullopt);
     plant.stop(1);
     plant.stop(2);

@@ -1,4 +1,4 @@
-// Tests the quorum reports of a member that is partitioned from the leader alone.
+// Tests the quorum events of a member that is partitioned from the leader, but not from the others.
 #include <map>
 #include <set>
 
@@ -16,8 +16,8 @@ std::ostream& operator<<(std::ostream& out, CutDirection direction) {
 
 class CutFromLeader : public ::testing::TestWithParam<CutDirection> {
 protected:
-    /// Cuts `members` off from the leader, member 0, for longer than refound_after. They must
-    /// report the lost quorum once and promptly, and return without a reset.
+    /// Partitions `members` from the leader, member 0, for longer than refound_after. Expects each
+    /// to report the lost quorum promptly and only once, and to rejoin without a group reset.
     static void expect_one_prompt_report(TableGroup& plant, const std::set<std::size_t>& members) {
         Cluster& cluster = plant.cluster;
         cluster.run_for(2s);
@@ -61,7 +61,7 @@ TEST_P(CutFromLeader, AFollowerReportsTheLostQuorumAndKeepsItsState) {
     }
 }
 
-TEST_P(CutFromLeader, TwoOfFiveReportTheLostQuorum) {
+TEST_P(CutFromLeader, TwoFollowersInAGroupOfFiveReportTheLostQuorum) {
     TableGroup plant(5);
     plant.start_all();
     expect_one_prompt_report(plant, {3, 4});

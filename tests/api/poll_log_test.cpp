@@ -9,7 +9,7 @@ namespace quorate::testing {
 namespace {
 
 struct PollLogLines : ::testing::Test {
-    /// Returns how many lines of member-0 match the shell pattern.
+    /// Returns how many of member-0's log lines about polls match the glob `pattern`.
     auto count(const std::string& pattern) const {
         const std::string whole = "poll ????????: " + pattern;
         return std::ranges::count_if(lines, [&](const auto& line) {
@@ -45,7 +45,7 @@ TEST_F(PollLogLines, ShowTheRequestEachBallotAndTheOutcome) {
     EXPECT_EQ(count("*"), 5);
 }
 
-TEST_F(PollLogLines, ShowAnOwnVoteThatWasStillOnItsWay) {
+TEST_F(PollLogLines, ShowTheMembersOwnVoteAsLateIfItWasInFlightWhenThePollClosed) {
     room.cluster.elect(room[1].coordinator);
     const PollId poll = requester.await(requester.request_vote("trip"))->poll;
     room.cluster.partition_one_way({room[0].coordinator}, {room[1].coordinator});

@@ -1,5 +1,5 @@
-// The logic of the recipes. tests/integration/ensemble also compiles this file, to run it against
-// ZooKeeper servers.
+// Tests the registry recipes, such as Barrier and Queue. tests/integration/ensemble also compiles
+// this file, to run it against ZooKeeper servers.
 #include <algorithm>
 #include <string>
 
@@ -326,7 +326,7 @@ TEST(Partition, may_be_destroyed_by_its_own_handler) {
     EXPECT_TRUE(room.await([&] { return registry.find("/shards/members").children().empty(); }));
 }
 
-/// Waits until `recipe` is refused, and returns the error code.
+/// Waits for the on_refused callback of `recipe`. Returns its error code, or nullopt on timeout.
 template <class Recipe>
 std::optional<ErrorCode> refusal_of(Recipe& recipe, Room& room) {
     std::optional<ErrorCode> refused;
@@ -401,7 +401,7 @@ TEST(Barrier, does_not_enter_again_when_its_member_rejoins_after_it_opened) {
     lost.coordinator.leave_group(lost.group);
     ASSERT_TRUE(room.await([&] { return lost.left; }));
     ASSERT_TRUE(lost.coordinator.join_group("room", "A", {.size = 3}).ok());
-    // Created after any earlier node.
+    // Requests are ordered, so a recreated barrier node would exist before this marker node does.
     const Presence last = lost.group.registry().announce("/last");
     ASSERT_TRUE(room.await([&] { return last.exists(); }));
     std::size_t present = 0;

@@ -36,7 +36,7 @@ TEST(Registry, reports_an_error_at_a_witness_and_in_a_leaderless_group) {
     expect_told(leaderless, alone, ErrorCode::not_coordinated);
 }
 
-TEST(Lock, IsBlockedOnlyBehindAnotherContender) {
+TEST(Lock, ReportsBlockedOnlyWhileAnotherContenderIsAheadInTheQueue) {
     Room room(3);
     Lock first(room[0].group.registry(), "/disk");
     Lock second(room[0].group.registry(), "/disk");

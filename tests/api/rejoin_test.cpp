@@ -109,7 +109,7 @@ TEST_P(RejoiningWithALog, CatchesUpReplicasAndMirrors) {
     EXPECT_EQ(block, std::byte{7});
 }
 
-TEST_P(RejoiningWithALog, KeepsTheActuator) {
+TEST_P(RejoiningWithALog, KeepsTheActuatorCallback) {
     int actions = 0;
     group.set_actuator([&](const ActionDue&) { ++actions; });
     for (Group* each : {&group, &peer}) {
@@ -123,7 +123,7 @@ TEST_P(RejoiningWithALog, KeepsTheActuator) {
     EXPECT_EQ(actions, 1);
 }
 
-TEST_P(RejoiningWithALog, ResetsThePriorityAndTheResignPause) {
+TEST_P(RejoiningWithALog, ClearsTheElectionPriorityAndAnEarlierResignation) {
     join(host);
     group.set_priority(9);
     group.resign(1h);
@@ -133,7 +133,7 @@ TEST_P(RejoiningWithALog, ResetsThePriorityAndTheResignPause) {
     EXPECT_NO_THROW(cluster.elect(host));
 }
 
-TEST_P(RejoiningWithALog, KeepsIdentitiesButNoEphemeralNodesOrReleasedLocks) {
+TEST_P(RejoiningWithALog, KeepsAclIdentitiesButNotEphemeralNodesOrReleasedLocks) {
     Registry& registry = group.registry();
     registry.identify({"user:relay"});
     join(host);
@@ -152,7 +152,7 @@ TEST_P(RejoiningWithALog, KeepsIdentitiesButNoEphemeralNodesOrReleasedLocks) {
     EXPECT_TRUE(group.await(registry.create("/own/node", "")));
 }
 
-TEST_P(Rejoining, KeepsPullingEventsAndRestartsTheCounters) {
+TEST_P(Rejoining, StaysInPullEventsModeAndResetsTheMetrics) {
     const auto count_joins = [&] {
         int joins = 0;
         while (const auto event = group.next_event())
@@ -172,7 +172,7 @@ TEST_P(Rejoining, KeepsPullingEventsAndRestartsTheCounters) {
     EXPECT_LT(group.metrics().loop_lateness.count(), turns);
 }
 
-TEST_P(RejoiningWithALog, CompletesRequestsAndVotesBeforeLeft) {
+TEST_P(RejoiningWithALog, CompletesPendingRequestsAndVotesBeforeTheLeftEvent) {
     join(host);
     int completed = 0;
     int at_left = 0;
@@ -237,7 +237,7 @@ INSTANTIATE_TEST_SUITE_P(, RejoiningWithALog,
                          ::testing::Values("volatile", "durable_leave", "durable_stop"),
                          [](const auto& each) { return each.param; });
 
-TEST(Leave, DeliversOrderedMessagesThatWaitForTheFirstLeader) {
+TEST(Leave, DeliversOrderedMessagesQueuedBeforeTheFirstElection) {
     for (std::size_t sender = 0; sender < 3; ++sender) {
         Cluster cluster{{.seed = 1}};
         int received = 0;

@@ -13,8 +13,8 @@ void throw_on_poison(std::string_view command) {
     if (command.starts_with("poison")) throw std::runtime_error("cannot digest it");
 }
 
-/// Waits until all three replicas take part in checkpoints: one after which each has taken a
-/// snapshot has finished.
+/// Submits commands until each of the three replicas has taken three snapshots, which shows that
+/// all of them take part in checkpoints.
 void await_checkpoints(TableGroup& plant) {
     int snapshots[3] = {};
     for (std::size_t i = 0; i < 3; ++i) {
@@ -42,7 +42,7 @@ TEST(ReplicatedFaults, ReportsADifferentInitialStateBeforeAnyCommand) {
     EXPECT_TRUE(plant[0].has_error(ErrorCode::diverged) || plant[1].has_error(ErrorCode::diverged));
 }
 
-TEST(ReplicatedFaults, IgnoresUnequalBytesIfSnapshotsAreNotCompared) {
+TEST(ReplicatedFaults, ReportsNoDivergenceIfSnapshotComparisonIsDisabled) {
     TableGroup plant(3);
     plant.start_replicas({.snapshot_interval = 20ms, .compare_snapshots = false});
     plant[1].table.padding = 5;
@@ -125,7 +125,7 @@ TEST(ReplicatedFaults, DoesNotLetOneReplicaOutvoteTwoSlowOnes) {
     for (const std::size_t i : {1, 2}) plant.cluster.hang(plant.host(i));
     plant[0].table.before_apply = [&](std::string_view) { plant[0].table.sums["noise"] = 1; };
     ASSERT_TRUE(plant.submit(0, "a 1").ok());
-    // The pause under test: well over the time after which a majority would stop waiting.
+    // Keep both replicas hung for much longer than a majority would wait for a slow replica.
     plant.cluster.run_for(1min);
     for (const std::size_t i : {1, 2}) plant.cluster.resume(plant.host(i));
     ASSERT_TRUE(plant.await([&] { return plant[0].has_error(ErrorCode::diverged); }));
@@ -153,7 +153,7 @@ TEST(ReplicatedFaults, StopsAReplicaUntilItsRestoreAcceptsASnapshot) {
     EXPECT_TRUE(plant[0].errors.empty());
 }
 
-TEST(ReplicatedFaults, RejectsCommandsAtTheLimitWhileNoSnapshotSucceeds) {
+TEST(ReplicatedFaults, RejectsCommandsOnceFailingSnapshotsLetTheCommandLogFillUp) {
     TableGroup plant(1);
     plant.start_replicas();
     plant[0].table.before_snapshot = [] { throw 7; };

@@ -1,4 +1,4 @@
-// Monitoring and removing state machines, and tying the lease to a replica.
+// Tests the monitoring and removal of state machines, and the option required_for_lease.
 #include <stdexcept>
 
 #include "table_group.h"
@@ -48,7 +48,7 @@ TEST(ReplicatedOperation, ShowsDivergedFailedAndStalledReplicasAtEveryMember) {
     EXPECT_FALSE(replica(2).id);
 }
 
-TEST(ReplicatedOperation, APreferredMemberLeadsOnlyWithItsRequiredReplica) {
+TEST(ReplicatedOperation, APreferredMemberHoldsTheLeaseOnlyWhileItsRequiredReplicaIsCurrent) {
     TableGroup plant(3);
     plant.start_replicas({.snapshot_after_bytes = 1, .required_for_lease = true});
     ASSERT_TRUE(plant.submit(0, "a 1").ok());
@@ -66,7 +66,7 @@ TEST(ReplicatedOperation, APreferredMemberLeadsOnlyWithItsRequiredReplica) {
     EXPECT_TRUE(plant[0].replicated.is_current());
 }
 
-TEST(ReplicatedOperation, ANewRequiredReplicaSuspendsTheLeaseAtOnce) {
+TEST(ReplicatedOperation, AddingAReplicaWithRequiredForLeaseSuspendsTheLeaseAtOnce) {
     TableGroup plant(3);
     plant.start_all();
     plant.cluster.elect(plant.host(0));
@@ -76,7 +76,7 @@ TEST(ReplicatedOperation, ANewRequiredReplicaSuspendsTheLeaseAtOnce) {
     EXPECT_FALSE(plant.group(0).status().lease);
 }
 
-TEST(ReplicatedOperation, AGroupFormsAlthoughEveryMemberRequiresAReplica) {
+TEST(ReplicatedOperation, ElectsALeaderEvenIfEveryReplicaSetsRequiredForLease) {
     for (const std::uint32_t size : {1, 3}) {
         TableGroup plant(size);
         for (std::size_t i = 0; i < size; ++i) {
@@ -87,7 +87,7 @@ TEST(ReplicatedOperation, AGroupFormsAlthoughEveryMemberRequiresAReplica) {
     }
 }
 
-TEST(ReplicatedOperation, CommandsThatAreUnderWayDoNotUndoARemoval) {
+TEST(ReplicatedOperation, InFlightCommandsDoNotRecreateARemovedStateMachine) {
     for (const std::size_t remover : {0, 1, 2}) {
         TableGroup plant(3);
         plant.start_replicas();
@@ -105,7 +105,7 @@ TEST(ReplicatedOperation, CommandsThatAreUnderWayDoNotUndoARemoval) {
     }
 }
 
-TEST(ReplicatedOperation, RemovalStopsAReplicaThatHasNotStarted) {
+TEST(ReplicatedOperation, RemovingAStateMachineStopsAReplicaThatHasNotStartedYet) {
     TableGroup plant(1);
     plant.start_all();
     plant.cluster.hang(plant.host(0));
@@ -118,7 +118,7 @@ TEST(ReplicatedOperation, RemovalStopsAReplicaThatHasNotStarted) {
     EXPECT_TRUE(plant.group(0).metrics().machines.empty());
 }
 
-TEST(ReplicatedOperation, AStoppedReplicaDoesNotRemoveTheNextMachine) {
+TEST(ReplicatedOperation, AStaleReplicaCannotRemoveARecreatedStateMachine) {
     TableGroup plant(3);
     plant.start_replicas();
     ASSERT_TRUE(plant.group(0).await(plant[0].replicated.remove()));
@@ -129,7 +129,7 @@ TEST(ReplicatedOperation, AStoppedReplicaDoesNotRemoveTheNextMachine) {
     EXPECT_EQ(plant.submit(0, "a 1").data.view(), "2");
 }
 
-TEST(ReplicatedOperation, RemovalFreesTheName) {
+TEST(ReplicatedOperation, RemovedStateMachinesDoNotAccumulate) {
     TableGroup plant(3);
     plant.start_all();
     for (int i = 0; i < 140; ++i) {
@@ -144,7 +144,7 @@ TEST(ReplicatedOperation, RemovalFreesTheName) {
     EXPECT_TRUE(plant.group(0).metrics().machines.empty());
 }
 
-TEST(ReplicatedOperation, RemovalStopsEvenAReplicaThatSeesOnlyTheNextMachine) {
+TEST(ReplicatedOperation, AReplicaStopsIfItsStateMachineWasRemovedAndRecreatedWhileItHung) {
     TableGroup plant(3);
     plant.start_replicas();
     ASSERT_TRUE(plant.submit(0, "a 5").ok());

@@ -13,7 +13,7 @@ protected:
     static void reject_pumps(std::string_view command) {
         if (command.starts_with("pumps")) throw std::runtime_error("disk full");
     }
-    /// Runs for several checkpoints, each of which could store a wrong snapshot.
+    /// Advances time by several checkpoints, so that a faulty repair could store a wrong snapshot.
     void pass_checkpoints() { plant.cluster.run_for(20s); }
     void start(const ReplicatedOptions& options = {}) {
         plant.start_replicas(options);
@@ -46,7 +46,7 @@ protected:
     TableGroup plant{3};
 };
 
-TEST_F(ReplicatedRepair, FollowersThatThrowOnceDoNotOutvoteABusySubmitter) {
+TEST_F(ReplicatedRepair, FollowersThatThrowOnceDoNotDiscardAHungSubmittersCommand) {
     start();
     for (const std::size_t i : {1, 2}) {
         plant[i].table.before_apply = [first = true](std::string_view command) mutable {
@@ -71,7 +71,7 @@ TEST_F(ReplicatedRepair, FollowersKeepADepartedSubmittersCommandUntilTheyCanAppl
     expect_pumps(11);
 }
 
-TEST_F(ReplicatedRepair, AProgramThatThrowsOnAcknowledgedCommandsKeepsThem) {
+TEST_F(ReplicatedRepair, AcknowledgedCommandsSurviveAnUpdateWhoseApplyThrowsOnThem) {
     plant.start_replicas();
     plant.submit_many(0, "pumps 1", 20);
     replace_all();
@@ -82,7 +82,7 @@ TEST_F(ReplicatedRepair, AProgramThatThrowsOnAcknowledgedCommandsKeepsThem) {
     expect_pumps(20);
 }
 
-TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsSubmitterExits) {
+TEST_F(ReplicatedRepair, APoisonCommandDoesNotBlockReplicasAfterItsSubmitterExits) {
     start();
     for (std::size_t i = 0; i < 3; ++i) plant[i].table.before_apply = reject_pumps;
     plant.cluster.elect(plant.host(1));
@@ -91,7 +91,7 @@ TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsSubmitt
     expect_pumps(0);
 }
 
-TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsReplicaIsDestroyed) {
+TEST_F(ReplicatedRepair, APoisonCommandDoesNotBlockReplicasAfterTheSubmittingOneIsDestroyed) {
     start();
     for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
     ASSERT_TRUE(plant[0].replicated.submit("pumps 1"));
@@ -100,7 +100,7 @@ TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockAfterItsReplica
     EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "disk full"));
 }
 
-TEST_F(ReplicatedRepair, ACommandThatThrowsEverywhereDoesNotBlockIfItsSubmitterCannotRestore) {
+TEST_F(ReplicatedRepair, APoisonCommandDoesNotBlockReplicasIfItsSubmitterFailsToRestore) {
     start();
     for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
     plant.add_replica(0).table.before_restore = [] { throw 7; };
@@ -149,7 +149,7 @@ INSTANTIATE_TEST_SUITE_P(Groups, DepartingSubmitter,
                                     (std::get<1>(each.param) ? "_leader" : "_follower");
                          });
 
-TEST_P(DepartingSubmitter, WaivesTheCommandsThatItHasNotApplied) {
+TEST_P(DepartingSubmitter, LetsOtherReplicasSkipAFailingCommandThatItNeverApplied) {
     for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
     ASSERT_TRUE(plant[0].replicated.submit("pumps 1"));
     plant.stop(0);
@@ -157,7 +157,7 @@ TEST_P(DepartingSubmitter, WaivesTheCommandsThatItHasNotApplied) {
     EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "disk full"));
 }
 
-TEST_P(DepartingSubmitter, DoesNotWaiveTheCommandsOfItsPreviousProcess) {
+TEST_P(DepartingSubmitter, DoesNotLetReplicasSkipACommandAcknowledgedBeforeItsRestart) {
     for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
     acknowledge_alone("pumps 11");
     plant.stop(0);
@@ -171,21 +171,21 @@ TEST_P(DepartingSubmitter, DoesNotWaiveTheCommandsOfItsPreviousProcess) {
     expect_pumps(11);
 }
 
-TEST_P(DepartingSubmitter, KeepsACommandThatTheOthersIgnore) {
+TEST_P(DepartingSubmitter, ItsCommandSurvivesACleanStopEvenIfOtherReplicasIgnoreIt) {
     submit_unknown_command();
     ASSERT_TRUE(plant[0].replicated.submit("valves 1"));
     plant.stop(0);
     expect_recovery_by_an_update();
 }
 
-TEST_P(DepartingSubmitter, KeepsACommandThatTheOthersIgnoreThroughACrash) {
+TEST_P(DepartingSubmitter, ItsCommandSurvivesACrashEvenIfOtherReplicasIgnoreIt) {
     submit_unknown_command();
     plant.cluster.run_for(200ms);
     kill_submitter();
     expect_recovery_by_an_update();
 }
 
-TEST_P(DepartingSubmitter, RecoversAnUnclaimedCommandAfterItsRestart) {
+TEST_P(DepartingSubmitter, RecoversACommandAcknowledgedJustBeforeItCrashed) {
     submit_unknown_command();
     kill_submitter();
     pass_checkpoints();
@@ -199,7 +199,7 @@ TEST_P(DepartingSubmitter, RecoversAnUnclaimedCommandAfterItsRestart) {
     expect_pumps(11);
 }
 
-TEST_P(DepartingSubmitter, KeepsAnUnclaimedCommandIfItHangsAfterItsRestart) {
+TEST_P(DepartingSubmitter, ItsLastCommandSurvivesIfItCrashesRestartsAndThenHangs) {
     submit_unknown_command();
     kill_submitter();
     plant.start(0);
@@ -231,7 +231,7 @@ TEST_P(DepartingSubmitter, AReplicaThatStillDiffersAfterAReplayIsNotCurrent) {
     EXPECT_EQ(plant[2].table.sum("pumps"), 11);
 }
 
-TEST_P(DepartingSubmitter, KeepsAnUnclaimedCommandWhileItIsUnreachable) {
+TEST_P(DepartingSubmitter, ItsLastCommandSurvivesWhileItIsPartitioned) {
     submit_unknown_command();
     plant.cluster.isolate(plant.host(0));
     pass_checkpoints();
@@ -240,7 +240,7 @@ TEST_P(DepartingSubmitter, KeepsAnUnclaimedCommandWhileItIsUnreachable) {
     expect_pumps(11);
 }
 
-TEST_P(DepartingSubmitter, KeepsACommandThatTheOnlyOtherReplicaIgnores) {
+TEST_P(DepartingSubmitter, ItsCommandSurvivesEvenIfTheOnlyOtherReplicaIgnoresIt) {
     submit_unknown_command();
     plant.remove_replica(2);
     plant.stop(0);
@@ -250,7 +250,7 @@ TEST_P(DepartingSubmitter, KeepsACommandThatTheOnlyOtherReplicaIgnores) {
     expect_pumps(11);
 }
 
-TEST_P(DepartingSubmitter, DefersCompactionUntilItsRestartAfterAnOrdinaryCrash) {
+TEST_P(DepartingSubmitter, ItsCrashDefersCompactionUntilItRestarts) {
     ASSERT_TRUE(plant.submit(0, "pumps 1").ok());
     kill_submitter();
     pass_checkpoints();
@@ -288,7 +288,7 @@ TEST_F(ReplicatedRepair, DeferredCompactionRejectsNoCommandAndAddsNoSnapshots) {
     expect_pumps(72);
 }
 
-TEST_F(ReplicatedRepair, ReplicasThatIgnoreACommandDoNotOutvoteABusySubmitter) {
+TEST_F(ReplicatedRepair, ReplicasThatIgnoreACommandDoNotOutvoteItsHungSubmitter) {
     start();
     ASSERT_TRUE(plant.submit(0, "valves 1").ok());
     plant.cluster.run_for(1s);
@@ -335,7 +335,7 @@ TEST_F(ReplicatedRepair, ALossyRestoreDoesNotOverwriteTheSnapshot) {
     expect_pumps(50);
 }
 
-TEST_F(ReplicatedRepair, ALossyConversionDoesNotOverwriteTheSnapshotOfAnOlderReplica) {
+TEST_F(ReplicatedRepair, ALossyRestoreInANewVersionDoesNotOverwriteTheOldVersionsSnapshot) {
     start();
     ASSERT_TRUE(plant.submit(0, "pumps 50").ok());
     pass_checkpoints();
@@ -350,7 +350,7 @@ TEST_F(ReplicatedRepair, ALossyConversionDoesNotOverwriteTheSnapshotOfAnOlderRep
     expect_pumps(50);
 }
 
-TEST_F(ReplicatedRepair, EmptyMachinesDoNotOutvoteTheHolderOfTheState) {
+TEST_F(ReplicatedRepair, ReplicasWithEmptyStateDoNotOutvoteTheOnlyReplicaWithData) {
     for (const Role role : {Role::observer, Role::member}) {
         TableGroup mixed(3);
         if (role == Role::observer) mixed.spec.size = 1;
@@ -396,7 +396,7 @@ TEST_F(ReplicatedRepair, ASubmitterWithIrreproducibleRepliesIsRestoredFromTheMaj
     EXPECT_EQ(plant[1].changes, std::vector{true});
 }
 
-TEST_F(ReplicatedRepair, OlderReplicasDoNotOverruleAnAbsentNewerOne) {
+TEST_F(ReplicatedRepair, OldVersionReplicasDoNotDiscardTheCommandOfAStoppedNewVersionReplica) {
     start({.version = 1});
     for (const std::size_t i : {1, 2}) plant[i].table.unknown_keys = {"pumps"};
     plant.add_replica(0, {.version = 2});
@@ -408,7 +408,7 @@ TEST_F(ReplicatedRepair, OlderReplicasDoNotOverruleAnAbsentNewerOne) {
     expect_pumps(11);
 }
 
-TEST_F(ReplicatedRepair, AnOlderProgramReplacesNeitherNewerCommandsNorANewerSnapshot) {
+TEST_F(ReplicatedRepair, ADowngradePreservesTheNewerVersionsCommandsAndSnapshot) {
     plant.start_replicas({.version = 2});
     ASSERT_TRUE(plant.await([&] { return plant[0].replicated.common_version() == 2; }));
     plant.submit_many(0, "pumps 1", 20);
@@ -424,7 +424,7 @@ TEST_F(ReplicatedRepair, AnOlderProgramReplacesNeitherNewerCommandsNorANewerSnap
     }
 }
 
-TEST_F(ReplicatedRepair, ARollingUpdateChangesTheFormatAndThenTheCommonVersion) {
+TEST_F(ReplicatedRepair, ARollingUpdateMayChangeTheSnapshotFormatAndRaisesCommonVersionLast) {
     start({.version = 1});
     for (std::size_t i = 0; i < 3; ++i) {
         EXPECT_EQ(plant[0].replicated.common_version(), 1u);
@@ -440,7 +440,7 @@ TEST_F(ReplicatedRepair, ARollingUpdateChangesTheFormatAndThenTheCommonVersion) 
     expect_pumps(9);
 }
 
-TEST_F(ReplicatedRepair, UncomparedReplicasStartFromTheSameState) {
+TEST_F(ReplicatedRepair, DifferentInitialStatesAreRepairedEvenWithoutSnapshotComparison) {
     plant.start_all();
     replace_all({.compare_snapshots = false});
     plant[0].table.sums["pumps"] = 100;

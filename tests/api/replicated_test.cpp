@@ -8,7 +8,7 @@ namespace {
 
 constexpr ReplicatedOptions frequent_snapshots{.snapshot_after_bytes = 2000};
 
-TEST(Replicated, LeavesTheGroupsHandlersAndRegistryAlone) {
+TEST(Replicated, InternalTrafficIsInvisibleToTheGroupsHandlersAndRegistry) {
     TableGroup plant(3);
     plant.start_replicas(frequent_snapshots);
     int messages = 0;
@@ -32,7 +32,7 @@ TEST(Replicated, LeavesTheGroupsHandlersAndRegistryAlone) {
     EXPECT_TRUE(group.registry().find("/").children().empty());
 }
 
-TEST(Replicated, WorksWithAwaitAloneBeforeTheGroupHasFormed) {
+TEST(Replicated, StartsBeforeTheGroupFormsAndMakesProgressInsideAwait) {
     TableGroup plant(1);
     Group& group = plant.start(0);
     TableReplica& replica = plant.add_replica(0, frequent_snapshots);
@@ -78,7 +78,7 @@ TEST(Replicated, WorksWhileTheLeaderRunsNoReplica) {
     EXPECT_EQ(plant.cluster.leader(), &plant.host(0));
 }
 
-TEST(Replicated, WorksBesideAWitnessWhichReportsThatItCannotHoldAReplica) {
+TEST(Replicated, ReportsAnErrorAtAWitnessAndWorksAtTheOtherMembers) {
     TableGroup plant(3);
     plant.adjust = [](CoordinatorOptions& options) {
         if (options.component == "host-2") options.role = Role::witness;
@@ -134,7 +134,7 @@ TEST(Replicated, KeepsAVolatileGroupsStateWhenTheOthersLeaveCleanly) {
     EXPECT_TRUE(plant[0].errors.empty());
 }
 
-TEST(Replicated, ReportsThatALeaderlessGroupCannotHoldIt) {
+TEST(Replicated, FailsWithNotCoordinatedInALeaderlessGroup) {
     TableGroup plant(1);
     plant.spec.kind = Kind::membership;
     plant.start(0);
@@ -143,7 +143,7 @@ TEST(Replicated, ReportsThatALeaderlessGroupCannotHoldIt) {
     EXPECT_TRUE(plant[0].has_error(ErrorCode::not_coordinated));
 }
 
-TEST(Replicated, DeliversItsReplyWhileAnotherReplicasHandlerChangesTheList) {
+TEST(Replicated, DeliversAReplyEvenIfAnotherReplicasErrorHandlerCreatesAReplica) {
     TableGroup plant(1);
     plant.start_all();
     Group& group = plant.group(0);

@@ -1,4 +1,4 @@
-// The members of the group room.A on a simulated cluster. The names match those in
+// A fixture that runs the group "room.A" on a simulated cluster. Its interface matches that of
 // tests/integration/ensemble/members.h, so that recipes_test.cpp compiles with either fixture.
 #pragma once
 
@@ -38,7 +38,7 @@ struct Member {
 
 class Room {
 public:
-    /// Starts no member.
+    /// Creates an empty cluster. Call add() to start members.
     Room() = default;
     /// Starts `size` members, and runs until they have a leader and have handled their events.
     explicit Room(std::uint32_t size, const Adjust& adjust = {}) {

@@ -1,4 +1,4 @@
-// The number of occupied seats, and of members that may fail.
+// Tests the reported number of occupied voter seats, and of tolerated failures (may_fail).
 #include <algorithm>
 #include <map>
 
@@ -15,7 +15,7 @@ bool all_say(Room& room, const std::vector<Member*>& members, std::uint32_t may_
     });
 }
 
-TEST(SeatsTold, a_new_member_raises_may_fail_once_it_has_a_seat) {
+TEST(SeatsTold, a_new_member_raises_the_reported_fault_tolerance_once_it_is_a_voter) {
     Room room(3);
     ASSERT_TRUE(all_say(room, room.pointers(), 1));
     std::vector<Member*> rest = room.pointers();

@@ -46,7 +46,7 @@ TEST(VoteCallback, IsNotCalledForARequestThatIsRefusedAtOnce) {
     EXPECT_TRUE(results.empty());
 }
 
-TEST(VoteCallback, WaitingCallbacksLimitFurtherCallbacksButNotVotes) {
+TEST(VoteCallback, AtThePendingCallbackLimitRejectsNewCallbacksButAcceptsVotes) {
     Room room(1, [](CoordinatorOptions& options) { options.mailbox_commands = 1; });
     Group& group = room[0].group;
     std::vector<VoteResult> results;
@@ -75,7 +75,7 @@ TEST(VoteCallback, IsNotCalledAgainAfterItThrows) {
     EXPECT_EQ(calls, 1);
 }
 
-TEST(VoteCallback, WorksAfterTheLeftHandlerHasJoinedAgain) {
+TEST(VoteCallback, IsCalledAfterTheMemberRejoinsFromItsOnLeftHandler) {
     Room room(1);
     Member& member = room[0];
     member.group.on_left([&](const Left&) {
@@ -90,7 +90,7 @@ TEST(VoteCallback, WorksAfterTheLeftHandlerHasJoinedAgain) {
     EXPECT_EQ(results[0].outcome, Outcome::timeout);
 }
 
-TEST(VoteCallback, RunsInNextEventOfAPulledGroup) {
+TEST(VoteCallback, IsCalledFromNextEventInPullEventsMode) {
     Room room(1);
     Group& group = room[0].group;
     group.pull_events();

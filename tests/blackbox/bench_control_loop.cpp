@@ -1,4 +1,4 @@
-// quorate bench control-loop, which takes more than 20 s.
+// Tests `quorate bench control-loop`, which runs for more than 20 s.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -8,8 +8,8 @@
 namespace quorate::blackbox {
 namespace {
 
-TEST(BenchControlLoop, reports_p50_p999_and_maximum_of_each_call_beside_an_empty_loop) {
-    // With this timing a busy machine does not cost the leader its lease.
+TEST(BenchControlLoop, reports_latency_percentiles_of_each_call_and_an_empty_loop_baseline) {
+    // The long timeouts of the wan profile let the leader keep its lease on a busy machine.
     Process bench({"bench", "control-loop", "--profile", "wan", "--json"});
     ASSERT_EQ(bench.await_exit(3 * long_patience), 0) << bench.errors();
     const bool real_time = bench.errors().find("without SCHED_FIFO") == std::string::npos;

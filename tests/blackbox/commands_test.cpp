@@ -1,5 +1,5 @@
-// Conveniences for typed commands: member names instead of ids, a default poll, and suggestions for
-// typos.
+// Tests the conveniences of interactive commands: member names instead of ids, voting without a
+// poll id, and suggestions for typos.
 #include <gtest/gtest.h>
 
 #include "group_of_members.h"

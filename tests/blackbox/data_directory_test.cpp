@@ -78,7 +78,7 @@ TEST_F(DataDirectory, repair_lets_a_damaged_member_rejoin_with_a_new_id) {
     EXPECT_GT(say(repaired, "after"), 0u);
 }
 
-TEST_F(DataDirectory, repaired_majority_does_not_found_a_new_group) {
+TEST_F(DataDirectory, a_majority_with_repaired_directories_does_not_bootstrap_a_new_group) {
     start_whole_group();
     say(*members_[0], "before");
     EXPECT_EQ(members_[1]->ask("create /limit 40")["ok"], true);
@@ -87,7 +87,7 @@ TEST_F(DataDirectory, repaired_majority_does_not_found_a_new_group) {
     for (const std::size_t i : {0, 1}) mend("repair", i);
     Member& first = start(0);
     Member& second = start(1);
-    // Two new members would have founded a group within this time.
+    // Two members with new data directories would have formed a group within these 2 s.
     EXPECT_TRUE(second.process.await_event("joined", Duration(2000)).is_null());
     EXPECT_TRUE(first.process.await_event("joined", Duration(1)).is_null());
 
@@ -104,7 +104,7 @@ TEST_F(DataDirectory, repaired_majority_does_not_found_a_new_group) {
     EXPECT_GT(say(first, "without it"), 0u);
 }
 
-TEST_F(DataDirectory, recover_discards_a_retime_to_a_faster_timing) {
+TEST_F(DataDirectory, recover_reverts_an_election_timeout_that_retime_had_shortened) {
     start_whole_group();
     ASSERT_EQ(members_[0]->ask("retime 40 140 900 5000")["ok"], true);
     await_stored(0, say(*members_[0], "after the retime"));
@@ -256,7 +256,7 @@ TEST_F(DataDirectory, repair_and_recover_change_nothing_if_a_file_cannot_be_move
     EXPECT_GT(say(start(0), "after"), index);
 }
 
-TEST_F(DataDirectory, that_is_full_holds_up_its_member_alone_until_there_is_room) {
+TEST_F(DataDirectory, that_is_full_stalls_only_its_own_member_until_space_is_freed) {
     fs::create_directories(directory(2));
     if (!mount_small(directory(2))) {
         GTEST_SKIP() << "no file system can be mounted here: " << std::strerror(errno);
@@ -285,7 +285,7 @@ TEST_F(DataDirectory, that_is_full_holds_up_its_member_alone_until_there_is_room
     EXPECT_EQ(umount(directory(2).c_str()), 0);
 }
 
-TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_reported_again) {
+TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_rescheduled_after_a_restart) {
     fs::create_directories(directory(2));
     if (!mount_small(directory(2)))
         GTEST_SKIP() << "cannot mount a tmpfs: " << std::strerror(errno);
@@ -312,7 +312,7 @@ TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_reported_again) {
     EXPECT_EQ(umount(directory(2).c_str()), 0);
 }
 
-TEST_F(DataDirectory, on_a_read_only_file_system_is_reported) {
+TEST_F(DataDirectory, member_exits_with_an_error_on_a_read_only_file_system) {
     fs::create_directories(directory(0));
     if (!mount_small(directory(0)) ||
         mount(nullptr, directory(0).c_str(), nullptr, MS_REMOUNT | MS_RDONLY, nullptr) != 0) {

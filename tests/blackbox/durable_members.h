@@ -10,7 +10,7 @@
 
 namespace quorate::blackbox {
 
-/// Each start of a member uses a new port.
+/// A group of three durable members. A member listens on a new port after each restart.
 class Durable : public testing::Test {
 protected:
     ~Durable() override {

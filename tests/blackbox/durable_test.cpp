@@ -1,4 +1,4 @@
-// Durable members recover their state after a restart, however they ended.
+// Durable members recover their state on restart, after a clean stop or a crash.
 #include "durable_members.h"
 
 namespace quorate::blackbox {
@@ -66,7 +66,7 @@ TEST_F(Durable, sigterm_keeps_the_membership_and_leave_ends_it) {
     EXPECT_EQ(left["id"], id);
 }
 
-TEST_F(Durable, rejects_a_directory_that_is_in_use_foreign_or_damaged) {
+TEST_F(Durable, rejects_a_directory_that_is_in_use_damaged_or_from_another_group) {
     start_all();
     members_[0]->process.await_event("leader_elected");
     const Ended second = run(member_arguments("twin", options(0)));

@@ -10,7 +10,7 @@
 namespace quorate::blackbox {
 namespace {
 
-/// 120 rounds over all seeds, in which some 200 members are killed.
+/// The parameter is the random seed. The six seeds run 20 rounds each, with about 200 kills in all.
 class EveryKill : public Durable, public testing::WithParamInterface<unsigned> {};
 
 INSTANTIATE_TEST_SUITE_P(Seeds, EveryKill, testing::Values(7u, 8u, 9u, 10u, 11u, 12u),
@@ -83,7 +83,7 @@ protected:
             acknowledged_.push_back({asked.mapped(), reply["index"]});
         }
     }
-    /// Waits for the outstanding replies, up to `most` of them.
+    /// Waits for up to `most` outstanding replies from member `speaker`, and records them.
     void hear_answers(std::size_t speaker, std::size_t most) {
         const std::size_t until = asked_[speaker].size() - std::min(most, asked_[speaker].size());
         if (asked_[speaker].size() == until) return;
@@ -113,7 +113,7 @@ TEST_P(EveryKillMidway, delivers_acknowledged_messages_once_and_in_order) {
     std::mt19937 random(GetParam());
     const int rounds = static_cast<int>(tests::runs(12));
     for (int round = 0; round < rounds; ++round) {
-        say(*members_[0], "round");  // returns when they have a leader again
+        say(*members_[0], "round");  // blocks until the group has a leader again
         for (std::size_t i = 0; i < members_.size(); ++i) speak(i, 40);
         hear_answers(random() % 3, 1 + random() % 40);
         const bool all = random() % 3 == 0;

@@ -56,7 +56,7 @@ TEST(Finding, registry_and_status_need_only_the_name_of_the_group) {
     EXPECT_EQ(Json::parse(run_looking({"status", "--json"}).output)["leader"], group.leader_id());
 }
 
-TEST(Finding, works_by_multicast) {
+TEST(Finding, discovers_a_member_through_a_multicast_beacon) {
     const std::string beacon = beacon_to_find_on("239.192.7.7");
     Member one("one", {"--size", "1", "--beacon", beacon});
     const Ended ended = run_looking({"status", "--json"}, beacon);
@@ -64,7 +64,7 @@ TEST(Finding, works_by_multicast) {
     EXPECT_EQ(Json::parse(ended.output)["name"], "one");
 }
 
-TEST(Finding, members_lists_the_endpoints_of_all_members) {
+TEST(Finding, members_subcommand_lists_the_endpoints_of_all_members) {
     GroupOfMembers group(3);
     const Ended ended = run({"members", "--json", "--connect", group[0].endpoint});
     std::map<std::string, std::string> endpoints;
@@ -135,7 +135,7 @@ TEST(Finding, needs_keys_to_query_a_group_but_not_to_list_it) {
     EXPECT_TRUE(groups_listed(briefly).contains("test.A"));
 }
 
-TEST(Groups, lists_the_groups_heard_on_the_beacon) {
+TEST(Groups, lists_the_groups_discovered_through_beacons) {
     const Arguments beacon{"--beacon", beacon_to_find_on()};
     GroupOfMembers group(3, followed_by(calm_timing(), beacon));
     Process waiting(followed_by({"member", "--group", "test.B", "--size", "3", "--json"}, beacon));

@@ -13,7 +13,7 @@ Json await_lease(Member& member, bool held) {
         [&](const Json& json) { return json["event"] == "lease" && json["held"] == held; });
 }
 
-TEST(ComponentTimeout, leader_yields_the_lease_until_its_component_sends_input) {
+TEST(ComponentTimeout, leader_gives_up_the_lease_when_stdin_is_idle_and_regains_it_on_input) {
     Member wanted("wanted",
                   calm_timing({"--size", "2", "--priority", "1", "--component-timeout", "1500"}));
     Member other("other", calm_timing({"--size", "2", "--seed", wanted.endpoint}));

@@ -1,4 +1,4 @@
-// `quorate polls`, and min-yes in `quorate member`.
+// Tests `quorate polls`, and the min-yes argument of vote requests in `quorate member`.
 #include <map>
 
 #include "group_of_members.h"
@@ -6,7 +6,7 @@
 namespace quorate::blackbox {
 namespace {
 
-TEST(PollsCommand, ShowsTheRequesterTheObjectorAndTheOwnLateVote) {
+TEST(PollsCommand, ShowsTheRequesterAndEachBallotIncludingTheQueriedMembersLateVote) {
     GroupOfMembers group(3, Arguments{"--vote", "ask"});
     const std::string poll = group[1].ask("request-vote majority min-yes=3 60000 trip\x1b")["poll"];
     for (auto& member : group.all()) member->process.await_event("vote_requested");

@@ -72,7 +72,7 @@ Words first_cells(const std::string& heading) {
     return words;
 }
 
-/// Options with their defaults.
+/// Maps each option's name to its default value.
 using Options = std::map<std::string, std::string>;
 
 Options documented_options(const std::string& heading) {
@@ -95,7 +95,7 @@ Options options_of(const std::string& subcommand) {
     return options;
 }
 
-TEST(Reference, has_every_subcommand) {
+TEST(Reference, documents_every_subcommand) {
     const std::string help = run({"--help"}).output;
     static const std::regex subcommand(R"(\n  ([a-z]+)  )");
     Words all;
@@ -142,13 +142,13 @@ TEST(Reference, every_subcommand_has_its_own_description_and_an_example) {
     EXPECT_FALSE(subcommand_by_description.empty());
 }
 
-TEST(Reference, has_every_exit_status) {
+TEST(Reference, documents_every_exit_status) {
     Words all;
     for (const auto& status : apps::exit_statuses) all.insert(std::to_string(status.code));
     EXPECT_EQ(first_cells("Exit status"), all);
 }
 
-TEST(Reference, has_every_option_and_its_default) {
+TEST(Reference, documents_every_option_and_its_default) {
     const Options member = options_of("member");
     EXPECT_EQ(documented_options("quorate member"), member);
     EXPECT_EQ(documented_options("quorate demo"), options_of("demo"));
@@ -225,7 +225,7 @@ void take_events_of_the_executable(std::map<std::string, Words>& all) {
     EXPECT_EQ(awaited, Words{}) << "these did not come";
 }
 
-TEST(Reference, has_every_event_with_its_fields) {
+TEST(Reference, documents_every_event_with_its_fields) {
     std::vector<Event> events = one_of_each(std::make_index_sequence<std::variant_size_v<Event>>());
     // Add variants that include the optional fields.
     Message message;
@@ -257,11 +257,11 @@ TEST(Reference, has_every_event_with_its_fields) {
     EXPECT_EQ(documented, all);
 }
 
-TEST(Reference, has_every_registry_operation) {
+TEST(Reference, documents_every_registry_operation) {
     Words all;
     std::istringstream help(apps::registry_help());
     for (std::string line; std::getline(help, line);) {
-        const std::string form = line.substr(2);  // skip the indent; two spaces end the form
+        const std::string form = line.substr(2);  // skip the indent; two spaces end the synopsis
         all.insert(form.substr(0, form.find("  ")));
     }
     EXPECT_EQ(first_cells("Registry operations"), all);
@@ -278,7 +278,7 @@ Words fields_below(const std::string& heading) {
     return fields;
 }
 
-TEST(Reference, has_every_field_of_inspect) {
+TEST(Reference, documents_every_output_field_of_quorate_inspect) {
     const auto folder =
         std::filesystem::temp_directory_path() / ("quorate-reference-" + std::to_string(getpid()));
     {
@@ -300,11 +300,11 @@ TEST(Reference, has_every_field_of_inspect) {
     EXPECT_EQ(fields_below("File fields of inspect"), of_a_file);
 }
 
-TEST(Reference, has_every_error) {
+TEST(Reference, documents_every_error_code) {
     Words all;
     for (int code = 0; code <= static_cast<int>(ErrorCode::unusable_data); ++code) {
         const auto error = static_cast<ErrorCode>(code);
-        // These are reported by an exit status, never in a reply.
+        // These errors are reported by an exit status, never in a reply.
         if (error == ErrorCode::no_answer || error == ErrorCode::not_permitted ||
             error == ErrorCode::unusable_data) {
             continue;
@@ -314,7 +314,7 @@ TEST(Reference, has_every_error) {
     EXPECT_EQ(first_cells("Errors"), all);
 }
 
-TEST(Reference, has_every_command_with_its_reply_fields) {
+TEST(Reference, documents_every_command_with_its_reply_fields) {
     std::map<std::string, Words> documented;
     Words forms;
     for (const Row& row : rows_below("Commands")) {

@@ -1,4 +1,4 @@
-// Input that `quorate registry import` must not misread.
+// Tests how `quorate registry import` handles malformed or ambiguous input.
 #include <gtest/gtest.h>
 
 #include "group_of_members.h"
@@ -53,7 +53,7 @@ TEST_F(RegistryImportInput, NamesTheCauseOfABadLineAndChangesNothing) {
     EXPECT_EQ(registry({"tree"}).output, "/\n/k  old\n");
 }
 
-TEST_F(RegistryImportInput, KeepsTheDataOfANodeWhoseLineHasNone) {
+TEST_F(RegistryImportInput, KeepsANodesDataIfItsInputLineHasNoDataField) {
     EXPECT_EQ(registry({"import"}, "{\"path\":\"/k\"}\n{\"path\":\"/new\"}\n").status, 0);
     EXPECT_EQ(registry({"tree"}).output, "/\n/k  old\n/new\n");
     EXPECT_EQ(registry({"import"}, R"({"path":"/k","data":""})").status, 0);
@@ -67,7 +67,7 @@ TEST_F(RegistryImportInput, UsesTheLastLineOfARepeatedPath) {
     EXPECT_EQ(registry({"get", "/k"}).output, "site\n");
 }
 
-TEST_F(RegistryImportInput, AcceptsRepeatedExportsAndTheOutputOfTree) {
+TEST_F(RegistryImportInput, AcceptsConcatenatedExportsAndTheJsonOutputOfRegistryTree) {
     ASSERT_EQ(group_[0].ask(R"(create /binary {"base64": "/wANCg=="})")["ok"], true);
     ASSERT_EQ(group_[0].ask(R"(create /controls {"base64": "AA0K"})")["ok"], true);
     const std::string exported = registry({"export"}).output;

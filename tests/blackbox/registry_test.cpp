@@ -109,7 +109,7 @@ TEST(Registry, is_unavailable_in_a_membership_group) {
     EXPECT_EQ(alone.ask("view /a")["error"], "not_coordinated");
 }
 
-TEST(Registry, reports_node_changes_until_unview) {
+TEST(Registry, view_command_reports_a_node_until_the_unview_command) {
     GroupOfMembers group(1);
     Member& member = group[0];
     for (const char* path : {"/web", "/web/z", "/web/a", "/web/m"}) {
@@ -126,7 +126,7 @@ TEST(Registry, reports_node_changes_until_unview) {
     EXPECT_EQ(next["path"], "/web/a") << next;
 }
 
-TEST(Registry, view_changes_omits_the_full_child_list) {
+TEST(Registry, view_with_the_changes_option_omits_the_full_child_list) {
     GroupOfMembers group(1);
     Member& member = group[0];
     for (const char* path : {"/web", "/web/a"}) {
@@ -152,7 +152,7 @@ Json await_session(Member& member, const char* session) {
     });
 }
 
-TEST(Registry, KeepStateOnResetSurvivesACrashedMajority) {
+TEST(Registry, DataSurvivesACrashedMajorityWithKeepStateOnReset) {
     GroupOfMembers group(3, {"--keep-state-on-reset"});
     Member& last = group.follower();
     EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
@@ -164,7 +164,7 @@ TEST(Registry, KeepStateOnResetSurvivesACrashedMajority) {
               "1");
 }
 
-TEST(Registry, restores_presences_and_views_after_a_group_reset) {
+TEST(Registry, restores_announced_nodes_and_watches_after_a_group_reset) {
     GroupOfMembers group(3, {"--refound-after-ms", "2000"});
     Member& last = group.follower();
     EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
@@ -188,7 +188,7 @@ TEST(Registry, restores_presences_and_views_after_a_group_reset) {
     EXPECT_EQ(kept["data"], "2") << "its view goes on: " << kept;
 }
 
-TEST(Registry, restores_presences_and_data_after_an_eviction) {
+TEST(Registry, an_evicted_member_recreates_its_announced_node_and_catches_up) {
     GroupOfMembers group(3);
     Member& stopped = group.follower();
     Member& other = group.leader();
@@ -274,7 +274,7 @@ TEST(Registry, revokes_the_lock_of_a_paused_process) {
     await_about(holder, "lock_lost", "/disk");
 }
 
-TEST(Registry, waiting_presence_takes_over_when_the_owner_is_killed) {
+TEST(Registry, a_second_announcer_takes_over_the_node_when_its_owner_is_killed) {
     GroupOfMembers group(3);
     Member& server = group.follower();
     Member& other = group.leader();

@@ -29,7 +29,7 @@ TEST(Retime, reaches_all_members_without_disruption) {
     watch.expect_undisturbed();
 }
 
-TEST(Retime, makes_a_group_evict_by_the_new_timing) {
+TEST(Retime, the_new_peer_timeout_applies_to_evictions) {
     GroupOfMembers group(3, {"--election-min-ms", "500", "--election-max-ms", "1000",
                              "--peer-timeout-ms", "600000"});
     ASSERT_EQ(group.leader().ask("retime 50 500 1000 1500")["ok"], true);
@@ -37,7 +37,7 @@ TEST(Retime, makes_a_group_evict_by_the_new_timing) {
     EXPECT_EQ(group.leader().process.await_event("member_left")["id"], group.follower().id);
 }
 
-TEST(Retime, lets_members_with_another_timing_join_afterwards) {
+TEST(Retime, a_member_with_mismatched_timing_may_join_only_after_a_retime) {
     GroupOfMembers group(3, calm_timing());
     group.follower().process.kill();
     const Arguments usual{"--size", "3", "--seed", group.leader().endpoint};

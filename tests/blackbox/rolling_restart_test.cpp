@@ -78,8 +78,8 @@ private:
     std::thread thread_;
 };
 
-/// Returns the script's command for `endpoints`. For each restart, it prints the endpoint and waits
-/// for a line on stdin.
+/// Returns the command that runs rolling_restart.sh on `endpoints`. Instead of restarting a member,
+/// the script prints its endpoint and waits for a line on stdin.
 Process::Program rolling_restart(const Arguments& endpoints, const std::string& patience = "60") {
     const std::string quorate = std::filesystem::path(QUORATE_EXECUTABLE).parent_path();
     const std::string command = "PATH=" + quorate + ":$PATH PATIENCE_S=" + patience +

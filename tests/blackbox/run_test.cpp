@@ -17,8 +17,8 @@ namespace {
 const char* const stubborn =
     R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
                                 setsid sh -c 'echo alone; exec tail -f /dev/null' & wait)";
-/// Like `stubborn`, but in a single process group. If neither the member nor the guard can run, the
-/// kernel kills only that group.
+/// Like `stubborn`, but in a single process group. If both the member and its guard process are
+/// stopped, the kernel kills only the program's process group.
 const char* const stubborn_group =
     R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
                                       tail -f /dev/null & echo alone; wait)";
@@ -100,7 +100,8 @@ TEST_F(RunPair, descendants_are_killed_when_the_program_dies) {
 TEST_F(RunPair, a_program_keeps_running_while_the_timing_changes) {
     start_both(stubborn);
     ASSERT_TRUE(first_->await_error("alone"));
-    // The lease of the second timing is shorter than the program's stop time under the first.
+    // The second retime makes the lease shorter than the time that the first retime gives the
+    // program to stop.
     ASSERT_EQ(third_.ask("retime 100 4000 4500 9000")["ok"], true);
     // Waiting out the old lease takes 4 s of the request's 5 s timeout, so a retry may be needed.
     Json faster = third_.ask("retime 50 1000 1300 4000");
@@ -131,10 +132,10 @@ TEST_F(RunPair, hands_over_when_the_member_gets_sigterm) {
     EXPECT_EQ(first_->await_exit(), 0);
 }
 
-TEST_F(RunPair, fails_over_when_the_guard_is_killed) {
+TEST_F(RunPair, fails_over_when_the_guard_process_is_killed) {
     expect_taken_over_after(stubborn, [&] { signal_guard(SIGKILL); });
     second_->send_signal(SIGTERM);
-    await_program(*first_, "active");  // under a new guard
+    await_program(*first_, "active");  // the member has started a new guard process
 }
 
 TEST_F(RunPair, fails_over_when_member_and_guard_get_sigstop) {
@@ -164,7 +165,7 @@ TEST_F(RunPair, a_successor_reads_the_acknowledged_write_of_its_predecessor) {
                                      " found 0.8."));
 }
 
-TEST_F(RunPair, a_warm_program_stands_by_and_takes_over_without_starting) {
+TEST_F(RunPair, a_warm_standby_program_becomes_active_without_being_restarted) {
     start_both(R"(while read -r line <&$QUORATE_FD; do echo "$line"; done)",
                {"--warm", "--stop-within", "850"});
     EXPECT_TRUE(second_->await_error("standby\n"));
@@ -177,7 +178,7 @@ TEST_F(RunPair, a_warm_program_stands_by_and_takes_over_without_starting) {
     EXPECT_EQ(await_program(*first_, "active")["pid"], program());
 }
 
-TEST_F(RunPair, a_warm_program_that_does_not_read_the_standby_line_is_killed) {
+TEST_F(RunPair, a_warm_program_that_does_not_read_its_standby_notification_is_killed) {
     start_both(
         std::string("until read -r word rest <&$QUORATE_FD; [ $word = active ]; do :; done; ") +
             stubborn,
@@ -207,7 +208,7 @@ TEST_F(RunPair, hooks_run_before_and_after_the_program_even_if_the_member_is_kil
     EXPECT_EQ(first_->errors(), "down\nup\nruns\nends\ndown\n");
 }
 
-TEST_F(RunPair, background_processes_of_a_hook_end_when_a_warm_program_stands_by) {
+TEST_F(RunPair, background_processes_of_a_hook_end_when_a_warm_program_is_demoted) {
     const std::string reads = "cat <&$QUORATE_FD";
     const std::string command =
         "exec 9>" + folder_ + "/output; flock -w 10 9 && echo alone; tail -f /dev/null &";
@@ -230,7 +231,7 @@ TEST_F(RunPair, a_member_takes_no_lease_while_its_hook_runs) {
         << "it was waited for";
 }
 
-TEST_F(RunPair, a_guard_that_gets_sigstop_during_standby_is_replaced) {
+TEST_F(RunPair, a_guard_process_that_gets_sigstop_during_standby_is_replaced) {
     first_ = start(stubborn);
     await_program(*first_, "active");
     const auto warm = start("cat <&$QUORATE_FD", {"--warm"});

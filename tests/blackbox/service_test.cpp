@@ -19,7 +19,7 @@ namespace {
 
 class ManagerOfTheTest {
 public:
-    /// `address` as in NOTIFY_SOCKET: a path, or a name that begins with @.
+    /// Binds to `address`, in the format of NOTIFY_SOCKET: a path, or @ and an abstract name.
     explicit ManagerOfTheTest(std::string address) : address_(std::move(address)) {
         socket_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
         sockaddr_un at{};
@@ -33,7 +33,8 @@ public:
     ManagerOfTheTest(const ManagerOfTheTest&) = delete;
     ManagerOfTheTest& operator=(const ManagerOfTheTest&) = delete;
 
-    /// Runs the executable as a service. `environment`: further variables, as NAME=VALUE.
+    /// Returns a command that runs quorate with NOTIFY_SOCKET set to this socket. `environment`
+    /// holds additional variables, as NAME=VALUE.
     Process::Program start(const Arguments& arguments, Arguments environment = {}) const {
         environment.push_back("NOTIFY_SOCKET=" + address_);
         environment.emplace_back(QUORATE_EXECUTABLE);
@@ -49,7 +50,7 @@ public:
             char bytes[4096];
             const ssize_t size = recv(socket_, bytes, sizeof bytes, MSG_TRUNC);
             if (size < 0) return false;
-            if (static_cast<std::size_t>(size) > sizeof bytes) continue;  // systemd drops it too
+            if (static_cast<std::size_t>(size) > sizeof bytes) continue;  // too long for systemd
             const std::string state(bytes, static_cast<std::size_t>(size));
             told_ += state;
             if (state.find(part) != std::string::npos) return true;
@@ -65,7 +66,7 @@ private:
     std::string told_;
 };
 
-/// An address that no other test has.
+/// Returns an abstract socket address that is unique to this test process.
 std::string own_address() {
     return "@quorate-test-" + std::to_string(getpid());
 }

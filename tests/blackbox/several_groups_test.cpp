@@ -1,4 +1,4 @@
-// One process joins the groups in its configuration file, and follows the file on a reload.
+// One process joins all groups in its configuration file, and applies file changes on a reload.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -50,7 +50,7 @@ protected:
     const Keys folder_;
 };
 
-TEST_F(SeveralGroups, are_joined_from_the_file_and_addressed_by_a_command_prefix) {
+TEST_F(SeveralGroups, are_joined_from_the_config_file_and_selected_by_a_command_prefix) {
     Process left({"member", "--config", save("left", "size = 2\n[feeder.A]\n[plant.A]\n")});
     auto at = endpoints_of(left, 2);
     Process right({"member", "--config",
@@ -102,7 +102,7 @@ TEST_F(SeveralGroups, share_one_port_across_a_reload) {
     }
 }
 
-TEST_F(SeveralGroups, are_not_rejoined_if_a_reload_only_matches_a_retime) {
+TEST_F(SeveralGroups, reload_does_not_restart_a_group_that_already_uses_the_new_timing) {
     Process relay({"member", "--config", save("relay", "size = 1\n[same.A]\n[other.A]\n")});
     one_of_each(relay, "leader_elected", 2);
     ASSERT_EQ(ask(relay, "@same.A retime 250 1000 2000 5000")["ok"], true);
@@ -153,7 +153,7 @@ TEST_F(SeveralGroups, reload_joins_leaves_or_restarts_only_changed_groups) {
     EXPECT_EQ(relay.await_exit(), 0);
 }
 
-TEST_F(SeveralGroups, group_option_selects_one_section) {
+TEST_F(SeveralGroups, group_option_selects_one_section_of_the_config_file) {
     const std::string file = save("relay", "size = 1\n[feeder.A]\n[plant.A]\n");
     Process relay({"member", "--config", file, "--group", "plant.A"});
     EXPECT_EQ(relay.await_event("started")["group"], "plant.A");

@@ -57,7 +57,7 @@ TEST(Terminal, member_reads_commands_after_moving_to_the_foreground) {
     ASSERT_TRUE(terminal.shows("quorate member")) << "as the shell says what it brings up";
     terminal.type("status\n");
     EXPECT_TRUE(terminal.shows("\"command\":\"status\""));
-    terminal.type("\x04");  // the end of input
+    terminal.type("\x04");  // Ctrl-D: end of input
     EXPECT_TRUE(terminal.shows("\"left\""));
 }
 
@@ -83,7 +83,7 @@ TEST(Terminal, unread_output_does_not_block_leaving) {
     EXPECT_EQ(second.process.await_event("member_left").value("reason", ""), "left");
 }
 
-TEST(Input, of_more_commands_than_may_be_outstanding_is_carried_out_to_the_last) {
+TEST(Input, of_more_commands_than_the_pending_request_limit_is_fully_executed) {
     constexpr int lines = 10'000;  // written without waiting for replies, as from a file
     GroupOfMembers group(1);
     Member& member = group.leader();
@@ -98,7 +98,7 @@ TEST(Input, of_more_commands_than_may_be_outstanding_is_carried_out_to_the_last)
     file.join();
 }
 
-TEST(Output, full_disk_is_reported_and_the_member_stays) {
+TEST(Output, full_disk_is_reported_and_the_member_stays_in_the_group) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Process first(shell("exec " + first_of_two(port) + " > /dev/full"));
     Member second("second", second_of_two(port));
@@ -112,7 +112,7 @@ TEST(Output, full_disk_is_reported_and_the_member_stays) {
     EXPECT_EQ(second.process.await_event("member_left").value("reason", ""), "left");
 }
 
-TEST(Output, broken_pipe_is_reported_and_the_member_stays) {
+TEST(Output, broken_pipe_is_reported_and_the_member_stays_in_the_group) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Process first(shell("exec " + first_of_two(port)));
     EXPECT_FALSE(first.await_event("started").is_null());

@@ -1,4 +1,4 @@
-// What a program has written but not delivered is discarded when its lease is lost, and delivered
+// Data still queued in a program's TCP sockets is discarded when the lease is lost, but delivered
 // after a planned stop.
 #include "bench/hosts/network.h"
 #include "shell.h"
@@ -6,7 +6,8 @@
 namespace quorate::blackbox {
 namespace {
 
-/// Host 0 runs the controller. Host 1 has the device and two more members.
+/// Host 0 runs the controller program under `quorate run`. Host 1 runs two more members and the
+/// device, a TCP server that the controller writes to.
 class RunConnections : public testing::Test {
 protected:
     void SetUp() override {
@@ -37,7 +38,7 @@ protected:
         return device_->await_line([](const std::string&) { return true; }).value_or("nothing");
     }
 
-    /// The controller is the child of a wrapper, which passes its exit status on.
+    /// Starts the controller in a wrapper shell under `quorate run`, and waits until it connects.
     void start(const std::string& then, const std::string& prefix, const std::string& more = "") {
         run_.emplace(on(0, prefix + "$quorate run " + options(0, 5600) + more +
                                " -- sh -c '$subject controller " + network_->address(1) + ' ' +
@@ -46,7 +47,7 @@ protected:
         ASSERT_FALSE(active_.is_null());
         controller_ = number_after("connected as ");
         ASSERT_GT(controller_, 0);
-        // The member records connections every 20 ms, which cannot be observed from here.
+        // Give the member time to find the connection. It scans every 20 ms, but emits no event.
         ASSERT_TRUE(run_->await_event("program", Duration(300)).is_null());
     }
     int number_after(const std::string& words) const {
@@ -77,7 +78,8 @@ protected:
         device_->write_line("read");
         EXPECT_EQ(read_device(), "0 bytes, reset");
     }
-    /// The device reads only after the turn, so most of the data is still in the sender's socket.
+    /// Expects the device to receive all data written before `stop`. The device reads only after
+    /// the hand-over, so most of the data is then still in the sender's socket.
     void expect_delivered(const std::function<void()>& stop) {
         ASSERT_FALSE(HasFailure());
         const int written = write();
@@ -96,24 +98,24 @@ protected:
     pid_t controller_ = 0;
 };
 
-TEST_F(RunConnections, DiscardsWriteAfterCutWithoutPrivileges) {
+TEST_F(RunConnections, DiscardsQueuedDataAfterPartitionWithoutPrivileges) {
     start("stay", without_capabilities);
     expect_discarded();
 }
 
-TEST_F(RunConnections, DiscardsWriteOfWarmProgramThatKeepsRunning) {
+TEST_F(RunConnections, DiscardsQueuedDataOfWarmProgramThatKeepsRunning) {
     start("stay", without_capabilities, "--warm --stop-within 300");
     expect_discarded();
     EXPECT_EQ(kill(controller_, 0), 0);
 }
 
-TEST_F(RunConnections, DiscardsWriteOfHungProgram) {
+TEST_F(RunConnections, DiscardsQueuedDataOfHungProgram) {
     start("hang", without_capabilities, "--alive-within 60000");
     expect_discarded();
 }
 
-/// The host stays connected to the group, and only the device has stopped reading.
-TEST_F(RunConnections, DiscardsWriteAfterHealthCheckFails) {
+/// There is no partition in this test. The data stays queued because the device does not read.
+TEST_F(RunConnections, DiscardsQueuedDataAfterHealthCheckFails) {
     const std::string sick = scratch_.path + "/sick";
     start("stay", "", "--health-interval 50 --health-check '[ ! -e " + sick + " ]'");
     ASSERT_GT(write(), 0);
@@ -123,7 +125,7 @@ TEST_F(RunConnections, DiscardsWriteAfterHealthCheckFails) {
     EXPECT_PRED_FORMAT2(testing::IsSubstring, " bytes, reset", read_device());
 }
 
-TEST_F(RunConnections, DiscardsWriteAfterMemberIsKilled) {
+TEST_F(RunConnections, DiscardsQueuedDataAfterMemberIsKilled) {
     start("stay", without_capabilities);
     expect_discarded([&] { run_->kill(); });
 }
@@ -146,7 +148,7 @@ TEST_F(RunConnections, DeliversDataAfterHandOverToPreferredMember) {
     });
 }
 
-/// The socket has no owner by the time the lease is lost.
+/// Tests in which no process holds the program's socket open by the time the lease is lost.
 class RunClosedConnections : public RunConnections {
 protected:
     void SetUp() override {
@@ -156,22 +158,22 @@ protected:
     }
 };
 
-TEST_F(RunClosedConnections, DiscardsWriteOfProgramThatCrashed) {
+TEST_F(RunClosedConnections, DiscardsQueuedDataOfProgramThatCrashed) {
     start("crash", "");
     expect_discarded();
 }
 
-TEST_F(RunClosedConnections, DiscardsWriteOfProgramThatClosedItsSocket) {
+TEST_F(RunClosedConnections, DiscardsQueuedDataOfProgramThatClosedItsSocket) {
     start("close", "");
     expect_discarded();
 }
 
-TEST_F(RunClosedConnections, DiscardsWriteAfterPlannedStopWhileCutOff) {
+TEST_F(RunClosedConnections, DiscardsQueuedDataAfterPlannedStopDuringPartition) {
     start("stay", "");
     expect_discarded([&] { run_->send_signal(SIGTERM); });
 }
 
-TEST_F(RunClosedConnections, DiscardsWriteAfterGuardIsKilled) {
+TEST_F(RunClosedConnections, DiscardsQueuedDataAfterGuardProcessIsKilled) {
     start("stay", "");
     expect_discarded([&] {
         const pid_t guard = getsid(controller_);

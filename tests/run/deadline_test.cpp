@@ -1,4 +1,5 @@
-// A program that busy-polls at a real-time priority on the guard's only CPU.
+// A program is killed before its lease expires, even if it busy-polls at a real-time priority on
+// the only CPU of its guard process.
 #include <linux/capability.h>
 #include <sched.h>
 #include <sys/xattr.h>
@@ -14,7 +15,8 @@ protected:
         if (!succeeds("chrt -f 99 " + without_capabilities + "true")) GTEST_SKIP() << "needs root";
     }
 
-    /// The member starves, too, so its lease of 600 ms is not renewed.
+    /// Expects `spinner` to be killed within the 600 ms lease. It starves the member of CPU time,
+    /// so the lease is not renewed.
     void expect_killed_within_lease(const std::string& prefix, const std::string& spinner) const {
         const std::string file = scratch_.path + "/times";
         Process run(shell("exec taskset -c " + std::to_string(sched_getcpu()) + ' ' + prefix +
@@ -29,7 +31,7 @@ protected:
     const Scratch scratch_;
 };
 
-TEST_F(RunDeadline, KillsProgramWithFileCapabilityUnderUnprivilegedGuard) {
+TEST_F(RunDeadline, KillsRealTimeProgramWithCapSysNiceEvenIfGuardIsUnprivileged) {
     const std::string program = scratch_.path + "/spinner";
     std::filesystem::copy_file(RUN_SUBJECT, program);
     vfs_cap_data nice{VFS_CAP_REVISION_2 | VFS_CAP_FLAGS_EFFECTIVE, {{1U << CAP_SYS_NICE, 0}}};
@@ -38,11 +40,11 @@ TEST_F(RunDeadline, KillsProgramWithFileCapabilityUnderUnprivilegedGuard) {
     expect_killed_within_lease("prlimit --rtprio=0 " + without_capabilities, program + " spin 50");
 }
 
-TEST_F(RunDeadline, KillsProgramAtTheGuardsOwnPriority) {
+TEST_F(RunDeadline, KillsProgramThatSpinsAtTheHighestRealTimePriority) {
     expect_killed_within_lease("", "$subject spin 99");
 }
 
-TEST_F(RunDeadline, GuardTakesPriorityThatRlimitAllows) {
+TEST_F(RunDeadline, GuardProcessTakesHighestPriorityThatRlimitAllows) {
     const std::string limited = "exec prlimit --rtprio=0:60 " + without_capabilities;
     if (!succeeds(limited + "true")) GTEST_SKIP() << "needs CAP_SYS_RESOURCE";
     Process run(shell(limited + "$quorate run $alone -- sleep 60"));
@@ -51,7 +53,7 @@ TEST_F(RunDeadline, GuardTakesPriorityThatRlimitAllows) {
     EXPECT_EQ(guard.sched_priority, 60);
 }
 
-TEST_F(RunDeadline, WarnsAtStartAndInDoctorIfNothingEnforcesIt) {
+TEST_F(RunDeadline, RunAndDoctorWarnIfTheLeaseDeadlineCannotBeEnforced) {
     if (!succeeds("unshare --net ip link set lo up")) GTEST_SKIP() << "needs network namespaces";
     const auto without_localhost = [](const std::string& command) {
         return shell(

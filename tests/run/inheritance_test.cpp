@@ -4,9 +4,9 @@
 namespace quorate::blackbox {
 namespace {
 
-/// Returns the first report of `$subject attributes`.
+/// Runs `command`, and returns the first list of process attributes that it prints.
 std::string attributes_from(const std::string& command) {
-    // A sanitizer in `quorate` turns core dumps off.
+    // Disable core dumps in every run, because a sanitizer build of `quorate` disables them.
     Process process(shell("ulimit -c 0; " + command));
     EXPECT_TRUE(process.await_error("\n>\n")) << command;
     process.send_signal(SIGTERM);
@@ -15,7 +15,8 @@ std::string attributes_from(const std::string& command) {
     return all.substr(begin, all.find("\n>\n") - begin);
 }
 
-/// `prefix` ends with a command that executes its arguments.
+/// Expects the program and the hooks to have the same attributes with and without `quorate run`.
+/// `prefix` sets the attributes, and must end with a command that executes its arguments.
 void expect_inherited(const std::string& prefix, const std::string& options = "") {
     const std::string run = prefix + " $quorate run $alone " + options;
     EXPECT_EQ(attributes_from(run + " -- $subject attributes"),
@@ -26,7 +27,7 @@ void expect_inherited(const std::string& prefix, const std::string& options = ""
     EXPECT_EQ(attributes_from(run + " --health-check '$subject attributes' -- true"), in_shell);
 }
 
-TEST(RunInheritance, KeepsUnprivilegedAttributes) {
+TEST(RunInheritance, ProgramInheritsProcessAttributesThatNeedNoPrivileges) {
     expect_inherited(
         "cd /usr; umask 027; ulimit -Sn 500; echo 300 >/proc/$$/oom_score_adj; "
         "echo 123456 >/proc/$$/timerslack_ns; exec 7</dev/null; "
@@ -41,25 +42,25 @@ TEST(RunInheritance, KeepsRealTimeSchedulingAndNegativeNice) {
     expect_inherited("exec nice -n -10");
 }
 
-TEST(RunInheritance, KeepsPriorityThatCannotBeRegained) {
+TEST(RunInheritance, ProgramInheritsRealTimePriorityAfterCapabilitiesAreDropped) {
     const std::string prefix = "exec chrt -r 50 " + without_capabilities;
     if (!succeeds(prefix + "true")) GTEST_SKIP() << "needs root";
     expect_inherited(prefix);
 }
 
-TEST(RunInheritance, DoesNotPassOnTheMembersOwnPriority) {
+TEST(RunInheritance, ProgramDoesNotInheritTheMembersRtPriorityOption) {
     if (!succeeds("chrt -f 50 true")) GTEST_SKIP() << "needs CAP_SYS_NICE";
     expect_inherited("exec nice -n -5", "--rt-priority 20");
 }
 
-TEST(RunInheritance, PassesSocketActivationOn) {
+TEST(RunInheritance, ProgramInheritsSocketActivation) {
     EXPECT_NE(attributes_from("exec 3</dev/null; export LISTEN_FDS=1 LISTEN_PID=$$; "
                               "exec $quorate run $alone -- $subject attributes")
                   .find("socket-activated"),
               std::string::npos);
 }
 
-TEST(RunInheritance, ActivatedSocketsReachOnActiveButNotTheHealthCheck) {
+TEST(RunInheritance, OnActiveHookInheritsActivatedSocketsButHealthCheckDoesNot) {
     const std::string run =
         "exec 3</dev/null 4</dev/null; export LISTEN_FDS=1 LISTEN_PID=$$; "
         "exec $quorate run $alone ";
@@ -77,7 +78,7 @@ TEST(RunInheritance, OnlyTheProgramReadsStandardInput) {
     EXPECT_EQ(run.await_exit(), 0);
 }
 
-TEST(RunInheritance, RemovesVariablesThatWereMeantForTheMember) {
+TEST(RunInheritance, RemovesEnvironmentVariablesThatWereMeantForTheMember) {
     EXPECT_TRUE(succeeds(
         "export NOTIFY_SOCKET=/stale-value WATCHDOG_USEC=stale-value WATCHDOG_PID=stale-value "
         "FDSTORE=stale-value QUORATE_FD=stale-value QUORATE_PROBLEM=stale-value; "

@@ -11,11 +11,11 @@ void expect_program_survives_stalled_guard(const std::string& prefix) {
     EXPECT_TRUE(run.await_error("survived"));
 }
 
-TEST(RunKillTimer, SparesProgramWhileGuardStallsWithinLongLease) {
+TEST(RunKillTimer, DoesNotFireIfGuardProcessStallsForLessThanTheLease) {
     expect_program_survives_stalled_guard("");
 }
 
-TEST(RunKillTimer, IgnoresLowLimitOfRetransmissionTimeout) {
+TEST(RunKillTimer, DoesNotFireEarlyIfTheTcpRtoMaxSysctlIsLow) {
     const std::string prefix =
         "unshare --net sh -c 'ip link set lo up && "
         "echo 1000 >/proc/sys/net/ipv4/tcp_rto_max_ms && exec \"$@\"' - ";

@@ -1,4 +1,5 @@
-// --on-standby after a crash, and `quorate run` as PID 1 or as the parent of unrelated processes.
+// Tests that the --on-standby hook cleans up after a crash, and that `quorate run` works as PID 1
+// or as the parent of unrelated processes.
 #include <sstream>
 
 #include "shell.h"
@@ -18,7 +19,8 @@ std::vector<pid_t> children_of(pid_t parent) {
     return all;
 }
 
-/// A file stands for the service address. Like `ip address del`, the hook fails if it is missing.
+/// A file simulates a floating IP address: --on-active creates it, and --on-standby removes it.
+/// Like `ip address del`, the removal fails if the address is missing.
 class RunCleanUp : public testing::Test {
 protected:
     RunCleanUp() {
@@ -41,13 +43,13 @@ protected:
     const std::string address_ = scratch_.path + "/address";
 };
 
-TEST_F(RunCleanUp, RemovesAddressAtStartWithoutQuorum) {
+TEST_F(RunCleanUp, RemovesLeftoverServiceAddressAtStartEvenWithoutQuorum) {
     kill_member_and_guard();
     const Process run(shell("exec $quorate run --config " + config_ + " -- sleep 60"));
     EXPECT_TRUE(eventually([&] { return !std::filesystem::exists(address_); }));
 }
 
-TEST_F(RunCleanUp, RemovesAddressWhenUnitStops) {
+TEST_F(RunCleanUp, RemovesLeftoverServiceAddressWhenSystemdUnitStops) {
     kill_member_and_guard();
     const std::string unit = contents_of(RUN_UNIT);
     const std::string key = "\nExecStopPost=-";
@@ -61,7 +63,7 @@ TEST_F(RunCleanUp, RemovesAddressWhenUnitStops) {
     EXPECT_TRUE(succeeds("$" + command)) << "after a clean stop, there is nothing to remove";
 }
 
-TEST_F(RunCleanUp, IsRefusedInConfigurationFile) {
+TEST_F(RunCleanUp, CleanUpOptionIsRejectedInConfigurationFile) {
     std::ofstream(config_, std::ios::app) << "clean-up = true\n";
     const Ended ended = run({"run", "--config", config_, "--", "true"});
     EXPECT_EQ(ended.status, 64);
@@ -84,7 +86,7 @@ TEST(RunAsInit, ReapsOrphansAndStopsOnSigquit) {
     }
 }
 
-TEST(RunAsSubreaper, ReapsChildrenFromBeforeExec) {
+TEST(RunAsSubreaper, ReapsChildrenInheritedAcrossExec) {
     Process run(shell("sleep 60 & exec $quorate run $alone -- sleep 60"));
     const pid_t guard = getsid(program_event(run, "active")["pid"]);
     const pid_t member = run.threads("quorate").at(0);
@@ -95,7 +97,7 @@ TEST(RunAsSubreaper, ReapsChildrenFromBeforeExec) {
     EXPECT_TRUE(eventually([&] { return children_of(member) == std::vector{guard}; }));
 }
 
-TEST(RunAsSubreaper, SparesUnrelatedOrphanWhenGuardDies) {
+TEST(RunAsSubreaper, DoesNotKillUnrelatedOrphanWhenGuardProcessDies) {
     Process run(shell("(sleep 60 & wait) & exec $quorate run $alone -- sleep 60"));
     const pid_t guard = getsid(program_event(run, "active")["pid"]);
     ASSERT_GT(guard, 0);
@@ -103,7 +105,7 @@ TEST(RunAsSubreaper, SparesUnrelatedOrphanWhenGuardDies) {
     std::erase(others, guard);
     const pid_t orphan = children_of(others.at(0)).at(0);
     kill(others.at(0), SIGKILL);
-    // The member lists its children every 100 ms, which cannot be observed from here.
+    // Give the member time to find the orphan. It scans every 100 ms, but emits no event.
     ASSERT_TRUE(run.await_event("program", Duration(500)).is_null());
     kill(guard, SIGKILL);
     ASSERT_FALSE(program_event(run, "active").is_null());

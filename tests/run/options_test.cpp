@@ -6,7 +6,7 @@ namespace {
 
 using OperatorOptions = StandbyPair;
 
-TEST_F(OperatorOptions, SmallMembersThatDistrustRefusalsFailOverByTimeout) {
+TEST_F(OperatorOptions, MembersWithLowLimitsAndTrustRefusalsOffFailOverByTimeout) {
     std::ofstream(file("small.conf"))
         << "trust_refusals = off\nmailbox-commands = 64\nmailbox-events = 256\nmessage-bytes = "
            "64K\n"
@@ -19,7 +19,7 @@ TEST_F(OperatorOptions, SmallMembersThatDistrustRefusalsFailOverByTimeout) {
     EXPECT_EQ(switchover(2), "anna>bert partition");
 }
 
-TEST_F(OperatorOptions, MessageBytesSetsTheLongestMessage) {
+TEST_F(OperatorOptions, MessageBytesSetsTheMaximumMessageSize) {
     for (const std::size_t kibibytes : {1, 1100}) {
         Process alone(shell("exec $quorate member $alone --message-bytes " +
                             std::to_string(kibibytes) + 'K'));

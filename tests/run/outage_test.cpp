@@ -1,4 +1,4 @@
-// A standby group on three hosts keeps the operator's orders through a network outage.
+// A standby group on three hosts keeps the operator's maintenance orders through a network outage.
 #include <array>
 
 #include "network.h"
@@ -46,7 +46,7 @@ protected:
         Process order(on(bert, "maintenance on " + name + " --absent --connect " + endpoint(bert)));
         EXPECT_EQ(order.await_exit(), 0) << order.errors();
     }
-    /// Orders maintenance while anna is unplugged, and then disconnects all hosts.
+    /// Puts member anna into maintenance while it is partitioned, and then isolates every host.
     void cut_after_an_order_that_anna_misses() {
         network->part({{anna}, {bert, third}});
         ASSERT_FALSE(program_event(*members[anna], "ended").is_null());
@@ -67,7 +67,7 @@ protected:
     std::array<std::optional<Process>, 3> members;
 };
 
-TEST_F(RunOutage, MaintenanceHoldsIfTheAbsentMemberReconnectsFirst) {
+TEST_F(RunOutage, MaintenancePersistsIfTheMemberThatMissedTheOrderReconnectsFirst) {
     cut_after_an_order_that_anna_misses();
     EXPECT_TRUE(members[bert]->await_event("group_reset", Duration(2000)).is_null());
     for (const Host host : {anna, bert, third}) EXPECT_EQ(redundancy(host), "down");
@@ -78,7 +78,7 @@ TEST_F(RunOutage, MaintenanceHoldsIfTheAbsentMemberReconnectsFirst) {
     EXPECT_TRUE(program_event(*members[anna], "started", Duration(1000)).is_null());
 }
 
-TEST_F(RunOutage, MaintenanceHoldsIfAllLinksReturnAtOnce) {
+TEST_F(RunOutage, MaintenancePersistsIfAllLinksRecoverAtOnce) {
     cut_after_an_order_that_anna_misses();
     EXPECT_TRUE(members[bert]->await_event("group_reset", Duration(2000)).is_null());
     network->heal();
@@ -86,7 +86,7 @@ TEST_F(RunOutage, MaintenanceHoldsIfAllLinksReturnAtOnce) {
     EXPECT_TRUE(program_event(*members[anna], "started", Duration(1000)).is_null());
 }
 
-TEST_F(RunOutage, ALateSurvivorRestoresAnOrderThatTheCarriedRegistryLacks) {
+TEST_F(RunOutage, AReconnectingMemberRestoresAMaintenanceOrderLostInAGroupReset) {
     order_maintenance("carl");
     ASSERT_EQ(Process(on(anna, "registry create /synced --connect " + endpoint(anna))).await_exit(),
               0);
@@ -103,7 +103,7 @@ TEST_F(RunOutage, ALateSurvivorRestoresAnOrderThatTheCarriedRegistryLacks) {
     EXPECT_FALSE(program_event(*members[bert], "active").is_null());
 }
 
-TEST_F(RunOutage, WithdrawingAnOutdatedChoiceDoesNotEraseALaterOrder) {
+TEST_F(RunOutage, ClearingAStaleSwitchoverTargetDoesNotEraseALaterMaintenanceOrder) {
     ASSERT_EQ(Process(on(anna, "switchover --to bert --connect " + endpoint(anna))).await_exit(),
               0);
     ASSERT_FALSE(program_event(*members[bert], "active").is_null());
@@ -123,12 +123,12 @@ TEST_F(RunOutage, WithdrawingAnOutdatedChoiceDoesNotEraseALaterOrder) {
     EXPECT_EQ(members[anna]->await_event("hand_over")["detail"], "maintenance");
 }
 
-TEST_F(RunOutage, WaitsForOrdersAfterAResetEvenIfTheMissingMemberHadLeftBefore) {
+TEST_F(RunOutage, DelaysActivationAfterAResetEvenIfTheMissingMemberHadLeftCleanly) {
     members[bert]->send_signal(SIGTERM);
     ASSERT_EQ(members[bert]->await_exit(), 0);
     ASSERT_TRUE(eventually([&] { return redundancy(anna) == "degraded"; }));
     ASSERT_FALSE(members[anna]->await_event("member_left").is_null());
-    // anna cannot tell whether bert returns and accepts an order during this partition.
+    // anna cannot know whether bert restarts and accepts a maintenance order during this partition.
     network->part({{anna}, {bert, third}});
     ASSERT_FALSE(members[anna]->await_event("quorum_lost").is_null());
     members[third]->kill();

@@ -1,5 +1,5 @@
-// A standby group on the loopback interface: `third`, which runs no program, and any members under
-// `quorate run` that a test starts. The test observes it as an operator would.
+// A fixture for a standby group on the loopback interface. The member "third" runs no program, and
+// each test starts the others under `quorate run`. Tests observe the group through the CLI.
 #pragma once
 
 #include <map>
@@ -18,7 +18,8 @@ protected:
         R"([ -e $dir/$name.broken ] && exit 3
            trap 'echo "$name down" >>$dir/log; exit' TERM
            echo "$name up" >>$dir/log; tail -f /dev/null & wait)";
-    /// The same for --warm. It loads for as long as the file $dir/NAME.loading exists.
+    /// A --warm program that logs each state it reads from QUORATE_FD. It delays its startup while
+    /// $dir/NAME.loading exists, and exits with status 3 if $dir/NAME.broken exists.
     static constexpr const char* warm_controller =
         R"([ -e $dir/$name.broken ] && exit 3
            while [ -e $dir/$name.loading ]; do sleep 0.02; done
@@ -73,7 +74,8 @@ protected:
         const std::vector<Json> status = lines_of("status");
         return status.empty() ? "" : status[0].value("/standby/redundancy"_json_pointer, "");
     }
-    /// Waits for the history's entry number `count`, and returns it as "FROM>TO CAUSE".
+    /// Waits for entry `count` (1-based) of the switchover history. Returns it as "FROM>TO CAUSE",
+    /// or an empty string on timeout.
     std::string switchover(std::size_t count) const {
         std::vector<Json> all;
         if (!eventually([&] { return (all = lines_of("history")).size() >= count; })) return "";
@@ -85,16 +87,16 @@ protected:
     std::string file(const std::string& name) const { return scratch_.path + '/' + name; }
     void touch(const std::string& name) const { std::ofstream(file(name)).close(); }
     void remove(const std::string& name) const { std::filesystem::remove(file(name)); }
-    /// Returns the log once it ends with `line`.
+    /// Waits until $dir/log ends with `line`, and returns its contents, even on timeout.
     std::string log_until(const std::string& line) const {
         eventually([&] { return contents_of(file("log")).ends_with(line + '\n'); });
         return contents_of(file("log"));
     }
     const std::string& third() const { return third_; }
 
-    Arguments security;  ///< the key options of every member and command
+    Arguments security;  ///< authentication options passed to every member and subcommand
 
-    /// Starts the subcommand in `command` with the options of the group.
+    /// Starts `quorate COMMAND` as member `name` of the test group, and returns its process.
     Process& launch(const std::string& name, const std::string& command) {
         std::string options =
             " --group test.A --size 3 --beacon off --json --election-min-ms 600 --election-max-ms "

@@ -1,10 +1,10 @@
-// How `quorate run` stops its program when there is no emergency, and which signals it sends.
+// Tests how `quorate run` stops its program gracefully, and which signals it sends.
 #include "pair.h"
 
 namespace quorate::blackbox {
 namespace {
 
-/// The program and its hook each take longer than a lease.
+/// The program's shutdown and its --on-standby hook each take longer than the lease duration.
 class PlannedStop : public StandbyPair {
 protected:
     static constexpr const char* slow_program =
@@ -32,7 +32,7 @@ TEST_F(PlannedStop, WaitsForProgramAndHookWhenPreempted) {
     expect_orderly([&] { start("bert", "--priority 2"); });
 }
 
-TEST_F(PlannedStop, WaitsForWarmProgramToReadItsLine) {
+TEST_F(PlannedStop, WaitsForWarmProgramToReadItsStandbyNotification) {
     start_pair("--warm", "--warm", R"(while read -r word rest <&$QUORATE_FD; do
         echo "$name $word" >>$dir/log; [ $word = standby ] && continue
         until [ -e $dir/free ]; do sleep 0.02; done; done)");
@@ -46,7 +46,7 @@ TEST_F(PlannedStop, WaitsForWarmProgramToReadItsLine) {
     EXPECT_FALSE(member("anna").await_error("did not read", Duration(1)));
 }
 
-TEST_F(PlannedStop, KillsProgramWhenLeaseIsLostMeanwhile) {
+TEST_F(PlannedStop, KillsProgramIfLeaseIsLostDuringShutdown) {
     start_pair("--shutdown-within 60000", "",
                R"(exec 9>$dir/output; flock -n 9 || echo "$name overlaps" >>$dir/log
                   trap 'echo "$name stops" >>$dir/log' TERM
@@ -57,7 +57,7 @@ TEST_F(PlannedStop, KillsProgramWhenLeaseIsLostMeanwhile) {
     EXPECT_EQ(log_until("bert up"), "anna up\nanna stops\nbert up\n");
 }
 
-TEST(RunShutdown, KillsProgramAfterShutdownWithin) {
+TEST(RunShutdown, KillsProgramThatExceedsTheShutdownTimeout) {
     Process run(
         shell("exec $quorate run $alone --shutdown-within 100 -- sh -c "
               "'trap \"\" TERM; echo listening; sleep 60'"));
@@ -110,7 +110,7 @@ TEST(RunSignals, AreForwardedToMainProcessOnly) {
     EXPECT_FALSE(run.await_error("child died", Duration(300)));
 }
 
-TEST(RunDaemon, CausesMessageAboutForeground) {
+TEST(RunDaemon, WarnsThatADaemonizingProgramMustStayInTheForeground) {
     Process run(shell("exec $quorate run $alone -- sh -c 'setsid sleep 60 &'"));
     EXPECT_TRUE(run.await_error("must stay in the foreground"));
     Process ordinary(shell("exec $quorate run $alone --once --on-active 'sleep 60 &' -- true"));

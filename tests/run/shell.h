@@ -14,9 +14,9 @@
 
 namespace quorate::blackbox {
 
-/// `$quorate` and `$subject` name the two executables, also in nested shells. `$alone` holds the
-/// options of a group of one, with a lease that is long enough for a busy machine. `$long_lease` is
-/// the same with a lease of 6 s.
+/// Returns a program that runs `command` in sh with these environment variables: `$quorate` and
+/// `$subject` are the two executables. `$alone` holds the options of a one-member group, with a
+/// lease long enough for a busy machine. `$long_lease` is like `$alone`, with a lease of 6 s.
 inline Process::Program shell(const std::string& command) {
     return {"/usr/bin/env",
             {std::string("quorate=") + QUORATE_EXECUTABLE, std::string("subject=") + RUN_SUBJECT,
@@ -31,24 +31,24 @@ inline bool succeeds(const std::string& command) {
     return Process(shell(command)).await_exit() == 0;
 }
 
-/// A prefix for a command that root runs as an ordinary user would, but with access to its files.
+/// A command prefix that drops all of root's capabilities, but keeps its user id for file access.
 inline const std::string without_capabilities =
     "setpriv --securebits +noroot --inh-caps -all --ambient-caps -all ";
 
-/// Returns the next `program` event with that state, or null.
+/// Waits for the next `program` event with `state`, and returns it. Returns null on timeout.
 inline Json program_event(Process& run, const std::string& state, Duration limit = patience) {
     return run.await(
         [&](const Json& json) { return json["event"] == "program" && json["state"] == state; },
         limit);
 }
 
-/// Returns false if `condition` does not come true in time.
+/// Polls `condition` until it is true. Returns false on timeout.
 inline bool eventually(const std::function<bool()>& condition) {
     using Clock = std::chrono::steady_clock;
     const auto deadline = Clock::now() + patience;
     for (auto began = Clock::now(); !condition(); began = Clock::now()) {
         if (Clock::now() > deadline) return false;
-        // A condition that starts a process would otherwise take a whole core from the members.
+        // Sleep as long as the check took, so that an expensive check does not occupy a whole core.
         std::this_thread::sleep_for(
             std::clamp<Clock::duration>(Clock::now() - began, Duration(5), Duration(200)));
     }

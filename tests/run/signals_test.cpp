@@ -1,4 +1,4 @@
-// `quorate run` forwards SIGUSR1 and SIGUSR2 only to a program that survives them.
+// `quorate run` forwards SIGUSR1 and SIGUSR2 only if they cannot terminate the program.
 #include "shell.h"
 
 namespace quorate::blackbox {
@@ -32,7 +32,7 @@ void expect_signals_forwarded(const std::string& program, const std::string& pre
                       stat + " $quorate run $alone -- " + program));
     ASSERT_FALSE(program_event(run, "active").is_null());
     ASSERT_TRUE(run.await_error("listening"));
-    // The prefix may fork, so the member's shell has written its id as /proc shows it.
+    // `prefix` may fork, so read the member's PID from its saved copy of /proc/self/stat.
     const pid_t member = std::stoi(contents_of(stat));
     for (const int number : {SIGUSR1, SIGUSR2}) {
         kill(member, number);
@@ -71,7 +71,7 @@ TEST(RunSignals, ReachProgramWhoseThreadsKeepExiting) {
         signal_program("block(valid_signals()); spawn(poll)", "while True: spawn(int)"));
 }
 
-TEST(RunSignals, ReachProgramIfProcBelongsToAnotherNamespace) {
+TEST(RunSignals, ReachProgramIfProcfsBelongsToAnotherPidNamespace) {
     if (!succeeds("unshare --pid --fork true")) GTEST_SKIP() << "needs root";
     expect_signals_forwarded(signal_program("block(both)", "receive()"),
                              "unshare --pid --kill-child");

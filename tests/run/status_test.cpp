@@ -1,4 +1,4 @@
-// What an operator sees of a standby group: program states, the history, metrics and hooks.
+// Tests the monitoring of a standby group: program states, switchover history, metrics and hooks.
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -21,7 +21,7 @@ std::string scrape(const std::string& url) {
     return client.errors();
 }
 
-TEST_F(StandbyStatus, ShowsCrashingStandbyEverywhere) {
+TEST_F(StandbyStatus, ShowsCrashingStandbyInStatusMemberListAndMetrics) {
     start("anna", "--warm", warm_controller);
     ASSERT_TRUE(becomes("anna", "active"));
     touch("bert.broken");
@@ -104,7 +104,7 @@ TEST_F(StandbyStatus, RecordsCauseOfEachSwitchover) {
 TEST_F(StandbyStatus, RunsHooksWhenRedundancyIsLostAndRestored) {
     const std::string hook = R"( 'echo "$QUORATE_REDUNDANCY $QUORATE_PROBLEM" >>$dir/log')";
     start_pair("--on-redundancy-lost" + hook + " --on-redundancy-restored" + hook);
-    // The member assesses the group every 100 ms, and must have seen it complete.
+    // Give anna time to see full redundancy before bert stops. It checks every 100 ms.
     ASSERT_TRUE(member("anna").await_event("redundancy", Duration(500)).is_null());
     member("bert").send_signal(SIGTERM);
     EXPECT_EQ(member("anna").await_event("redundancy")["state"], "degraded");
@@ -113,7 +113,7 @@ TEST_F(StandbyStatus, RunsHooksWhenRedundancyIsLostAndRestored) {
     EXPECT_EQ(log_until("good "), "anna up\ndegraded no standby is ready\ngood \n");
 }
 
-TEST_F(StandbyStatus, RedundancyIsNotGoodBeforeANewMemberCanHavePublishedItsProgram) {
+TEST_F(StandbyStatus, ReportsGoodRedundancyOnlyAfterANewMemberHadTimeToPublishItsState) {
     start("anna");
     ASSERT_TRUE(becomes("anna", "active"));
     const auto started_at = std::chrono::steady_clock::now();
@@ -122,7 +122,7 @@ TEST_F(StandbyStatus, RedundancyIsNotGoodBeforeANewMemberCanHavePublishedItsProg
     EXPECT_GE(std::chrono::steady_clock::now() - started_at, Duration(1400));
 }
 
-/// Receives the notifications that `quorate run` sends to the socket file("notify").
+/// Acts as systemd: receives the sd_notify messages of `quorate run` on a Unix socket.
 class RunAsService : public StandbyPair {
 protected:
     void SetUp() override {
@@ -146,7 +146,7 @@ private:
     const int manager_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 };
 
-TEST_F(RunAsService, ReportsProgramToServiceManager) {
+TEST_F(RunAsService, ReportsProgramStateToServiceManager) {
     Process run(service("--hook-timeout 70000 -- sleep 60"));
     EXPECT_TRUE(receives("1 member; program active\n"));
     kill(program_event(run, "active")["pid"], SIGKILL);
@@ -155,7 +155,7 @@ TEST_F(RunAsService, ReportsProgramToServiceManager) {
     EXPECT_TRUE(receives("EXTEND_TIMEOUT_USEC=90000000\n"));
 }
 
-TEST_F(RunAsService, ShowsTheValidPartOfTheProgramsLatestStatusText) {
+TEST_F(RunAsService, ForwardsTheValidUtf8PrefixOfTheProgramsLatestStatusText) {
     const Process run(
         service("--alive-within 60000 -- $subject notify READY=1 "
                 "$(seq -f STATUS=%g 1000) 'STATUS=3 bar\xff' 60000"));
@@ -170,7 +170,7 @@ TEST_F(RunAsService, KeepsExtendingTheStopTimeoutUntilTheProgramExits) {
     for (int i = 0; i < 2; ++i) ASSERT_TRUE(receives("EXTEND_TIMEOUT_USEC=140000000\n"));
 }
 
-TEST_F(StandbyStatus, EveryCommandAcceptsStandbysFile) {
+TEST_F(StandbyStatus, OtherSubcommandsAcceptTheConfigFileOfQuorateRun) {
     start_pair();
     const std::string config = file("pump.conf");
     const std::string options =

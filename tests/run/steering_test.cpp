@@ -10,7 +10,7 @@ using testing::IsSubstring;
 
 class StandbySteering : public StandbyPair {
 protected:
-    /// Returns true if the active member begins no hand-over for a second.
+    /// Returns true if member `name` stays active for one second without starting a hand-over.
     bool stays_active(const std::string& name) {
         return member(name).await_event("hand_over", Duration(1000)).is_null() &&
                listed(name)["program"] == "active";
@@ -35,7 +35,7 @@ TEST_F(StandbySteering, PreferredMemberWaitsUntilItsProgramHasLoaded) {
               "anna standby\nanna active\nbert standby\nanna standby\nbert active\n");
 }
 
-TEST_F(StandbySteering, WarmProgramThatNeverReadsStillTakesOverButDoesNotPreempt) {
+TEST_F(StandbySteering, WarmProgramThatNeverReadsQuorateFdTakesOverButDoesNotPreempt) {
     start("anna");
     ASSERT_TRUE(becomes("anna", "active"));
     start("bert", "--warm --priority 2");
@@ -50,7 +50,7 @@ TEST_F(StandbySteering, WarmProgramThatNeverReadsStillTakesOverButDoesNotPreempt
     EXPECT_EQ(switchover(3), "bert>anna unhealthy");
 }
 
-TEST_F(StandbySteering, RefusesMemberThatIsStoppingAndWarnsIfNoStandbyIsReady) {
+TEST_F(StandbySteering, SwitchoverRejectsStoppingTargetAndMaintenanceWarnsWithoutReadyStandby) {
     start("anna", "--shutdown-within 60000", R"(trap 'while [ -e $dir/busy ]; do sleep 0.02; done
         exit' TERM; tail -f /dev/null & wait)");
     ASSERT_TRUE(becomes("anna", "active"));
@@ -70,7 +70,7 @@ TEST_F(StandbySteering, RefusesMemberThatIsStoppingAndWarnsIfNoStandbyIsReady) {
     remove("busy");
 }
 
-TEST_F(StandbySteering, RestoresHistoryThatNewMemberHasReplaced) {
+TEST_F(StandbySteering, RestoresSwitchoverHistoryAfterItIsOverwritten) {
     start_pair();
     ASSERT_EQ(switchover(1), ">anna start");
     ASSERT_EQ(command({"switchover"}).status, 0);
@@ -97,7 +97,7 @@ TEST_F(StandbySteering, MemberIsNotEligibleWhileItsHealthCheckFails) {
     EXPECT_EQ(switchover(2), "anna>bert unhealthy");
 }
 
-TEST_F(StandbySteering, HealthCheckThatHangsFails) {
+TEST_F(StandbySteering, HungHealthCheckTimesOutAndProgramDoesNotStart) {
     start("anna", "--health-check 'sleep 60'");
     EXPECT_TRUE(member("anna").await_error("the health check timed out"));
     EXPECT_FALSE(std::filesystem::exists(file("log")));
@@ -107,8 +107,8 @@ TEST_F(StandbySteering, FlappingMemberDoesNotPreemptUntilItIsStable) {
     start_pair("--priority 2 --preempt-after 4000");
     member("anna").send_signal(SIGSTOP);
     ASSERT_TRUE(becomes("bert", "active"));
-    // The flaps together outlast --preempt-after. No command runs between them, because on a slow
-    // machine it would keep anna connected for that long.
+    // The three pause cycles together last longer than --preempt-after. Run no command between
+    // them: on a slow machine, anna would then stay up long enough to preempt bert.
     for (int flap = 0; flap < 3; ++flap) {
         member("anna").send_signal(SIGCONT);
         ASSERT_TRUE(member("bert").await_event("hand_over", Duration(1000)).is_null());
@@ -119,7 +119,7 @@ TEST_F(StandbySteering, FlappingMemberDoesNotPreemptUntilItIsStable) {
     EXPECT_EQ(switchover(3), "bert>anna preempted");
 }
 
-TEST_F(StandbySteering, SwitchoverSticksAgainstHigherPriority) {
+TEST_F(StandbySteering, HigherPriorityMemberDoesNotPreemptSwitchoverTarget) {
     start_pair("--priority 255");
     const Ended moved = command({"switchover"});
     EXPECT_EQ(moved.status, 0) << moved.errors;
@@ -146,7 +146,7 @@ TEST_F(StandbySteering, SwitchoverTargetIsNotReactivatedAfterItHasFailed) {
     EXPECT_TRUE(stays_active("anna"));
 }
 
-TEST_F(StandbySteering, SwitchoverFailsAndReturnsIfTargetsProgramFails) {
+TEST_F(StandbySteering, SwitchoverFailsAndRollsBackIfTheTargetProgramFails) {
     start_pair();
     expect_refused({"switchover", "--to", "carl"}, "no member named \"carl\"");
     expect_refused({"switchover", "--to", "third"}, "third runs no program");
@@ -169,7 +169,7 @@ TEST_F(StandbySteering, MaintenanceMovesProgramAndSurvivesRestart) {
         return listed("anna")["program"] == "maintenance" && lines_of("status")[0]["may_fail"] == 1;
     }));
     EXPECT_TRUE(stays_active("bert"));
-    // Anna still votes, so the group keeps its quorum without bert, but runs no program.
+    // In maintenance, anna runs no program but still votes, so the quorum survives without bert.
     member("bert").send_signal(SIGTERM);
     ASSERT_EQ(member("bert").await_exit(), 0);
     ASSERT_TRUE(eventually([&] { return listed("third")["leader"] == true; }));
@@ -196,7 +196,7 @@ TEST_F(StandbySteering, MaintenanceAndHistorySurviveGroupReset) {
     EXPECT_TRUE(becomes("bert", "maintenance"));
 }
 
-TEST_F(StandbySteering, MaintenanceHoldsWhenMemberRestartsTogetherWithThird) {
+TEST_F(StandbySteering, MaintenancePersistsWhenTheMemberRestartsAsPartOfAMajority) {
     start_pair("--priority 2");
     ASSERT_EQ(command({"maintenance", "on", "anna"}).status, 0);
     ASSERT_EQ(switchover(2), "anna>bert planned");
@@ -205,7 +205,8 @@ TEST_F(StandbySteering, MaintenanceHoldsWhenMemberRestartsTogetherWithThird) {
     member("anna").kill();
     member("third").kill();
     ASSERT_FALSE(program_event(member("bert"), "ended").is_null());
-    // Only bert remembers the order, and anna gets the lease before bert can restore it.
+    // Only bert still has the maintenance order. Pause bert, so that anna gets the lease before the
+    // order is restored.
     member("bert").send_signal(SIGSTOP);
     start_third(bert);
     start("anna", "--priority 2" + bert);

@@ -1,5 +1,5 @@
-// The programs that the tests run under `quorate run`, and a device for them to write to. The first
-// argument chooses one. All write their reports to standard error.
+// Helper programs that the tests run under `quorate run`, and a simulated device for them to write
+// to. The first argument selects one. The device reports on stdout, and the others on stderr.
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -32,7 +32,7 @@ void report(const std::string& line) {
     std::fputs((line + '\n').c_str(), stderr);
 }
 
-/// attributes: prints what a process inherits, between the lines "<" and ">".
+/// `attributes`: prints the inherited process attributes, between the lines "<" and ">".
 int print_attributes() {
     sched_param scheduling{};
     sched_getparam(0, &scheduling);
@@ -61,8 +61,8 @@ int print_attributes() {
     return 0;
 }
 
-/// spin PRIORITY FILE: busy-polls under SCHED_FIFO for at most 2 s. FILE gets the times of its
-/// first and last iteration, in nanoseconds.
+/// `spin PRIORITY FILE`: busy-polls under SCHED_FIFO for at most 2 s. Writes the times of the first
+/// and last iteration to FILE, in nanoseconds.
 int spin(const Arguments& arguments) {
     const int file = open(arguments.at(2).c_str(), O_RDWR | O_CREAT | O_EXCL, 0600);
     if (file < 0 || ftruncate(file, 16) != 0) return pause();  // only the first start spins
@@ -77,7 +77,8 @@ int spin(const Arguments& arguments) {
     return 0;
 }
 
-/// notify STEP...: sends a message to NOTIFY_SOCKET, or sleeps if the step is a number of ms.
+/// `notify STEP...`: sends each KEY=VALUE step to NOTIFY_SOCKET. A numeric step sleeps for that
+/// many milliseconds.
 int notify(const Arguments& arguments) {
     const char* variable = std::getenv("NOTIFY_SOCKET");
     const std::string name = variable != nullptr ? variable : "@";
@@ -95,8 +96,8 @@ int notify(const Arguments& arguments) {
     return 0;
 }
 
-/// daemon: feeds the watchdog through libsystemd, if it is enabled. Status 77: no
-/// library.
+/// `daemon`: sends watchdog keepalives through libsystemd forever. Returns 77 if the library is
+/// missing, and 1 if the watchdog is disabled.
 int feed_with_libsystemd() {
     void* library = dlopen("libsystemd.so.0", RTLD_NOW);
     if (library == nullptr) return 77;
@@ -115,8 +116,8 @@ sockaddr_in address_of(const std::string& host, int port) {
     return {AF_INET, htons(port), {inet_addr(host.c_str())}, {}};
 }
 
-/// device HOST: accepts one connection. After a line on standard input it reads all of it, and
-/// reports the number of bytes and how the connection ended.
+/// `device HOST`: accepts one TCP connection, and waits for a line on stdin. Then it drains the
+/// connection, and prints the byte count and whether the connection was closed or reset.
 int be_device(const Arguments& arguments) {
     const int listener = socket(AF_INET, SOCK_STREAM, 0);
     sockaddr_in address = address_of(arguments.at(1), 0);
@@ -128,7 +129,7 @@ int be_device(const Arguments& arguments) {
     std::fflush(stdout);
     const int peer = accept(listener, nullptr, nullptr);
     std::getchar();
-    const int one = 1;  // a keep-alive probe finds out about a reset that was lost
+    const int one = 1;  // TCP keepalive detects a reset even if the RST packet was lost
     setsockopt(peer, IPPROTO_TCP, TCP_KEEPIDLE, &one, sizeof one);
     setsockopt(peer, IPPROTO_TCP, TCP_KEEPINTVL, &one, sizeof one);
     setsockopt(peer, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
@@ -140,8 +141,8 @@ int be_device(const Arguments& arguments) {
     return 0;
 }
 
-/// controller HOST PORT THEN: on SIGUSR1, writes to the device until its socket is full, and THEN
-/// does one of: stay, close, crash, hang.
+/// `controller HOST PORT THEN`: on SIGUSR1, writes to the device until the socket buffer is full.
+/// THEN selects the next step: stay (keep running), close (the socket), crash or hang.
 int be_controller(const Arguments& arguments) {
     sigset_t wanted;
     sigemptyset(&wanted);

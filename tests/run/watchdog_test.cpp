@@ -1,10 +1,12 @@
-// --alive-within: which processes may feed the watchdog, and the messages of sd_notify(3).
+// Tests the --alive-within watchdog: which processes may send keepalives, and which sd_notify(3)
+// messages it supports.
 #include "shell.h"
 
 namespace quorate::blackbox {
 namespace {
 
-/// A bash script under a watchdog of 400 ms. `$member` starts a member of another group.
+/// Runs a bash script under `quorate run` with a 400 ms watchdog. In the script, `$member` starts a
+/// member of another group.
 class Watched {
 public:
     explicit Watched(const std::string& script, const std::string& prefix = "")
@@ -28,7 +30,7 @@ public:
 const std::string feeds_then_hangs =
     "exec $subject notify 200 WATCHDOG=1 100 WATCHDOG=1 100 WATCHDOG=1 60000";
 
-TEST(RunWatchdog, KillsHungControllerWithMemberAsCoprocess) {
+TEST(RunWatchdog, KillsHungProgramEvenIfItRunsQuorateMemberAsCoprocess) {
     EXPECT_TRUE(Watched("exec 8> >($member); " + feeds_then_hangs).is_killed());
 }
 
@@ -36,11 +38,11 @@ TEST(RunWatchdog, KillsControllerThatHangsRightAfterStartingItsCoprocess) {
     EXPECT_TRUE(Watched("$subject notify READY=1; coproc $member; sleep 60; exit").is_killed());
 }
 
-TEST(RunWatchdog, KillsHungControllerThatIsPipedIntoMember) {
+TEST(RunWatchdog, KillsHungProgramEvenIfItIsPipedIntoQuorateMember) {
     EXPECT_TRUE(Watched("(" + feeds_then_hangs + ") | $member").is_killed());
 }
 
-TEST(RunWatchdog, KillsHungControllerWhoseChildUsesLibsystemd) {
+TEST(RunWatchdog, KillsHungProgramEvenIfItsChildSendsKeepalivesThroughLibsystemd) {
     if (succeeds("$subject daemon; [ $? = 77 ]")) GTEST_SKIP() << "needs libsystemd";
     EXPECT_TRUE(Watched("$subject daemon & " + feeds_then_hangs).is_killed());
 }
@@ -59,7 +61,7 @@ TEST(RunWatchdog, AcceptsSystemdNotifyFromScriptUntilItHangs) {
     }
 }
 
-TEST(RunWatchdog, AcceptsMemberUnderWrapperWithoutExec) {
+TEST(RunWatchdog, AcceptsKeepalivesFromQuorateMemberForkedByWrapperScript) {
     for (const char* wrapper : {"$member --hold; exit", "sleep 60 | $member; exit"}) {
         Watched script(std::string("$subject notify READY=1 EXTEND_TIMEOUT_USEC=2000000; ") +
                        wrapper);
@@ -67,13 +69,13 @@ TEST(RunWatchdog, AcceptsMemberUnderWrapperWithoutExec) {
     }
 }
 
-TEST(RunWatchdog, AcceptsLibsystemdProgramUnderWrapperThatFedDuringSetup) {
+TEST(RunWatchdog, AcceptsKeepalivesFromLibsystemdChildAfterWrapperSentOneDuringSetup) {
     if (succeeds("$subject daemon; [ $? = 77 ]") || !succeeds("command -v systemd-notify"))
         GTEST_SKIP() << "needs libsystemd and systemd-notify";
     EXPECT_TRUE(Watched("systemd-notify WATCHDOG=1; $subject daemon; exit").stays_alive());
 }
 
-TEST(RunWatchdog, AcceptsChildAfterMainpid) {
+TEST(RunWatchdog, AcceptsKeepalivesFromChildDeclaredAsMainpid) {
     if (!succeeds("command -v systemd-notify")) GTEST_SKIP() << "needs systemd-notify";
     for (const std::string& prefix : {std::string(), without_capabilities}) {
         if (!succeeds(prefix + "true")) continue;
@@ -85,7 +87,7 @@ TEST(RunWatchdog, AcceptsChildAfterMainpid) {
     }
 }
 
-TEST(RunWatchdog, AcceptsChildThatStartedBeforeGuardReadWrappersLastKeepAlive) {
+TEST(RunWatchdog, AcceptsKeepalivesFromChildEvenIfWrappersLastKeepaliveIsReadLate) {
     if (!succeeds("command -v systemd-notify")) GTEST_SKIP() << "needs systemd-notify";
     Process run(
         shell("exec $quorate run $long_lease --alive-within 800 --start-within 10000 -- bash -c '"
@@ -95,7 +97,7 @@ TEST(RunWatchdog, AcceptsChildThatStartedBeforeGuardReadWrappersLastKeepAlive) {
     EXPECT_TRUE(run.await_error("survived"));
 }
 
-TEST(RunWatchdog, FollowsNewIntervalAndExtension) {
+TEST(RunWatchdog, HonorsWatchdogUsecAndExtendTimeoutUsec) {
     for (const std::string message : {"WATCHDOG_USEC=1500000", "EXTEND_TIMEOUT_USEC=1500000"}) {
         Watched script("$subject notify READY=1 " + message + " 800; echo survived; sleep 60");
         EXPECT_TRUE(script.is_killed()) << message;
@@ -103,7 +105,7 @@ TEST(RunWatchdog, FollowsNewIntervalAndExtension) {
     }
 }
 
-TEST(RunWatchdog, IsDisabledByZeroOrInfiniteIntervalButStillTriggered) {
+TEST(RunWatchdog, ZeroOrInfiniteIntervalDisablesTimeoutButNotExplicitTrigger) {
     for (const std::string interval : {"0", "18446744073709551615"}) {
         Watched script("$subject notify READY=1 WATCHDOG_USEC=" + interval +
                        " 800; echo survived; $subject notify WATCHDOG=trigger WATCHDOG=1 60000");
@@ -112,13 +114,13 @@ TEST(RunWatchdog, IsDisabledByZeroOrInfiniteIntervalButStillTriggered) {
     }
 }
 
-TEST(RunWatchdog, IgnoresInvalidTimes) {
+TEST(RunWatchdog, IgnoresInvalidTimeoutValues) {
     EXPECT_TRUE(Watched("$subject notify READY=1 WATCHDOG_USEC= WATCHDOG_USEC=-1 WATCHDOG_USEC=0s "
                         "EXTEND_TIMEOUT_USEC=99999999999999999999 60000")
                     .is_killed());
 }
 
-TEST(RunWatchdog, ExtendsPlannedStop) {
+TEST(RunWatchdog, ExtendTimeoutUsecExtendsTheShutdownTimeout) {
     Watched script(
         "stop() { $subject notify EXTEND_TIMEOUT_USEC=10000000 1300; exit 7; }; trap stop TERM; "
         "sleep 60 & echo ready; wait");
