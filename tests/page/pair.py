@@ -1,4 +1,4 @@
-"""A standby group as processes on the loopback: `third`, which runs no program, and members under `quorate run`."""
+"""Runs a standby group on the loopback: controllers under `quorate run`, and a member `third` that only votes."""
 
 import os
 import signal
@@ -8,7 +8,7 @@ from pathlib import Path
 from plant import PATIENCE, QUORATE, Json, Member, Page, Plant, until
 
 TIMING = ("--election-min-ms", "600", "--election-max-ms", "700", "--peer-timeout-ms", "3000")
-# A --warm program. It exits with 3 while the file $0 exists, and otherwise stores its process id.
+# A program for `quorate run --warm`. It exits with status 3 if the file $0 exists, or else writes its PID to $0.pid.
 PROGRAM = '[ -e "$0" ] && exit 3; echo $$ >"$0.pid"; while read -r line <&$QUORATE_FD; do :; done'
 
 
@@ -21,9 +21,9 @@ class Pair:
         self.controllers: dict[str, "subprocess.Popen[bytes]"] = {}
 
     def start(self, *names: str, size: int = 3) -> Page:
-        """Starts the group, and returns its page once the first controller is active and the others are ready.
+        """Starts the group, and returns its status page once the first controller is active and the others are ready.
 
-        Members without a program fill the remaining seats."""
+        Members that run no program bring the group up to `size`."""
         others = ["third", "fourth", "fifth"][:size - len(names)]
         self.third = self.plant.start(others, "--size", str(size), "--priority", "0", timing=TIMING)[0]
         page = self.plant.page()
@@ -51,7 +51,7 @@ class Pair:
         (self.folder / name).unlink()
 
     def leave_lease_to_third(self, page: Page) -> Json:
-        """Puts every controller into maintenance, and returns the page's data once the third member leads."""
+        """Puts every controller into maintenance, and returns the status page's data once the member `third` leads."""
         for name in self.controllers:
             self.command("maintenance", "on", name)
         return page.shows(lambda data: data["leader"] and data["leader"]["name"] == "third" and
@@ -59,5 +59,5 @@ class Pair:
 
     def end(self) -> None:
         for process in self.controllers.values():
-            process.kill()  # its guard then kills the program
+            process.kill()  # the guard process of `quorate run` then kills the program
             process.wait(PATIENCE)

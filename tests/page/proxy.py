@@ -13,7 +13,7 @@ NGINX = shutil.which("nginx") or shutil.which("nginx", path="/usr/sbin")
 
 
 def documented_location(page: Page) -> str:
-    """Returns the manual's location block, adapted to the address of `page`."""
+    """Returns the nginx location block from docs/how-to/page.md, adapted to the address of `page`."""
     manual = (Path(__file__).parents[2] / "docs/how-to/page.md").read_text()
     return re.findall(r"```nginx\n(.*?)```", manual, re.DOTALL)[0].replace("127.0.0.1:8800", page.address)
 
@@ -32,7 +32,7 @@ class Nginx(Site):
         super().__init__(f"127.0.0.1:{self.port}")
 
     def start(self, locations: str) -> None:
-        """Serves these location blocks, and the files in the folder."""
+        """Starts nginx with the given location blocks, and with `self.folder` as its document root."""
         temporary = " ".join(f"{kind}_temp_path {self.folder};"
                              for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.folder / "nginx.conf").write_text(f"""

@@ -1,4 +1,4 @@
-"""Tests the page in Chromium. Set QUORATE_PICTURES=FOLDER to save screenshots."""
+"""Tests the status page (`quorate page`) in Chromium. Set QUORATE_PICTURES=FOLDER to save screenshots."""
 
 import os
 import shutil
@@ -62,7 +62,7 @@ def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
 
 @pytest.fixture
 def browser(chromium: Browser, plant: Plant) -> Iterator[Browser]:
-    """There must be no script error and no violation of the page's Content Security Policy."""
+    """Yields the browser, and then fails the test if it logged a script error or Content Security Policy violation."""
     chromium.resize(*SCREENS["desk"])
     yield chromium
     chromium.driver.get("about:blank")
@@ -84,7 +84,7 @@ def test_shows_the_successor_of_a_killed_leader_within_half_a_second(browser: Br
     page = plant.page()
     browser.driver.get(page.url)
     took: list[float] = []
-    # Four in a row: a busy machine may hold up any one of them, and luck may speed one up.
+    # Require four fast failovers in a row, within 16 attempts: a single one may be slow under load, or fast by chance.
     while len(took) < 4 or (max(took[-4:]) >= 0.5 and len(took) < 16):
         victim = page.is_well(3)["leader"]["name"]
         browser.shows("#leader", victim)
@@ -134,7 +134,9 @@ def test_a_tree_collapsed_by_keyboard_stays_collapsed_after_an_update(browser: B
     assert {("main", ""), ("status", ""), ("table", "elections"), ("region", "registry"), ("button", "dark")} <= heard
 
 
-def test_old_data_never_look_live(browser: Browser, plant: Plant) -> None:
+def test_marks_the_data_as_not_live_when_the_server_or_the_group_stops_responding(
+    browser: Browser, plant: Plant
+) -> None:
     plant.start(["ada"], "--size", "1")
     page = plant.page()
     browser.driver.get(page.url)
@@ -154,7 +156,7 @@ def test_old_data_never_look_live(browser: Browser, plant: Plant) -> None:
     is_not_live("This page is not live")
 
 
-# Texts whose contrast with their background is below 4.5 (WCAG 2, level AA).
+# A script that returns the elements whose text has a contrast ratio below 4.5 (WCAG 2, level AA).
 FAINT_TEXTS = """
     const light = (colour) => colour.match(/[\\d.]+/g).slice(0, 3).map((part) => part / 255)
         .map((part) => part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4)
@@ -192,7 +194,7 @@ def test_fits_small_and_large_screens_and_has_enough_contrast_in_both_themes(bro
                     browser.driver.save_screenshot(f"{folder}/{state}-{theme}-{screen}.png")
 
 
-# Names and figures that are wider than their box, or that leave the viewport.
+# A script that returns the names and values that are wider than their box, or that leave the viewport.
 CUT_OFF = """
     return [...document.querySelectorAll(".name, .value, #switchovers bdi")].filter((at) => at.offsetParent)
         .filter((at) => at.scrollWidth > at.clientWidth + 1 || at.getBoundingClientRect().right > innerWidth)
@@ -213,7 +215,7 @@ def check_layout(browser: Browser, picture: str) -> None:
             browser.driver.save_screenshot(f"{folder}/{picture}-{screen}.png")
 
 
-def test_a_standby_group_shows_its_programs_first(browser: Browser, pair: Pair) -> None:
+def test_shows_the_active_and_ready_programs_of_a_standby_group_as_they_fail(browser: Browser, pair: Pair) -> None:
     anna, bert = "pump-controller-01", "pump-controller-in-the-north-hall-02"
     page = pair.start(anna, bert)
     browser.driver.get(page.url)
@@ -250,8 +252,9 @@ def test_a_standby_group_shows_its_programs_first(browser: Browser, pair: Pair) 
     check_layout(browser, "pair-stale")
 
 
-def test_updates_through_nginx_in_an_allowed_iframe_only(browser: Browser, plant: Plant, nginx: Nginx,
-                                                         tmp_path: Path) -> None:
+def test_works_in_an_iframe_behind_nginx_only_for_an_allowed_origin(
+    browser: Browser, plant: Plant, nginx: Nginx, tmp_path: Path
+) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     page = plant.page("--connect", ada.endpoint, "--allow-host", "scada.example",
                       "--allow-embedding", f"http://grafana.example:{nginx.port}")
@@ -270,7 +273,7 @@ def test_updates_through_nginx_in_an_allowed_iframe_only(browser: Browser, plant
     browser.shows("#headline", "This page is not live")
 
 
-def test_explains_itself_if_its_script_cannot_run(browser: Browser, plant: Plant) -> None:
+def test_shows_the_browser_requirements_if_javascript_cannot_run(browser: Browser, plant: Plant) -> None:
     plant.start(["ada"], "--size", "1")
     page = plant.page()
     browser.driver.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": True})

@@ -1,4 +1,4 @@
-"""What `quorate page` serves, without a browser."""
+"""Tests the data that `quorate page` serves over HTTP, without a browser."""
 
 import base64
 import json
@@ -68,7 +68,7 @@ def test_follows_the_replacement_of_all_members_and_reports_when_none_responds(p
     assert page.is_well(1)["leader"]["name"] == "gus"
 
 
-def test_a_stopped_member_does_not_block_updates(plant: Plant) -> None:
+def test_a_frozen_member_does_not_block_page_updates(plant: Plant) -> None:
     ada, bob, _ = plant.start(THREE)
     # This timeout exceeds the test's deadline, so the test fails if the page waits for ada.
     page = plant.page("--connect", ada.endpoint, "--timeout-ms", "600000")
@@ -144,7 +144,7 @@ def test_leaderless_groups_witnesses_and_observers_count_as_healthy(plant: Plant
         "ada": "member", "bob": "member", "oda": "observer", "wes": "witness"}
 
 
-def test_shows_no_old_registry_while_only_a_witness_answers(plant: Plant) -> None:
+def test_hides_stale_registry_data_while_only_a_witness_responds(plant: Plant) -> None:
     members = plant.start(["ada", "bob"], "--refound-after-ms", "600000")
     [wes] = plant.start(["wes"], "--role", "witness", "--refound-after-ms", "600000")
     page = plant.page("--connect", wes.endpoint)
@@ -159,7 +159,7 @@ def test_shows_no_old_registry_while_only_a_witness_answers(plant: Plant) -> Non
     page.shows(lambda data: "/setpoint" in nodes(data))
 
 
-def test_finds_a_group_by_its_name_and_shows_no_other(plant: Plant) -> None:
+def test_discovers_a_group_by_name_and_ignores_members_of_other_groups(plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     plant.page("--group", "plant.A", "--beacon", "off", "--seed", ada.endpoint).is_well(1)
     other = plant.page("--group", "plant.B", "--connect", ada.endpoint, "--timeout-ms", "300")

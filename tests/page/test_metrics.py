@@ -16,7 +16,7 @@ SAMPLE = b'\nquorate_term{group="plant.A"} '
 
 
 def start(plant: Plant, host: str = "127.0.0.1") -> int:
-    """Starts a member, and returns the port of its metrics."""
+    """Starts a member, and returns the port of its metrics server."""
     plant.processes.append(subprocess.Popen([*MEMBER, "--listen", "tcp://127.0.0.1:0", "--metrics", f"{host}:0"],
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE))
     url = Member(plant.processes[-1], "ada").told(event="metrics")["url"]
@@ -24,14 +24,14 @@ def start(plant: Plant, host: str = "127.0.0.1") -> int:
 
 
 def exchange(port: int, request: str) -> tuple[bytes, bytes]:
-    """Returns the head and the body of the response. The server must close the connection."""
+    """Sends a raw HTTP request, and returns the response's headers and body. The server must close the connection."""
     with socket.create_connection(("127.0.0.1", port), PATIENCE) as client:
         client.sendall(request.encode())
         head, _, body = client.makefile("rb").read().partition(b"\r\n\r\n")
     return head, body
 
 
-def test_accepts_every_spelling_of_the_request(plant: Plant) -> None:
+def test_serves_metrics_for_equivalent_forms_of_the_request_path(plant: Plant) -> None:
     port = start(plant)
     for path in ("/metrics", "/metrics/", "//metrics?a=b", "/METRICS", "/metrics/%", "/%6detrics", "/../a/../metrics"):
         assert SAMPLE in exchange(port, f"GET {path} HTTP/1.1\r\nHost: any.example\r\n\r\n")[1], path
@@ -47,7 +47,7 @@ def test_serves_only_get_and_head(plant: Plant) -> None:
 
 
 @pytest.mark.skipif(os.environ.get("QUORATE_HAS_ZLIB") == "0", reason="built without zlib")
-def test_compresses_only_on_request(plant: Plant) -> None:
+def test_compresses_the_response_only_if_the_client_accepts_gzip(plant: Plant) -> None:
     port = start(plant)
     for accepted, compressed in {"gzip": True, "br, GZIP; q=0.5": True, "gzip;q=0.0": False, "br": False}.items():
         head, body = exchange(port, f"GET /metrics HTTP/1.1\r\nAccept-Encoding: {accepted}\r\n\r\n")
@@ -55,7 +55,7 @@ def test_compresses_only_on_request(plant: Plant) -> None:
         assert SAMPLE in (gzip.decompress(body) if compressed else body)
 
 
-def test_counts_its_scrapes(plant: Plant) -> None:
+def test_exports_the_count_size_and_latency_of_scrapes(plant: Plant) -> None:
     site = Site(f"127.0.0.1:{start(plant)}")
     first, second = site.request("/metrics")[1], site.request("/metrics")[1]
     assert b"\nexposer_scrapes_total 1\n" in second
@@ -80,7 +80,7 @@ def test_idle_clients_neither_stall_scrapes_nor_exhaust_descriptors(plant: Plant
 @pytest.mark.parametrize("host, reachable_at", [("localhost", ["127.0.0.1"]), ("0.0.0.0", ["127.0.0.1"]),
                                                 pytest.param("[::1]", ["[::1]"], marks=needs_ipv6),
                                                 pytest.param("[::]", ["[::1]", "127.0.0.1"], marks=needs_ipv6)])
-def test_listens_on(plant: Plant, host: str, reachable_at: list[str]) -> None:
+def test_serves_metrics_on_the_configured_address(plant: Plant, host: str, reachable_at: list[str]) -> None:
     port = start(plant, host)
     for address in reachable_at:
         assert SAMPLE in Site(f"{address}:{port}").request("/metrics")[1]

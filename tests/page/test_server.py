@@ -62,8 +62,9 @@ def test_accepts_only_the_allowed_hosts(plant: Plant, ada: Member) -> None:
 
 
 @pytest.mark.parametrize("options, other", [((), 200), (("--allow-host", "scada.example"), 403)])
-def test_checks_the_host_beyond_the_loopback_only_on_request(plant: Plant, ada: Member, options: tuple[str, ...],
-                                                             other: int) -> None:
+def test_a_wildcard_listener_checks_the_host_header_only_if_allow_host_is_set(
+    plant: Plant, ada: Member, options: tuple[str, ...], other: int
+) -> None:
     site = Site(f"127.0.0.1:{port_of(page_at(plant, ada, '*:0', *options))}")
     for host, status in {"scada.example": 200, "10.0.0.7:8800": 200, "other.example": other}.items():
         assert site.request("/data", Host=host)[0].status == status, host
@@ -99,7 +100,7 @@ def test_works_behind_nginx(plant: Plant, ada: Member, nginx: Nginx) -> None:
           lambda status: status == 304)
 
 
-def test_serves_a_hundred_tabs_beside_idle_and_slow_clients(plant: Plant, ada: Member) -> None:
+def test_serves_a_hundred_browser_tabs_despite_idle_and_slow_clients(plant: Plant, ada: Member) -> None:
     page = plant.page()
     page.is_well(1)
     with contextlib.ExitStack() as stack:
@@ -115,14 +116,14 @@ def test_serves_a_hundred_tabs_beside_idle_and_slow_clients(plant: Plant, ada: M
             for tab in tabs:
                 tab.request("GET", "/data")
             assert all(json.load(tab.getresponse())["group"] == "plant.A" for tab in tabs)
-        # The tabs did not have to wait until the other clients were dropped.
+        # The stalled clients are still connected, so the server did not have to drop them to serve the tabs.
         for client, rest in ((stalled[0], GET), (stalled[100], GET[20:])):
             client.sendall(rest)
             assert client.recv(12) == b"HTTP/1.1 200"
         assert not_reading.makefile("rb").read().count(b"HTTP/1.1 200 OK\r\n") == 1000
 
 
-def test_a_new_client_displaces_the_idlest_at_the_limit(plant: Plant, ada: Member) -> None:
+def test_at_the_connection_limit_a_new_client_evicts_the_longest_idle_one(plant: Plant, ada: Member) -> None:
     page = plant.page()
     page.is_well(1)
     resource.prlimit(page.process.pid, resource.RLIMIT_NOFILE, (200, 200))
@@ -153,7 +154,7 @@ def test_rejects_invalid_requests_and_closes_the_connection(plant: Plant, ada: M
     assert page.request("/data", Cookie="x" * 16000)[0].status == 200
 
 
-def test_limits_headers_that_consist_of_many_fields(plant: Plant, ada: Member) -> None:
+def test_the_header_size_limit_applies_to_the_total_of_all_fields(plant: Plant, ada: Member) -> None:
     # The server reads 4096 bytes at a time, and each read ends one byte into the next field.
     fields = b"GET / HTTP/1.1\r\nA: ".ljust(4093, b"x") + b"\r\nA" + (b": ".ljust(4093, b"x") + b"\r\nA") * 12
     with connect(plant.page()) as client:
@@ -179,7 +180,7 @@ def test_listens_on_ipv6(plant: Plant, ada: Member, host: str, reachable_at: lis
         assert site.request("/data", Host="other.example")[0].status == (200 if host == "[::]" else 403)
 
 
-def test_names_the_cause_of_a_failed_start(ada: Member) -> None:
+def test_a_startup_error_names_the_option_and_the_cause(ada: Member) -> None:
     for option, value, status, cause in [("--listen", "203.0.113.1:0", 69, "no interface of this machine"),
                                          ("--listen", "::1:8800", 64, "[::1]:8800"),
                                          ("--allow-host", "http://scada.example", 64, "expected one name"),
@@ -192,7 +193,7 @@ def test_names_the_cause_of_a_failed_start(ada: Member) -> None:
 MEMBER = (QUORATE, "member", "--json", "--group", "plant.A", "--size", "1", "--beacon", "off")
 
 
-def test_names_a_missing_permission() -> None:
+def test_reports_a_missing_permission_to_bind_a_privileged_port() -> None:
     unprivileged = [*in_namespace("--net", "ip link set lo up"), "setpriv", "--bounding-set=-net_bind_service",
                     "--inh-caps=-net_bind_service"]
     status, errors = failure_of(*unprivileged, QUORATE, "page", "--connect", "tcp://127.0.0.1:5600",
@@ -211,7 +212,7 @@ def test_metrics_listen_on_a_localhost_that_resolves_only_to_ipv6(plant: Plant, 
     assert b"quorate_" in Site(url.split("/")[2]).request("/metrics")[1]
 
 
-def test_the_files_use_nothing_that_a_browser_from_2018_lacks() -> None:
+def test_scripts_and_style_sheets_use_no_browser_features_newer_than_2018() -> None:
     too_new = {".js": r"\?\.\D|\?\?|\|\|=|&&=|catch \{|\d_\d|\.(at|flat|flatMap|toSorted|toReversed|findLast|matchAll|"
                       r"replaceAll|replaceChildren|fromEntries)\(|AbortSignal\.|structuredClone|globalThis|timeStyle",
                ".css": r":(is|where|has)\(|:not\([^)]*,|@(layer|container)"}

@@ -14,7 +14,7 @@ def moves(data: Json) -> list[tuple[str, str, str]]:
     return [(entry["from"], entry["to"], entry["cause"]) for entry in data["switchovers"]]
 
 
-def test_health_follows_the_programs(pair: Pair) -> None:
+def test_health_degrades_to_warning_and_then_critical_as_the_programs_fail(pair: Pair) -> None:
     page = pair.start("anna", "bert")
     data = page.is_well(3)
     assert data["standby"] == {"redundancy": "good", "problem": None, "active": "anna", "ready": ["bert"]}
@@ -38,7 +38,7 @@ def test_health_follows_the_programs(pair: Pair) -> None:
     assert (data["health"], data["standby"]["active"]) == ("critical", None)
 
 
-def test_keeps_the_history_when_only_the_third_member_remains(pair: Pair) -> None:
+def test_still_shows_the_switchover_history_after_both_controllers_are_killed(pair: Pair) -> None:
     page = pair.start("anna", "bert")
     pair.command("switchover")
     history = moves(page.shows(lambda data: moves(data)[0] == ("anna", "bert", "planned")))
@@ -53,24 +53,24 @@ def test_keeps_the_history_when_only_the_third_member_remains(pair: Pair) -> Non
     assert (data["health"], data["standby"]["redundancy"], moves(data)) == ("critical", "unknown", history)
 
 
-def test_is_red_with_a_quorum_after_both_controllers_have_left(pair: Pair) -> None:
+def test_health_is_critical_after_both_controllers_leave_even_with_a_quorum(pair: Pair) -> None:
     page = pair.start("anna", "bert", size=5)
     for controller in pair.controllers.values():
         controller.terminate()
         controller.wait(PATIENCE)
-    # A page that starts now has only the history to recognize a standby group.
+    # A `quorate page` that starts now can recognize a standby group only by its switchover history.
     for each in (page, pair.plant.page()):
         data = each.shows(lambda data: data.get("alive") == 3 and data["leader"] and data["switchovers"] and
                           data["headline"] == "No program is active")
         assert (data["health"], data["quorum"], data["standby"]["redundancy"]) == ("critical", True, "down")
 
 
-def test_a_single_program_needs_no_standby(pair: Pair) -> None:
+def test_a_group_with_only_one_controller_is_healthy_without_a_standby(pair: Pair) -> None:
     assert pair.start("anna").is_well(3)["standby"] == {
         "redundancy": "good", "problem": None, "active": "anna", "ready": []}
 
 
-def test_escapes_the_history_and_forgets_it_when_it_is_deleted(plant: Plant) -> None:
+def test_escapes_the_switchover_history_and_stops_showing_it_once_deleted(plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     page = plant.page()
     page.is_well(1)

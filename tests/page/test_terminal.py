@@ -28,7 +28,7 @@ def on_terminal(columns: int, *arguments: str, **environment: str) -> str:
 
 
 @pytest.mark.parametrize("columns", [40, 80, 160])
-def test_the_demo_fills_the_width_and_breaks_no_word(columns: int) -> None:
+def test_demo_output_wraps_between_words_at_the_terminal_width(columns: int) -> None:
     shown = on_terminal(columns, "demo", "--members", "3")
     assert COLOUR.search(shown)
     lines = COLOUR.sub("", shown).splitlines()

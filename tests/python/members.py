@@ -46,7 +46,7 @@ def until(condition: Callable[[], T | None], *coordinators: quorate.Coordinator)
 
 
 class Program:
-    """A child process, and the lines that it has printed, on standard error too."""
+    """Runs a child process, and collects its standard output and standard error in `lines`."""
 
     def __init__(self, *words: str | Path) -> None:
         self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -117,7 +117,7 @@ class Plant:
 
 
 def lose_next_outcome(group: quorate.Group, monkeypatch: Any) -> None:
-    """Makes the next change end as unknown_outcome although it was applied. Its retry then fails with too_late."""
+    """Makes the next registry write report unknown_outcome although it was applied. A retry then gets too_late."""
     wait = group.wait
 
     def lose(request: int, timeout: float) -> quorate.RequestDone:

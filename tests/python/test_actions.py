@@ -1,4 +1,4 @@
-"""min_yes, request_action_in() and hosts without a time service."""
+"""Tests scheduled actions: request_action_in(), its min_yes threshold, and hosts without clock synchronization."""
 
 import pytest
 
@@ -14,7 +14,7 @@ def start_voter(cluster: Cluster) -> tuple[quorate.Coordinator, quorate.Group]:
     return host, group
 
 
-def test_an_action_runs_after_its_delay_if_it_reaches_min_yes() -> None:
+def test_an_action_runs_after_its_delay_only_with_at_least_min_yes_votes() -> None:
     with Cluster(seed=1) as cluster:
         _, group = start_voter(cluster)
         due: list[quorate.ActionDue] = []

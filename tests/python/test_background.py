@@ -21,7 +21,7 @@ def test_a_server_is_registered_without_a_call_of_dispatch(me):
         until(lambda: registry.find("/web/127.0.0.1:80"))
 
 
-def test_handlers_run_on_one_other_thread_which_ends_with_close():
+def test_handlers_run_on_a_single_background_thread_that_exits_on_close():
     threads = []
     with quorate.Coordinator(beacon="") as me:
         group = me.join_group("site", "A", size=1)
@@ -56,7 +56,7 @@ def test_close_from_a_handler_ends_a_wait_for_a_lock(me):
             quorate.lock_within(me, registry, "/disk", PATIENCE)
 
 
-def test_a_leave_can_be_waited_for_after_it_was_dispatched(me):
+def test_waiting_for_a_leave_request_succeeds_after_on_left_has_run(me):
     group = me.join_group("site", "A", size=1)
     left = threading.Event()
     group.on_left(lambda _: left.set())
@@ -104,7 +104,7 @@ def test_warns_once_for_each_coordinator_that_is_never_dispatched(me, plant):
     assert "background=True" in str(caught[0].message)
 
 
-def test_the_watchdog_does_not_take_a_signal_that_the_program_waits_for():
+def test_the_watchdog_thread_does_not_intercept_a_signal_meant_for_sigwait():
     ran = run_python("""
         import os, signal, quorate
         from members import until
@@ -117,7 +117,7 @@ def test_the_watchdog_does_not_take_a_signal_that_the_program_waits_for():
     assert ran.stdout.split() == ["set()", "SIGTERM"]
 
 
-def test_a_failed_join_does_not_pause_the_thread(me, monkeypatch):
+def test_a_failed_join_does_not_pause_background_dispatch(me, monkeypatch):
     group, heard = me.join_group("site", "A", size=1), []
     group.on_message(heard.append)
     until(group.am_leader)
@@ -128,7 +128,7 @@ def test_a_failed_join_does_not_pause_the_thread(me, monkeypatch):
     until(lambda: heard)
 
 
-def test_a_failed_join_does_not_end_the_pause_of_an_earlier_one(me, monkeypatch):
+def test_a_failed_join_does_not_resume_dispatch_that_an_earlier_join_paused(me, monkeypatch):
     monkeypatch.setattr(quorate._dispatcher, "_PAUSE_AFTER_JOIN", 10 * PATIENCE)
     group, joined = me.join_group("site", "A", size=1), []
     with pytest.raises(quorate.Error, match="bad_argument"):
@@ -138,7 +138,7 @@ def test_a_failed_join_does_not_end_the_pause_of_an_earlier_one(me, monkeypatch)
     until(lambda: joined, me)
 
 
-def test_looking_up_a_joined_group_does_not_pause_the_thread(me, monkeypatch):
+def test_joining_an_already_joined_group_does_not_pause_background_dispatch(me, monkeypatch):
     group, heard = me.join_group("site", "A", size=1), []
     group.on_message(heard.append)
     until(group.am_leader)

@@ -1,4 +1,4 @@
-"""`quorate bench python` runs its Python component, or reports what is missing. No speed is required."""
+"""`quorate bench python` prints its measurements, or names the missing package. The tests set no speed target."""
 
 import json
 import os

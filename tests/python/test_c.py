@@ -19,7 +19,7 @@ CLONE_NEWNET = 0x40000000
 
 
 class Processes:
-    """Starts members, each with the earlier ones as seeds. The first gets a dead seed, which disables its beacon."""
+    """Starts members with the earlier ones as seeds. The first gets an unreachable seed, to disable UDP discovery."""
 
     def __init__(self, dead_seed: str) -> None:
         self.seeds = [dead_seed]
@@ -43,7 +43,7 @@ class Processes:
 
 @pytest.fixture
 def processes() -> Iterator[Processes]:
-    # Other tests use the relay's group name too, so use a separate network where that is permitted.
+    # Other tests use the relay example's group name too, so enter a new network namespace if permitted.
     enable_loopback = ["ip", "link", "set", "lo", "up"]
     if subprocess.run(["unshare", "--net", *enable_loopback], capture_output=True).returncode == 0:
         assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
@@ -73,14 +73,14 @@ def test_c_cpp_and_python_vote_before_and_after_the_leader_is_killed(processes: 
         feeder.on_vote_request(lambda request: feeder.send_vote(request.poll, True))
 
         def vote(topic: str) -> tuple[str, int]:
-            """Returns the outcome and the electorate. On a busy machine, an election may fail an attempt."""
+            """Runs a vote, and returns its outcome and the number of eligible voters. An election may abort it."""
             results: list[quorate.VoteResult] = []
             feeder.request_vote(topic, kind="consensus", timeout=10, on_result=results.append)
             result = until(lambda: results, coordinator)[0]
             return result.outcome, result.electorate
 
         def victim_leads() -> bool:
-            """Takes the leadership through a higher priority, in order to transfer it."""
+            """Returns whether the victim leads. If not, moves leadership to this member, and then to the victim."""
             ids = {member.name: member.id for member in feeder.members()}
             leader = feeder.leader()
             if feeder.am_leader() and victim in ids:
@@ -104,7 +104,7 @@ def test_c_cpp_and_python_vote_before_and_after_the_leader_is_killed(processes: 
         assert programs.popitem()[1].end(signal.SIGTERM) == 0
 
 
-def test_a_controller_takes_over_without_a_jump(processes: Processes, tmp_path: Path) -> None:
+def test_a_standby_controller_takes_over_without_a_jump_in_its_output(processes: Processes, tmp_path: Path) -> None:
     controllers = [processes.example("controller", tmp_path / "motor", name) for name in ("anna", "bert", "carl")]
     until(processes.one_may_fail)
 

@@ -45,7 +45,7 @@ def test_the_manuals_program_prints_what_its_comments_show(program):
     assert ran.stdout.splitlines()[: len(shown)] == shown and ran.stderr == ""
 
 
-def test_calls_block_and_another_member_reads_their_effect(connect):
+def test_a_write_is_visible_to_another_member_once_the_call_returns(connect):
     anna, bert = connect(2), connect(2)
     anna.ensure_path("/a/b")
     bert.ensure_path("/a/b")
@@ -86,7 +86,7 @@ def test_a_failure_raises_and_changes_nothing(zk, caplog, call, code):
     assert raised.value.code == code and zk.get("/a/b")[0] == b"not JSON" and not caplog.messages
 
 
-def test_names_the_reason_why_the_group_is_unusable(connect):
+def test_errors_distinguish_no_quorum_a_leaderless_group_and_a_closed_client(connect):
     with pytest.raises(quorate.Error, match="no_quorum: .* 3 members"):
         connect(3, timeout=0.1).create("/a")
     with quorate.Client("other.A", kind="membership", beacon="") as zk, pytest.raises(quorate.Error, match="coordin"):
@@ -126,7 +126,7 @@ def test_a_change_that_is_too_old_to_retry_is_not_submitted_again(zk, monkeypatc
     assert len(zk.get_children("/")) == 1
 
 
-def test_a_retry_may_succeed_without_its_results(zk, monkeypatch):
+def test_a_write_whose_result_was_lost_succeeds_unless_it_needs_the_sequential_name(zk, monkeypatch):
     wait = zk.group.wait
     monkeypatch.setattr(zk.group, "wait", lambda *given: quorate.RequestDone(wait(*given).request))
     assert zk.create("/a") == "/a" and zk.set("/a", "x", version=0) == 1
@@ -134,7 +134,7 @@ def test_a_retry_may_succeed_without_its_results(zk, monkeypatch):
         zk.create("/a", sequence=True)
 
 
-def test_decorated_watches_report_until_they_return_false(zk):
+def test_watch_callbacks_are_called_on_each_change_until_they_return_false(zk):
     values, names, states = [], [], []
     zk.add_listener(states.append)
     zk.DataWatch("/a")(lambda data, stat: values.append((data, stat and stat.version)) or data != b"stop")
@@ -166,7 +166,7 @@ def test_a_one_time_watch_fires_once(zk):
     assert [[node.data() for node in each] for each in (created, changed, children)] == [[b"0"], [b"1"], [b""]]
 
 
-def test_a_callback_may_block_and_may_fail(zk, caplog):
+def test_a_callback_may_make_blocking_calls_and_its_exception_is_logged(zk, caplog):
     zk.create("/source", "{}")
     zk.create("/copy")
 
@@ -183,7 +183,7 @@ def test_a_callback_may_block_and_may_fail(zk, caplog):
     assert [each.exc_info[0] for each in caplog.records] == [ZeroDivisionError]
 
 
-def test_servers_come_and_go_in_a_live_list(connect):
+def test_a_children_view_updates_as_a_server_registers_and_unregisters(connect):
     anna, bert = connect(2), connect(2)
     anna.ensure_path("/web")
     addresses, seen = bert.children("/web"), []
@@ -196,7 +196,7 @@ def test_servers_come_and_go_in_a_live_list(connect):
     def refusal():
         with pytest.raises(quorate.Error) as raised:
             bert.register_server("/web", "127.0.0.1:80")
-        return raised.value.code not in ("timeout", "no_quorum") and raised.value.code  # a stall may come first
+        return raised.value.code not in ("timeout", "no_quorum") and raised.value.code  # retry transient errors
 
     bert.timeout = 1.0
     assert until(refusal) == "node_exists"
@@ -225,7 +225,7 @@ def test_concurrent_updates_of_properties_are_all_kept(connect):
     assert json.loads(clients[1].get("/web")[0]) == {"on": True}
 
 
-def test_live_objects_follow_links(zk):
+def test_children_and_properties_views_follow_symbolic_links(zk):
     zk.create("/db/providers/a:1", makepath=True)
     zk.create("/web", '{"db ->": "/db", "threads =>": "/db"}')
     zk.properties("/db")["threads"] = 1
@@ -238,7 +238,7 @@ def test_live_objects_follow_links(zk):
     assert (repr(threads), providers) == ("[1, True]", [["a:1"], ["a:1", "b:1"]])
 
 
-def test_a_client_of_an_existing_group_leaves_it_open(plant):
+def test_closing_a_client_does_not_close_the_group_that_it_wraps(plant):
     (anna,) = plant.found(1)
     seen = []
     with quorate.Client(anna) as zk:
@@ -251,7 +251,7 @@ def test_a_client_of_an_existing_group_leaves_it_open(plant):
     assert len(seen) == 2
 
 
-def test_an_update_keeps_the_other_values(zk):
+def test_updating_a_property_preserves_a_lone_surrogate_in_another_property(zk):
     zk.create("/a", r'{"half":"\ud83d"}')
     zk.properties("/a").update(new="\ud83d")
     assert zk.get("/a")[0] == rb'{"half":"\ud83d","new":"?"}'
@@ -275,7 +275,7 @@ def test_a_callback_does_not_run_inside_the_wait_for_a_lock(plant):
     assert order == ["caller", "callback"]
 
 
-def test_dispatch_returns_after_a_callback_that_a_wait_has_left_behind(plant):
+def test_dispatch_runs_a_callback_deferred_during_a_wait_and_returns_early(plant):
     (anna,) = plant.found(1)
     zk, seen = quorate.Client(anna), []
     zk.DataWatch("/a", lambda data, stat: seen.append(data))
@@ -288,7 +288,7 @@ def test_dispatch_returns_after_a_callback_that_a_wait_has_left_behind(plant):
 
 
 @pytest.mark.parametrize("background", [False, True])
-def test_blocking_calls_work_on_a_pulled_group_and_keep_its_events(plant, background):
+def test_blocking_calls_work_after_pull_events_and_do_not_consume_queued_events(plant, background):
     (anna,) = plant.found(1)
     anna.pull_events()
     if background:
@@ -321,14 +321,14 @@ def test_acquire_waits_for_the_lock_as_in_kazoo(zk):
         zk.commit(quorate.Transaction().held(first))
 
 
-def test_an_acquired_lock_is_held_without_a_reference(plant):
+def test_a_lock_stays_held_after_the_caller_drops_its_last_reference(plant):
     (anna,) = plant.found(1)
     assert quorate.Client(anna).Lock("/lock").acquire()
     gc.collect()
     assert not quorate.Client(anna).Lock("/lock").acquire(blocking=False)
 
 
-def test_a_released_lock_is_collected(zk):
+def test_a_released_lock_is_garbage_collected(zk):
     with zk.Lock("/lock") as lock:
         reference = weakref.ref(lock)
     del lock
@@ -348,7 +348,7 @@ def test_one_of_two_simultaneous_attempts_gets_a_free_lock(zk):
 
 
 @pytest.mark.parametrize("timeout", [0, -1])
-def test_an_expired_timeout_waits_for_the_group_but_not_for_a_contender(zk, timeout):
+def test_acquire_with_a_non_positive_timeout_succeeds_only_if_the_lock_is_free(zk, timeout):
     assert zk.Lock("/lock").acquire(timeout=timeout)
     with pytest.raises(quorate.Error, match="timeout"):
         zk.Lock("/lock").acquire(timeout=timeout)
@@ -359,7 +359,7 @@ def test_a_lock_waits_for_a_quorum_only_until_the_timeout(connect):
         connect(3, timeout=0.1).Lock("/lock").acquire(timeout=PATIENCE)
 
 
-def test_accepts_kazoos_other_spellings(zk):
+def test_supports_trailing_slashes_callback_arguments_and_remove_listener_like_kazoo(zk):
     values, names, states = [], [], []
     zk.ensure_path("/a/b/")
     zk.DataWatch("/a", lambda data, stat: values.append(data))
@@ -373,7 +373,7 @@ def test_accepts_kazoos_other_spellings(zk):
     assert zk.state == "lost"
 
 
-def test_a_client_does_not_accumulate_objects_or_outlive_close():
+def test_a_client_leaks_no_objects_during_use_or_after_close():
     me = quorate.Coordinator(beacon="")
     with quorate.Client(me.join_group("plant", "A", size=1), timeout=PATIENCE) as zk:
         for port in range(1, 10):

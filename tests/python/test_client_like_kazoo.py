@@ -18,7 +18,7 @@ pytestmark = pytest.mark.filterwarnings("error")
 
 @pytest.fixture
 def cluster():
-    """Has three hosts, whose components are Clients. The last host leads."""
+    """Yields a simulated cluster of three hosts that each run a Client. The last host is the leader."""
     with Cluster(seed=1) as made:
         hosts = [made.add(program=lambda host: quorate.Client(host.join_group("plant", "A"))) for _ in range(3)]
         made.elect(hosts[-1])
@@ -36,7 +36,7 @@ def other(cluster):
 
 
 def end_session(cluster, fault="isolate"):
-    """Ends the session of `zk`, and waits for its next one."""
+    """Isolates or pauses the first host until its session expires, and then lets it reconnect."""
     host = cluster.hosts()[0]
     getattr(cluster, fault)(host)
     cluster.run_for(10)
@@ -45,7 +45,7 @@ def end_session(cluster, fault="isolate"):
     assert cluster.component(host).state == "connected"
 
 
-def test_a_function_that_is_armed_twice_runs_once_per_change(cluster, zk):
+def test_a_watch_function_registered_twice_runs_once_per_change(cluster, zk):
     calls = []
 
     def on_data(_):
@@ -102,7 +102,7 @@ def test_watches_receive_kazoos_events(cluster, zk):
 
 
 @pytest.mark.parametrize("fault", ["isolate", "pause"])
-def test_watches_outlast_a_session_without_spurious_calls(cluster, zk, other, fault):
+def test_watches_survive_session_expiry_without_spurious_calls(cluster, zk, other, fault):
     values, names = [], []
     zk.create("/a/b", makepath=True)
     zk.DataWatch("/a", lambda data, stat: values.append(data))
@@ -121,7 +121,7 @@ def test_calls_return_what_kazoo_returns(zk):
     assert [lock.release(), lock.acquire(), lock.release(), lock.release()] == [False, True, True, False]
 
 
-def test_states_equal_both_spellings(cluster, zk):
+def test_session_states_compare_equal_to_their_upper_and_lower_case_names(cluster, zk):
     states = []
     zk.add_listener(states.append)
     end_session(cluster)
@@ -143,7 +143,7 @@ def test_a_listener_is_added_once_and_removed_by_returning_true(cluster, zk):
 
 
 @pytest.mark.parametrize("fault", ["isolate", "pause", "delete"])
-def test_a_lost_lock_is_not_taken_again(cluster, zk, other, fault):
+def test_a_lost_lock_is_not_reacquired_automatically(cluster, zk, other, fault):
     kept, forgotten, losses = zk.Lock("/locks/kept"), zk.Lock("/locks/forgotten"), []
     kept.on_lost(lambda: losses.append(True))
     assert kept.acquire() and forgotten.acquire()
@@ -167,7 +167,7 @@ def test_a_lock_survives_an_election(cluster, zk):
         assert lock.token() == token != 0
 
 
-def test_a_waiting_lock_queues_again_in_the_next_session(cluster, zk, other):
+def test_a_lock_waiter_queues_again_after_its_session_expires(cluster, zk, other):
     holder = other.Lock("/lock")
     holder.acquire()
     cluster.after(1, lambda: cluster.isolate(cluster.hosts()[0]))

@@ -1,4 +1,4 @@
-"""The fencing token, result callbacks and bounded dispatch."""
+"""Tests fencing_token(), the on_result callback of a vote, and the max_events limit of dispatch()."""
 
 import pytest
 from members import PATIENCE, Plant, free_beacon
@@ -15,7 +15,7 @@ def test_fencing_token_is_set_only_at_the_leader_and_is_ordered(plant: Plant) ->
     assert quorate.FencingToken(1, 9) < quorate.FencingToken(2, 1) < quorate.FencingToken(2, 2)
 
 
-def test_result_callback_receives_its_own_vote(plant: Plant) -> None:
+def test_result_callback_receives_only_the_result_of_its_own_request(plant: Plant) -> None:
     (group,) = plant.found(1)
     group.on_vote_request(lambda asked: group.send_vote(asked.poll, True))
     results: list[quorate.VoteResult] = []

@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 from members import PATIENCE, Program, free_beacon
 
-# Each argument is one step: "sub" and "again" change the interpreter, and anything else is Python source.
+# A C program that embeds Python and processes its arguments in order: "sub" creates a subinterpreter, "again" restarts
+# the interpreter, and any other argument runs as Python source.
 HOST = """
 #include <Python.h>
 int main(int count, char** steps) {
@@ -55,13 +56,13 @@ def test_works_in_the_main_interpreter(host):
         ([USE, "again", USE], "Py_Finalize"),
     ],
 )
-def test_import_names_the_reason_why_it_cannot_work(host, steps, cause):
+def test_import_fails_with_the_cause_in_a_subinterpreter_or_a_restarted_interpreter(host, steps, cause):
     ran = host(*steps)
     error = ran.stderr.splitlines()[-1]
     assert ran.returncode == 1 and error.startswith("ImportError") and cause in error
 
 
-def test_no_thread_survives_into_the_next_interpreter(host):
+def test_no_library_thread_survives_an_interpreter_restart(host):
     undispatched = "other = quorate.Coordinator(beacon=''); other.join_group('site', 'B', size=1)"
     ran = host(USE, undispatched, "again", "import os; print(len(os.listdir('/proc/self/task')))")
     assert (ran.returncode, ran.stdout) == (0, "/a\n1\n")
@@ -101,7 +102,7 @@ def ask_uwsgi(folder, source, *options):
 
 @pytest.mark.forks
 @pytest.mark.parametrize("options, outcome", [(["--enable-threads"], "/a"), ([], "start uWSGI with --enable-threads")])
-def test_a_uwsgi_worker_runs_or_names_the_missing_option(tmp_path, options, outcome):
+def test_a_uwsgi_worker_needs_enable_threads_and_reports_if_it_is_missing(tmp_path, options, outcome):
     server, (inherited, own) = ask_uwsgi(tmp_path, SERVICE, "--wsgi-file=service.py", *options)
     assert server.says(r"threads before the fork: (\d+)")[1] == "1"
     assert "after fork()" in inherited and own.endswith(outcome)

@@ -15,7 +15,7 @@ EXAMPLES = Path(__file__).parents[2] / "examples" / "python"
 
 
 class Members:
-    """Starts members, each with the earlier ones as seeds. The first gets a dead seed, which disables its beacon."""
+    """Starts members with the earlier ones as seeds. The first gets an unreachable seed, to disable UDP discovery."""
 
     def __init__(self, nobody: str) -> None:
         self.seeds = [nobody]
@@ -52,7 +52,9 @@ def voter(members: Members, file: Path) -> Program:
     return members.example("vote.py", file.name, str(file))
 
 
-def test_vote_follows_the_files_and_outlives_its_leader(members: Members, tmp_path: Path) -> None:
+def test_vote_example_survives_a_leader_crash_and_votes_no_once_the_files_differ(
+    members: Members, tmp_path: Path
+) -> None:
     voters = {name: voter(members, tmp_path / name) for name in ("anna", "bert", "carl")}
     agreed = voters["carl"].first(r"decision (\d+): yes, 3 yes and 0 no of 3")
     for member in voters.values():
@@ -70,9 +72,10 @@ def test_vote_follows_the_files_and_outlives_its_leader(members: Members, tmp_pa
     assert one.end(signal.SIGTERM) == 0
 
 
-def test_vote_decides_together_with_a_member_in_cpp(members: Members, tmp_path: Path) -> None:
+def test_vote_example_interoperates_with_a_cpp_member(members: Members, tmp_path: Path) -> None:
     anna, _ = voter(members, tmp_path / "anna"), voter(members, tmp_path / "bert")
-    # Only a Python leader requests votes on its own. The C++ member transfers leadership while it gets no input.
+    # A Python member must lead, because only vote.py requests votes automatically. --component-timeout makes the C++
+    # member transfer leadership while its standard input is idle.
     carl = members.in_cpp("--group=consensus.A", "--size=3", "--vote=yes", "--component-timeout=100")
     anna.first(r"decision (\d+): yes, 3 yes and 0 no of 3")
 
@@ -97,7 +100,7 @@ def test_standby_takes_over_at_the_stored_set_point(members: Members, fault: sig
     assert bert.end(signal.SIGTERM) == 0
 
 
-def test_configuration_keeps_the_settings_of_concurrent_writers(members: Members) -> None:
+def test_configuration_example_keeps_the_settings_of_concurrent_writers(members: Members) -> None:
     anna, bert = members.example("configuration.py", "anna"), members.example("configuration.py", "bert")
     for member in anna, bert:
         member.first("(connected)")
@@ -107,7 +110,7 @@ def test_configuration_keeps_the_settings_of_concurrent_writers(members: Members
         member.first(r"version (\d+): \{'colour': 'red', 'limit': 'a=b', 'threads': '4'\}")
 
     assert anna.process.stdin
-    anna.process.stdin.close()  # it keeps printing the other members' changes
+    anna.process.stdin.close()  # after EOF, anna must still print the other members' changes
     bert.type("threads=8")
     anna.first(r"version (\d+): \{'colour': 'red', 'limit': 'a=b', 'threads': '8'\}")
     assert anna.end(signal.SIGTERM) == 0

@@ -1,4 +1,4 @@
-"""Coordinators close last: after atexit functions, logging handlers and the threads of a pool's worker."""
+"""At exit, Coordinators stay open until atexit functions, logging handlers and a pool worker's threads have run."""
 
 import textwrap
 
@@ -45,14 +45,14 @@ class Peers:
 
 
 @pytest.mark.parametrize("join", [JOIN, JOIN_WITH_RIAPS], ids=["native", "riaps"])
-def test_exit_functions_that_precede_the_import_can_send(plant, join):
+def test_atexit_functions_registered_before_importing_quorate_can_send_messages(plant, join):
     peers = Peers(plant)
     assert run_python(SEND_AT_EXIT + join, plant.beacon).stderr == ""
     plant.until(lambda: peers.left and len(peers.heard) == 2)
     assert (peers.heard, peers.left[0].reason) == ([b"from atexit", b"buffered"], "left")
 
 
-def test_networkzero_works_in_an_exit_function_that_precedes_the_import(plant):
+def test_networkzero_works_in_an_atexit_function_registered_before_its_import(plant):
     ran = run_python("""
         import atexit, os, sys
         atexit.register(lambda: print(nw0.wait_for_message_from(address, 0.01)))
@@ -63,7 +63,7 @@ def test_networkzero_works_in_an_exit_function_that_precedes_the_import(plant):
     assert (ran.stdout, ran.stderr) == ("None\n", "")
 
 
-def test_an_exit_function_that_runs_after_loggings_can_wait_for_a_write():
+def test_an_atexit_function_can_wait_for_a_write_after_logging_has_shut_down():
     ran = run_python("""
         import atexit, sys, quorate
         assert "logging" not in sys.modules
@@ -85,7 +85,7 @@ def test_an_exit_function_that_runs_after_loggings_can_wait_for_a_write():
 
 
 @pytest.mark.parametrize("method", [pytest.param("fork", marks=pytest.mark.forks), "forkserver", "spawn"])
-def test_a_pools_worker_leaves_cleanly_after_its_threads(plant, tmp_path, method):
+def test_a_pool_worker_leaves_the_group_only_after_its_threads_finish(plant, tmp_path, method):
     peers = Peers(plant)
     (tmp_path / "work.py").write_text("import sys, threading\ndef work():\n    global feeder\n" + textwrap.indent(
         JOIN + "threading.Thread(target=lambda: threading.main_thread().join() or send('from a thread')).start()",
@@ -104,7 +104,7 @@ def test_a_pools_worker_leaves_cleanly_after_its_threads(plant, tmp_path, method
 
 
 @pytest.mark.forks
-def test_a_workers_thread_may_join_all_other_threads():
+def test_a_worker_process_exits_even_if_one_of_its_threads_joins_all_the_others():
     ran = run_python("""
         import multiprocessing, threading, quorate
         from members import PATIENCE

@@ -1,4 +1,4 @@
-"""A failure that the program does not receive is logged, and one that it receives is not."""
+"""A failed request is logged only if the application never reads its result."""
 
 import asyncio
 import threading
@@ -39,14 +39,14 @@ def drain(plant, group):
         ("kept.append(quorate.Partition(registry, 'a', ['x']))", "Partition failed: bad_argument"),
     ],
 )
-def test_logs_a_failure_without_a_receiver(plant, anna, caplog, call, line):
+def test_logs_a_failed_request_whose_result_is_ignored(plant, anna, caplog, call, line):
     names = {"quorate": quorate, "anna": anna, "registry": anna.registry(), "kept": []}
     eval(call, names)
     record = plant.until(lambda: caplog.records)[0]
     assert (record.name, record.levelname) == ("quorate", "WARNING") and line in record.getMessage()
 
 
-def test_does_not_log_a_failure_that_is_received(plant, anna, caplog):
+def test_does_not_log_a_failed_request_whose_result_the_caller_reads(plant, anna, caplog):
     registry, received = anna.registry(), []
     registry.remove("/by-callback", done=received.append)
     dispatched, awaited = registry.remove("/by-late-wait"), registry.remove("/by-await")
@@ -68,11 +68,11 @@ def test_does_not_log_a_failure_that_is_received(plant, anna, caplog):
     request = registry.remove("/by-pulling")
     plant.until(lambda: getattr(anna.next_event(), "request", None) == request)
     plant.coordinators[0].close()
-    quorate._failures._log_unread()  # as at exit
+    quorate._failures._log_unread()  # logs unread failures, as happens at interpreter exit
     assert caplog.messages == []
 
 
-def test_logs_a_kept_request_when_it_is_dropped(plant, anna, caplog):
+def test_logs_an_unread_failure_only_when_its_request_object_is_deleted(plant, anna, caplog):
     request = anna.registry().remove("/a")
     drain(plant, anna)
     assert not caplog.messages
@@ -80,14 +80,14 @@ def test_logs_a_kept_request_when_it_is_dropped(plant, anna, caplog):
     assert len(caplog.messages) == 1
 
 
-def test_limits_the_rate_of_the_log(plant, anna, caplog):
+def test_rate_limits_the_logging_of_repeated_failures(plant, anna, caplog):
     for _ in range(100):
         anna.registry().set_access("/a", [])
     drain(plant, anna)
     assert len(caplog.messages) == 21 and "keeps failing" in caplog.messages[-1]
 
 
-def test_logs_the_refusal_of_a_member(plant, caplog):
+def test_logs_a_join_that_the_group_refuses(plant, caplog):
     plant.found(2)
     plant.coordinators.append(quorate.Coordinator(beacon=plant.beacon))
     plant.coordinators[-1].join_group("feeder", "A", size=3, timing=CALM)
@@ -104,7 +104,7 @@ def test_logs_the_refusal_of_a_member(plant, caplog):
         (3, "group.registry().create('/a')", "may not have been applied"),
     ],
 )
-def test_logs_an_unread_write_at_exit(size, ending, line):
+def test_logs_a_failed_or_unfinished_write_at_exit_if_its_result_was_never_read(size, ending, line):
     ran = run_python(f"""
         import quorate
         from members import PATIENCE, until
@@ -116,7 +116,7 @@ def test_logs_an_unread_write_at_exit(size, ending, line):
     assert ran.stderr.count("Registry.create() failed") == 1 and line in ran.stderr
 
 
-def test_completed_writes_are_not_logged_while_a_handler_runs(plant, anna, caplog):
+def test_shutdown_during_a_handler_does_not_log_completed_writes_as_failed(plant, anna, caplog):
     registry, me = anna.registry(), plant.coordinators[0]
     anna.wait(registry.create("/waited"))
     anna.wait(int(registry.create("/waited-by-id")))
@@ -127,14 +127,14 @@ def test_completed_writes_are_not_logged_while_a_handler_runs(plant, anna, caplo
     me.dispatch_in_background()
     anna.send_ordered("x")
     assert inside.wait(PATIENCE)
-    me._dispatcher.finish_writes()  # the first step of close() and of the exit
+    me._dispatcher.finish_writes()  # close() and the atexit hook both call this first
     finished.set()
     assert caplog.messages == []
 
 
 @pytest.mark.parametrize("cause, line", [('group.registry().remove("/absent")', "Registry.remove() failed: no_node"),
                                          ('table.submit("x")', "apply() failed")])
-def test_a_logging_handler_may_wait_for_the_coordinator_on_another_thread(cause, line):
+def test_a_logging_handler_that_uses_the_coordinator_does_not_deadlock_with_dispatch(cause, line):
     ran = run_python(f"""
         import logging, threading, quorate
         from members import PATIENCE, until

@@ -63,7 +63,7 @@ def test_greenlets_contend_for_a_tooz_lock(patch):
     assert ran.stdout == "[b'anna', b'bert']\n" and "Traceback" not in ran.stderr
 
 
-def test_the_background_greenlet_dispatches_without_free_descriptors():
+def test_the_background_greenlet_keeps_dispatching_when_file_descriptors_run_out():
     ran = run_patched("gevent", """
         import os, resource
         from members import until
@@ -83,7 +83,7 @@ def test_the_background_greenlet_dispatches_without_free_descriptors():
     assert ran.stderr == ""
 
 
-def test_the_hub_can_close_a_client_while_a_handler_is_suspended():
+def test_the_gevent_hub_can_close_a_client_while_a_handler_is_suspended():
     ran = run_patched("gevent", """
         import gevent.event
         zk = quorate.Client("site.A", size=1, beacon="")
@@ -100,7 +100,7 @@ def test_the_hub_can_close_a_client_while_a_handler_is_suspended():
 
 
 @pytest.mark.parametrize("patch", ["gevent", "eventlet"])
-def test_waits_yield_and_handlers_may_switch_greenlets(patch):
+def test_blocking_calls_and_handlers_can_yield_to_other_greenlets(patch):
     ran = run_patched(patch, """
         from members import CALM
         members = [quorate.Coordinator(beacon=sys.argv[1], background=True) for _ in range(2)]
@@ -131,7 +131,7 @@ def test_waits_yield_and_handlers_may_switch_greenlets(patch):
 
 
 @pytest.mark.parametrize("patch", ["gevent", "eventlet"])
-def test_a_timeout_interrupts_each_wait_and_leaves_the_coordinator_usable(patch):
+def test_a_greenlet_timeout_interrupts_blocking_calls_and_leaves_the_coordinator_usable(patch):
     ran = run_patched(patch, """
         import threading
         from members import until
@@ -162,7 +162,7 @@ def test_a_timeout_interrupts_each_wait_and_leaves_the_coordinator_usable(patch)
 
 
 @pytest.mark.parametrize("patch", ["gevent", "eventlet"])
-def test_riaps_and_networkzero_run(patch):
+def test_the_riaps_and_networkzero_modules_work_after_monkey_patching(patch):
     ran = run_patched(patch, """
         import os, threading
         from quorate import networkzero as nw0, riaps
@@ -281,7 +281,7 @@ def test_a_timeout_in_a_callback_does_not_end_the_background_thread(patch):
 
 
 @pytest.mark.parametrize("patch", ["gevent", "eventlet"])
-def test_a_multiprocessing_worker_runs_the_exit_steps(patch):
+def test_a_multiprocessing_worker_logs_its_unfinished_write_at_exit(patch):
     ran = run_patched(patch, """
         import multiprocessing
         from members import PATIENCE

@@ -17,7 +17,7 @@ from members import PATIENCE, Plant, free_beacon, until
 import quorate
 
 
-def test_three_members_vote(plant: Plant) -> None:
+def test_all_three_members_receive_the_same_vote_result(plant: Plant) -> None:
     groups = plant.found(3)
     results: list[quorate.VoteResult] = []
 
@@ -34,7 +34,7 @@ def test_three_members_vote(plant: Plant) -> None:
     }
 
 
-def test_any_bytes_and_any_text_arrive_as_bytes(plant: Plant) -> None:
+def test_str_and_bytes_like_payloads_arrive_as_bytes(plant: Plant) -> None:
     anna, bert = plant.found(2)
     heard: list[quorate.Message] = []
     bert.on_message(heard.append)
@@ -46,14 +46,14 @@ def test_any_bytes_and_any_text_arrive_as_bytes(plant: Plant) -> None:
     assert {each.from_ for each in heard} == {anna.id()}
 
 
-def test_a_question_is_answered(plant: Plant) -> None:
+def test_ask_delivers_the_response_to_both_the_callback_and_wait(plant: Plant) -> None:
     anna, bert = plant.found(2)
     bert.on_question(lambda asked: bert.answer(asked.question, asked.data.upper()))
     outcomes: list[quorate.RequestDone] = []
     request = anna.ask(bert.id(), "volts?", PATIENCE, outcomes.append)
     (done,) = plant.until(lambda: outcomes)
     assert (done.request, done.ok(), done.data) == (request, True, b"VOLTS?")
-    assert anna.wait(request) == done  # even though the outcome was already dispatched
+    assert anna.wait(request) == done  # wait() returns the result even after the callback has received it
 
 
 def test_joining_twice_returns_the_same_group() -> None:
@@ -117,14 +117,16 @@ def test_a_request_can_be_waited_for_again_after_a_timeout(plant: Plant) -> None
         ("group.metrics().loop_lateness.in_range(20)", IndexError, "out of range"),
     ],
 )
-def test_errors_name_the_misuse(plant: Plant, call: str, error: type[Exception], sentence: str) -> None:
+def test_an_invalid_call_raises_an_error_that_names_the_mistake(
+    plant: Plant, call: str, error: type[Exception], sentence: str
+) -> None:
     group, other = plant.join("anna", 3), plant.join("bert", 3)
     names = {"group": group, "other": other, "me": plant.coordinators[0], "math": math, "pickle": pickle}
     with pytest.raises(error, match=sentence):
         eval(call, {"quorate": quorate, **names})
 
 
-def test_a_handlers_exception_reaches_dispatch_and_the_other_events_wait(plant: Plant) -> None:
+def test_a_handlers_exception_propagates_from_dispatch_and_later_events_stay_queued(plant: Plant) -> None:
     (anna,) = plant.found(1)
     heard: list[bytes] = []
 
@@ -184,14 +186,14 @@ def test_component_timeout_does_not_expire_while_dispatch_waits(plant: Plant) ->
     (anna,) = plant.found(1, component_timeout=1.0)
     lost: list[bool] = []
     anna.on_lease(lambda lease: lost.append(not lease.held))
-    until(lambda: not anna.am_leader())  # without dispatching
+    until(lambda: not anna.am_leader())  # dispatch() is not called here, so component_timeout expires
     plant.until(lambda: any(lost) and not lost[-1])
     while plant.coordinators[0].dispatch(2.0):
         pass
     assert anna.am_leader()
 
 
-def test_status_and_metrics_are_plain_values(plant: Plant) -> None:
+def test_status_and_metrics_can_be_converted_to_dicts_and_read_remotely(plant: Plant) -> None:
     (anna,) = plant.found(1)
     anna.wait(anna.set_property("rack", b"\xff".decode(errors="surrogateescape")))
     status = anna.status()
@@ -259,7 +261,9 @@ def test_async_for_yields_events_while_other_tasks_run(plant: Plant) -> None:
     assert [each.outcome for each in events if isinstance(each, quorate.VoteResult)] == ["yes"]
 
 
-def test_async_for_outlasts_a_timeout_and_waits_without_spinning(plant: Plant, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_async_event_iterator_survives_a_timeout_and_does_not_busy_wait(
+    plant: Plant, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (anna,) = plant.found(1)
     me, events = plant.coordinators[0], aiter(anna)
     dispatches: list[int] = []

@@ -1,4 +1,4 @@
-"""Stale leader messages and prepared groups, through the Python package."""
+"""Tests the option drop_stale_leader_messages, and prepare_group(), which creates a Group before it is joined."""
 
 import contextlib
 import socket
@@ -12,7 +12,7 @@ from quorate.testing import Cluster
 
 
 @pytest.mark.parametrize("drops", [False, True])
-def test_messages_of_a_replaced_leader_are_dropped_only_with_the_option(drops: bool) -> None:
+def test_messages_of_a_deposed_leader_are_dropped_only_with_drop_stale_leader_messages(drops: bool) -> None:
     with Cluster(seed=1) as cluster:
         hosts = [cluster.add(component=name, drop_stale_leader_messages=drops) for name in "abc"]
         groups = [host.join_group("feeder", "A") for host in hosts]
@@ -49,7 +49,7 @@ def test_events_are_dispatched_while_another_thread_joins_a_prepared_group(tmp_p
         assert joined.wait(20)
 
         class SuspendingPath:
-            """The native join converts this path, and so waits for a dispatch."""
+            """A path whose conversion blocks join_group() until the background thread has dispatched a message."""
 
             def __fspath__(self) -> str:
                 received.clear()
@@ -80,7 +80,7 @@ def test_closing_during_a_join_releases_the_data_directory(tmp_path: Path) -> No
         joiner.join()
 
 
-def test_the_descriptor_and_the_served_registry_survive_a_rejoin() -> None:
+def test_a_group_keeps_its_file_descriptor_and_zookeeper_port_after_a_rejoin() -> None:
     with quorate.Coordinator(beacon="", background=True) as coordinator:
         group = coordinator.prepare_group("island", "A")
         left = threading.Event()

@@ -106,7 +106,7 @@ def hosts() -> Iterator[list[str]]:
             subprocess.run(["ip", "netns", "delete", name])
 
 
-def test_addresses_are_completed() -> None:
+def test_address_fills_in_a_missing_host_or_port_and_rejects_invalid_input() -> None:
     assert nw0.address("localhost:80") == nw0.address(" 127.*:80") == "127.0.0.1:80"
     assert nw0.address(8080) == nw0.address(":8080") == nw0.address().split(":")[0] + ":8080"
     ports = {int(nw0.address("127.0.0.1").removeprefix("127.0.0.1:")) for _ in range(1000)}
@@ -157,7 +157,7 @@ def test_the_adverts_of_a_program_that_only_advertises_outlive_it(room: Room) ->
     room.run("until(lambda: list(dict(nw0.discover_all())) == ['echo', 'lasting'])")
 
 
-def test_threads_get_their_own_replies_of_any_length(room: Room) -> None:
+def test_concurrent_senders_get_their_own_replies_and_large_messages_arrive_intact(room: Room) -> None:
     room.start(ECHO)
     room.run("""
         from concurrent.futures import ThreadPoolExecutor
@@ -170,7 +170,7 @@ def test_threads_get_their_own_replies_of_any_length(room: Room) -> None:
     """)
 
 
-def test_a_sender_waits_for_its_receiver_at_an_address_that_nobody_advertises(room: Room) -> None:
+def test_a_send_to_an_unadvertised_address_waits_until_a_receiver_starts(room: Room) -> None:
     sender = room.start("""
         assert raises(nw0.SocketTimedOutError, nw0.send_message_to, "localhost:7", "too early", 0.05).n_seconds == 0.05
         print("waits")
@@ -246,7 +246,7 @@ def test_news_is_filtered_by_source_and_topic_and_survives_the_publishers_exit(r
     assert reader.line() == "read"
 
 
-def test_nodes_may_wait_at_the_address_of_their_master(room: Room) -> None:
+def test_programs_that_wait_on_another_programs_address_receive_their_own_messages(room: Room) -> None:
     node = "nw0.advertise('crew/%s'); print(nw0.wait_for_message_from(nw0.discover('crew/boss'), autoreply=True))"
     nodes = {name: room.start(node % name) for name in ("x", "y")}
     master = room.start("""
@@ -293,7 +293,7 @@ def test_daemon_threads_raise_no_error_at_exit(room: Room) -> None:
     """)
 
 
-def test_ctrl_c_ends_each_wait(room: Room) -> None:
+def test_ctrl_c_interrupts_every_blocking_call(room: Room) -> None:
     room.run("""
         signal.signal(signal.SIGINT, signal.default_int_handler)
         def interrupted(call, *arguments):

@@ -1,4 +1,4 @@
-"""Tests the options for several networks, and the status of the paths."""
+"""Tests the options for redundant networks, and the reported status of each network path to a peer."""
 
 import pathlib
 import re
@@ -21,7 +21,7 @@ def bind_udp_on_a_free_port(udp: socket.socket) -> int:
             return int(tcp.getsockname()[1])
 
 
-def test_each_path_appears_in_the_status_and_in_the_metrics_that_alerts_use(plant: Plant) -> None:
+def test_each_network_path_appears_in_the_status_and_in_the_metrics_that_alerts_use(plant: Plant) -> None:
     anna = plant.join("anna", 2)
     with socket.socket(type=socket.SOCK_DGRAM) as udp:
         port = bind_udp_on_a_free_port(udp)

@@ -1,4 +1,4 @@
-"""Whole programs: Ctrl-C, fork, the interpreter's exit, and a group with members in C++."""
+"""Tests that need a separate process: Ctrl-C, fork(), interpreter exit, and a group with members in C++."""
 
 import json
 import os
@@ -60,7 +60,7 @@ class Child:
         "with quorate.Lock(feeder.registry(), '/disk'), quorate.Lock(feeder.registry(), '/disk'): pass",
     ],
 )
-def test_ctrl_c_ends_each_wait(plant: Plant, waiting: str) -> None:
+def test_ctrl_c_interrupts_every_blocking_call(plant: Plant, waiting: str) -> None:
     child = Child(plant, f"feeder.wait(feeder.send_ordered('waits'))\n{waiting}")
     plant.until(lambda: child.heard and child.sleeps())
     child.process.send_signal(signal.SIGINT)
@@ -102,7 +102,7 @@ def test_a_signal_handler_may_close_the_coordinator(plant: Plant) -> None:
 
 
 @pytest.mark.forks
-def test_a_forked_child_leaves_its_parents_member_alone(plant: Plant) -> None:
+def test_a_forked_child_cannot_use_or_disturb_its_parents_member(plant: Plant) -> None:
     child = Child(
         plant,
         """
@@ -228,7 +228,7 @@ def test_members_in_python_and_in_cpp_vote_and_act_together(plant: Plant) -> Non
             assert (vote.topic, vote.yes_votes) == (b"open breaker 7", 3)
             assert carls("vote_result")[0]["poll"] == vote.poll
 
-            while not (results and results.pop().yes()):  # a busy machine may take too long for the vote
+            while not (results and results.pop().yes()):  # retry, since the vote may time out under load
                 at = groups[0].action_time() + 1.0
                 groups[0].request_action("close", at, kind="consensus", timeout=0.9, tolerance=PATIENCE)
                 plant.until(lambda: carls("vote_result") and results)

@@ -1,4 +1,4 @@
-"""A program that has a pool of forked workers crashes: the workers hold nothing of its member."""
+"""Forked pool workers must not keep a member's port or data directory in use after their parent crashes."""
 
 import os
 import signal
@@ -27,7 +27,7 @@ multiprocessing.get_context("fork").Pool(1).map(work, [0])
 
 
 @pytest.mark.forks
-def test_restarts_on_the_same_port_and_directory_while_a_worker_lives(tmp_path: Path) -> None:
+def test_a_member_restarts_on_its_port_and_directory_while_an_orphaned_worker_runs(tmp_path: Path) -> None:
     program = Program(sys.executable, "-c", CRASHING, tmp_path)
     try:
         worker, endpoint = program.says(r"worker (\d+) of (\S+)\n").groups()

@@ -1,4 +1,4 @@
-"""The registry and its views, presences, locks and recipes, which may be closed in any order."""
+"""Tests the registry and its watches, ephemeral nodes, locks and other recipes, including object lifetimes."""
 
 import gc
 import os
@@ -9,7 +9,7 @@ from members import PATIENCE, Plant
 import quorate
 
 
-def test_a_change_is_seen_by_another_members_view(plant: Plant) -> None:
+def test_a_watch_reports_another_members_writes_until_it_is_closed(plant: Plant) -> None:
     anna, bert = plant.found(2)
     seen: list[quorate.Change] = []
     with bert.registry().watch_tree("/config", seen.append):
@@ -39,7 +39,7 @@ def test_a_node_is_an_immutable_snapshot(plant: Plant) -> None:
     assert (node.data(), node.version()) == (b"first", 0)
 
 
-def test_a_presence_ends_with_its_last_reference(plant: Plant) -> None:
+def test_dropping_the_last_reference_to_a_presence_removes_its_ephemeral_node(plant: Plant) -> None:
     anna, bert = plant.found(2)
     quorate.on_registration(lambda server: server.properties.update(rack="7"))
     try:
@@ -53,13 +53,13 @@ def test_a_presence_ends_with_its_last_reference(plant: Plant) -> None:
     plant.until(lambda: not bert.registry().find("/web").children())
 
 
-def test_discarding_a_view_gives_a_warning(plant: Plant) -> None:
+def test_discarding_the_return_value_of_watch_emits_a_warning(plant: Plant) -> None:
     (anna,) = plant.found(1)
     with pytest.warns(RuntimeWarning, match="keep it in a variable"):
         anna.registry().watch("/config", print)
 
 
-def test_a_lock_is_held_by_one_at_a_time(plant: Plant) -> None:
+def test_a_lock_has_one_holder_at_a_time(plant: Plant) -> None:
     anna, bert = plant.found(2)
     second = quorate.Lock(bert.registry(), "/disk", name="bert")
     tokens: list[int] = []
@@ -109,7 +109,7 @@ def test_a_dropped_queue_item_goes_to_another_consumer(plant: Plant) -> None:
     assert seen[0] == b"sooner" and sorted(seen[1:]) == [b"later", b"sooner"]
 
 
-def test_recipes_coordinate_two_members(plant: Plant) -> None:
+def test_counter_lease_barrier_partition_and_hash_ring_work_across_two_members(plant: Plant) -> None:
     registries = [each.registry() for each in plant.found(2)]
     told: list[object] = []
 
@@ -150,7 +150,7 @@ def test_update_retries_its_edit_after_a_concurrent_write(plant: Plant) -> None:
     assert plant.until(lambda: outcomes)[0].ok() and registry.find("/text").data() == b"4 edited"
 
 
-def test_an_advert_is_discovered(plant: Plant) -> None:
+def test_another_member_discovers_an_advertised_service(plant: Plant) -> None:
     anna, bert = (plant.join(name, 2, kind="membership") for name in ("anna", "bert"))
     address = quorate.advertise(anna, "kitchen/light")
     found = quorate.discover(plant.coordinators[1], bert, "kitchen/light", PATIENCE)
@@ -244,7 +244,7 @@ def test_reads_reject_an_invalid_path(plant, path):
     "data, expected",
     [('{"a": 1e999, "b": 1}', []), ('{"a": NaN}', []), ('\ufeff{"b": 0.5, "a": "x"}', [("a", "x"), ("b", "0.5")])],
 )
-def test_properties_are_sorted_and_finite_as_in_cpp(plant, data, expected):
+def test_properties_of_sorts_keys_and_ignores_json_with_non_finite_numbers(plant, data, expected):
     (anna,) = plant.found(1)
     anna.wait(anna.registry().create("/a", data))
     assert list(quorate.properties_of(anna.registry(), "/a").items()) == expected
@@ -256,7 +256,7 @@ def test_a_servers_properties_may_be_bytes(plant):
         assert quorate.properties_of(plant.until(lambda: registry.find("/web/127.0.0.1:80")))["rack"] == "7"
 
 
-def test_none_is_not_an_omitted_handler_or_address(plant):
+def test_passing_none_as_a_handler_or_address_raises_type_error(plant):
     (anna,) = plant.found(1)
     registry = anna.registry()
     for call in (lambda: registry.watch("/a", None), lambda: registry.watch_tree("/a", None),

@@ -1,4 +1,4 @@
-"""Tests Replicated and Mirror in real groups."""
+"""Tests Replicated and Mirror in groups that use real sockets and threads."""
 
 import array
 import gc
@@ -62,7 +62,7 @@ def raising(exception):
 
 
 def once(hook):
-    """Returns a hook that acts only in its first call, and so not when a lone replica replays the command."""
+    """Returns a wrapper that calls `hook` only the first time, so that replaying the command does not call it again."""
     hooks = [hook]
     return lambda: hooks.pop()() if hooks else None
 
@@ -106,7 +106,7 @@ def test_late_joiner_is_restored_from_a_snapshot(plant):
     assert late.restores > 0
 
 
-def test_machine_has_a_version_and_a_status_and_can_be_removed(plant):
+def test_state_machine_reports_its_version_and_can_be_removed(plant):
     (anna,) = plant.found(1)
     replica = start(plant, anna, Table(), version=3, required_for_lease=True)
     plant.until(lambda: replica.common_version() == 3)
@@ -129,7 +129,7 @@ def test_a_stalled_replica_appears_in_the_status_and_in_the_metrics_that_alerts_
     assert names and all(re.search(name + r'\{.*machine="table".*\} [1-9]', text) for name in names)
 
 
-def test_status_and_page_show_a_stalled_replica(plant: Plant) -> None:
+def test_the_status_command_and_the_status_page_show_a_stalled_replica(plant: Plant) -> None:
     (anna,) = plant.found(1)
     replica = start(plant, anna, Table())
     replica.submit("a=1")
@@ -146,7 +146,7 @@ def test_status_and_page_show_a_stalled_replica(plant: Plant) -> None:
         page.end(signal.SIGKILL)
 
 
-def test_command_that_raises_everywhere_does_not_block_after_its_coordinator_closes(plant: Plant) -> None:
+def test_replica_recovers_from_a_poison_command_after_its_submitter_closes(plant: Plant) -> None:
     replicas = [start(plant, group, Table(raising(ValueError("poison")))) for group in plant.found(3)]
     errors: list[quorate.Error] = []
     replicas[0].on_error(errors.append)
@@ -156,7 +156,7 @@ def test_command_that_raises_everywhere_does_not_block_after_its_coordinator_clo
     plant.until(replicas[0].is_current)
 
 
-def test_machine_and_handlers_run_inside_wait(plant):
+def test_wait_runs_the_state_machine_and_its_handlers_without_dispatch(plant):
     (anna,) = plant.found(1)
     current = []
     replica = quorate.Replicated(anna, "table", Table())
@@ -165,7 +165,7 @@ def test_machine_and_handlers_run_inside_wait(plant):
     assert current == [True]
 
 
-def test_machine_runs_inside_next_event(plant):
+def test_next_event_applies_commands_to_the_state_machine(plant):
     (anna,) = plant.found(1)
     replica = start(plant, anna, Table(lambda: "reply"))
     anna.pull_events()
@@ -242,7 +242,7 @@ def test_replica_that_failed_is_restored_from_the_others(plant):
 
 @pytest.mark.parametrize("kind", [KeyboardInterrupt, SystemExit])
 @pytest.mark.parametrize("call", ["dispatch", "wait", "next_event"])
-def test_interrupt_in_the_machine_propagates_once(plant, kind, call):
+def test_keyboard_interrupt_or_system_exit_in_apply_reaches_the_caller_once(plant, kind, call):
     (anna,) = plant.found(1)
     exception = kind()
     replica = start(plant, anna, Table(once(raising(exception))))
@@ -260,7 +260,7 @@ def test_interrupt_in_the_machine_propagates_once(plant, kind, call):
     plant.until(replica.is_current)
 
 
-def test_interrupt_takes_precedence_over_a_later_exception_of_a_handler(plant):
+def test_keyboard_interrupt_takes_precedence_over_a_later_exception_in_a_handler(plant):
     (anna,) = plant.found(1)
     replica = start(plant, anna, Table(once(lambda: os.kill(os.getpid(), signal.SIGINT))))
     replica.on_error(raising(ValueError()))
@@ -278,7 +278,7 @@ def test_exception_of_a_handler_propagates_from_wait(plant):
     assert anna.wait(replica.submit("a=1")).data == b""
 
 
-def test_replicated_keeps_its_machine_alive(plant):
+def test_replicated_keeps_its_state_machine_from_being_garbage_collected(plant):
     (anna,) = plant.found(1)
     table = Table()
     alive = weakref.ref(table)
@@ -291,7 +291,7 @@ def test_replicated_keeps_its_machine_alive(plant):
     assert alive() is None
 
 
-def test_machine_that_owns_its_replicated_is_collected(plant):
+def test_a_reference_cycle_between_state_machine_and_replica_is_garbage_collected(plant):
     (anna,) = plant.found(1)
     table = Table()
     table.replica = start(plant, anna, table)
@@ -318,7 +318,7 @@ def test_close_stops_the_replica_and_releases_its_handlers(plant):
 
 
 @pytest.mark.parametrize("how", ["close", "drop", "close the coordinator"])
-def test_machine_may_end_its_own_replica(plant, how):
+def test_apply_may_close_or_drop_its_own_replica(plant, how):
     (anna,) = plant.found(1)
     held = []
     hooks = {"close": lambda: held[0].close(), "drop": held.clear, "close the coordinator": plant.coordinators[0].close}
@@ -347,7 +347,7 @@ def test_threads_submit_and_wait_while_another_dispatches(plant):
     assert table.values == dict.fromkeys("abcd", "49")
 
 
-def test_thread_safe_calls_do_not_wait_for_the_machine(plant):
+def test_thread_safe_calls_do_not_block_while_apply_runs(plant):
     (anna,) = plant.found(1)
     mirror = quorate.Mirror(anna, "pid", 8)
     entered, released = threading.Event(), threading.Event()
@@ -361,7 +361,7 @@ def test_thread_safe_calls_do_not_wait_for_the_machine(plant):
     assert waiting.result().data == b"True"
 
 
-def test_interpreter_exits_while_a_daemon_thread_runs_the_machine(plant):
+def test_interpreter_exits_cleanly_while_a_daemon_thread_runs_the_state_machine(plant):
     program = f"""
 import threading, quorate
 from test_replicated import Table
@@ -382,7 +382,7 @@ until(lambda: table.values)
     assert (ran.returncode, ran.stderr) == (0, b"")
 
 
-def test_mirror_copies_the_leaders_block_without_dispatch(plant):
+def test_mirror_copies_the_leaders_state_to_a_follower_without_dispatch(plant):
     leader, follower = sorted(plant.found(2), key=lambda each: not each.am_leader())
     source, copy = quorate.Mirror(leader, "pid", 16), quorate.Mirror(follower, "pid", 16)
     into = array.array("d", [0, 0])
@@ -413,7 +413,7 @@ def test_mirror_rejects_invalid_arguments(plant):
         mirror.read()
 
 
-def test_mirror_returns_complete_blocks_while_another_thread_publishes(plant):
+def test_mirror_reads_are_never_torn_while_another_thread_publishes(plant):
     leader, follower = sorted(plant.found(2), key=lambda each: not each.am_leader())
     source, copy = quorate.Mirror(leader, "pid", 255), quorate.Mirror(follower, "pid", 255)
 

@@ -33,7 +33,7 @@ def feeder(host):
 
 @pytest.fixture
 def cluster():
-    """Has the hosts a, b and c, whose components are their Groups. Host a leads."""
+    """Yields a simulated cluster of the hosts a, b and c, with a as leader. components() returns their Groups."""
     with Cluster(seed=1) as made:
         hosts = [made.add(component=name, program=join) for name in "abc"]
         made.elect(hosts[0])
@@ -55,7 +55,7 @@ def run_pytest(folder, source, **environment):
 # ---- hosts and faults ----
 
 
-def test_decides_a_vote_if_the_leader_is_cut_off(cluster):
+def test_a_vote_completes_even_if_the_leader_is_isolated_during_it(cluster):
     leader = cluster.leader()
     a, b, c = cluster.components()
     results = []
@@ -68,7 +68,7 @@ def test_decides_a_vote_if_the_leader_is_cut_off(cluster):
     assert cluster.run_until_leader() is not leader
 
 
-def test_each_process_has_one_coordinator_object(cluster):
+def test_a_host_keeps_the_same_coordinator_object_until_it_restarts(cluster):
     a, b, c = cluster.hosts()
     assert isinstance(a, quorate.Coordinator) and cluster.leader() is cluster.run_until_leader("feeder.A") is a
     restarted, plain = cluster.restart(b), cluster.add()
@@ -78,7 +78,7 @@ def test_each_process_has_one_coordinator_object(cluster):
 
 
 @pytest.mark.parametrize("keeps_state", [True, False])
-def test_keep_state_on_reset_carries_the_registry_past_a_crashed_majority(keeps_state):
+def test_keep_state_on_reset_preserves_the_registry_after_a_majority_crashes(keeps_state):
     with Cluster(seed=1) as cluster:
         def program(host):
             return host.join_group("feeder", "A", keep_state_on_reset=keeps_state)
@@ -113,7 +113,7 @@ def test_a_seed_gives_the_same_run_as_in_cpp():
 
 @pytest.mark.parametrize("fault, end", [("isolate", "heal"), ("pause", "resume"), ("crash", "restart"),
                                         ("power_off", "restart"), ("stop", "restart")])
-def test_a_fault_replaces_the_leader(cluster, fault, end):
+def test_each_kind_of_leader_fault_causes_a_failover(cluster, fault, end):
     a = cluster.leader()
     getattr(cluster, fault)(a)
     assert cluster.run_until(lambda: cluster.leader() not in (a, None))
@@ -124,7 +124,7 @@ def test_a_fault_replaces_the_leader(cluster, fault, end):
 
 
 @pytest.mark.parametrize("fault, arrives", [("partition", []), ("partition_one_way", [b"to a"])])
-def test_a_partition_blocks_its_directions(cluster, fault, arrives):
+def test_a_partition_blocks_both_directions_and_a_one_way_partition_only_one(cluster, fault, arrives):
     a, b, _ = cluster.hosts()
     received = []
     getattr(cluster, fault)([a], [b])
@@ -154,7 +154,7 @@ def test_clocks_tasks_and_the_network_use_virtual_time(cluster):
     assert cluster.now() - start == pytest.approx(1.02, abs=0.002)
 
 
-def test_lease_survives_the_cut_of_one_network_but_not_of_both() -> None:
+def test_lease_survives_the_failure_of_one_network_but_not_of_both() -> None:
     with quorate.testing.Cluster(seed=1, networks=2) as cluster:
         for name in "abc":
             cluster.add(component=name, program=lambda host: host.join_group("feeder", "A"))
@@ -209,7 +209,7 @@ def test_closing_a_coordinator_in_its_handler_stops_its_member(cluster):
     assert feeder(cluster.restart(b))
 
 
-# ---- the component's API ----
+# ---- the application API inside the simulation ----
 
 
 def test_blocking_calls_time_out_on_virtual_time(cluster):
@@ -233,7 +233,7 @@ def test_blocking_calls_time_out_on_virtual_time(cluster):
     assert cluster.now() - start == pytest.approx(117, abs=0.01)
 
 
-def test_locks_discovery_and_pending_outcomes(cluster):
+def test_blocking_lock_discovery_and_counter_calls_complete_in_virtual_time(cluster):
     a, b, _ = cluster.hosts()
     held = quorate.lock_within(a, feeder(a).registry(), "/lock", 1)
     start = cluster.now()
@@ -266,7 +266,7 @@ def test_client_retries_across_an_election_and_runs_its_watches(cluster):
     assert seen == [None, b"1"]
 
 
-def test_replicated_and_mirror(cluster):
+def test_replicated_and_mirror_copy_state_between_simulated_hosts(cluster):
     class Counter(quorate.StateMachine):
         value = 0
 
@@ -298,7 +298,7 @@ def request_action(cluster, actuator):
     groups[0].request_action("trip", groups[0].action_time() + 1.2)
 
 
-def test_an_actuator_is_restricted_only_while_it_runs(cluster):
+def test_setting_a_handler_is_rejected_inside_an_actuator_but_allowed_afterwards(cluster):
     b, start, times = cluster.components()[1], cluster.now(), []
 
     def actuator(due):
@@ -370,7 +370,7 @@ def test_an_exception_reaches_the_test_with_its_traceback(cluster, source, error
 @pytest.mark.parametrize("caller", ["test", "task"])
 @pytest.mark.parametrize("wait", ["client", "dispatch", "sleep"])
 @pytest.mark.parametrize("source", ["task", "actuator", "raising invariant", "false invariant"])
-def test_a_blocked_component_cannot_swallow_a_failure(cluster, source, wait, caller):
+def test_catching_exceptions_around_a_blocking_call_does_not_hide_a_test_failure(cluster, source, wait, caller):
     def culprit(*_):
         raise quorate.Error("no_leader", "the culprit")
 
@@ -443,7 +443,7 @@ def test_a_failure_during_a_components_finalizer_reaches_the_test(cluster, end):
 
 @pytest.mark.parametrize("end, call, code", [("close", "get", "no_node"), ("crash", "get", "no_node"),
                                              ("close", "send", "left"), ("close", "dispatch", "left")])
-def test_the_end_of_a_host_excuses_only_the_error_left_after_a_crash(cluster, end, call, code):
+def test_a_tasks_error_reaches_the_test_unless_a_crash_of_its_host_caused_it(cluster, end, call, code):
     b, (at_a, at_b, _) = cluster.hosts()[1], cluster.components()
 
     def task():
@@ -456,7 +456,7 @@ def test_the_end_of_a_host_excuses_only_the_error_left_after_a_crash(cluster, en
         cluster.run_for(1)
 
 
-def test_dispatch_returns_after_a_client_callback_that_a_wait_has_left_behind(cluster):
+def test_dispatch_runs_a_client_callback_deferred_during_a_wait_and_returns_at_once(cluster):
     zk, seen = quorate.Client(cluster.components()[0]), []
     zk.DataWatch("/a", lambda data, stat: seen.append(data))
     zk.registry.create("/a", "x")
@@ -467,14 +467,14 @@ def test_dispatch_returns_after_a_client_callback_that_a_wait_has_left_behind(cl
     assert seen == [None, b"x"] and cluster.now() == started
 
 
-def test_the_with_block_raises_the_original_of_an_abort():
+def test_the_clusters_with_block_reraises_the_exception_that_aborted_the_simulation():
     with pytest.raises(ZeroDivisionError) as raised, Cluster(seed=5) as cluster:
         cluster.after(0, lambda: 1 / 0)
         cluster.add().dispatch(1)
     assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0] and raised.value.__context__ is None
 
 
-def test_only_an_assertion_in_a_state_machine_fails_the_test(cluster):
+def test_an_assertion_in_a_state_machine_fails_the_test_but_other_errors_go_to_on_error(cluster):
     class Machine(quorate.StateMachine):
         def apply(self, command, info):
             assert int(command) > 0, "not positive"
@@ -496,13 +496,13 @@ def test_only_an_assertion_in_a_state_machine_fails_the_test(cluster):
         cluster.run_for(1)
 
 
-def test_an_exception_that_leaves_the_with_block_carries_the_report():
+def test_an_exception_from_the_clusters_with_block_is_annotated_with_the_seed():
     with pytest.raises(KeyError) as raised, Cluster(seed=5):
         raise KeyError
     assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0]
 
 
-def test_invariants_and_the_time_limit_fail_the_test():
+def test_a_violated_invariant_or_an_exceeded_time_limit_fails_the_test():
     with Cluster(seed=1, time_limit=2) as cluster:
         host = cluster.add()
         with pytest.raises(Abort, match="time limit"):
@@ -535,7 +535,7 @@ def test_ctrl_c_interrupts_a_long_run(is_nested):
 # ---- misuse and lifetimes ----
 
 
-def test_a_crashed_process_reports_the_crash(cluster):
+def test_calls_on_a_crashed_host_raise_an_error_that_names_the_crash(cluster):
     a, group = cluster.leader(), cluster.components()[0]
     cluster.crash(a)
     assert not group.am_leader()
@@ -546,7 +546,7 @@ def test_a_crashed_process_reports_the_crash(cluster):
 
 
 @pytest.mark.parametrize("wait", ["dispatch", "wait", "sleep"])
-def test_a_crash_ends_a_blocked_task_quietly(cluster, wait):
+def test_a_host_crash_ends_its_blocked_task_without_failing_the_test(cluster, wait):
     a, group = cluster.leader(), cluster.components()[0]
     waits = {"dispatch": lambda: a.dispatch(1), "wait": lambda: group.wait(group.sync()),
              "sleep": lambda: cluster.sleep(a, 1)}
@@ -634,7 +634,7 @@ def test_type_errors_name_the_mistake(cluster):
             call()
 
 
-def test_a_call_from_another_thread_fails_there_and_in_the_test(cluster):
+def test_a_call_from_another_thread_raises_in_that_thread_and_fails_the_test(cluster):
     a, group = cluster.leader(), cluster.components()[0]
     calls = [group.am_leader, group.sync, a.dispatch, a.close, cluster.now, cluster.close]
     errors = []
@@ -678,7 +678,7 @@ def test_a_forked_child_cannot_use_the_cluster(cluster):
     assert os.waitpid(child, 0)[1] == 0
 
 
-def test_close_is_immediate_and_final(cluster):
+def test_close_does_not_wait_for_pending_writes_and_later_calls_fail(cluster):
     a, group = cluster.leader(), cluster.components()[0]
     cluster.isolate(a)
     group.registry().create("/never")
@@ -720,7 +720,7 @@ def test_objects_may_be_dropped_in_any_order(seed):
     assert not any(each() for each in references)
 
 
-def test_an_open_cluster_ends_quietly_at_exit():
+def test_an_unclosed_cluster_causes_no_error_at_interpreter_exit():
     ran = run_python("-c", """if True:
         import quorate.testing
         cluster = quorate.testing.Cluster(seed=1)
@@ -729,7 +729,7 @@ def test_an_open_cluster_ends_quietly_at_exit():
     assert (ran.returncode, ran.stdout) == (0, "")
 
 
-# ---- the fixture ----
+# ---- the quorate_cluster pytest fixture ----
 
 
 def test_pytest_reports_a_random_seed_that_replays_the_run(tmp_path):
@@ -764,7 +764,7 @@ def test_passes(quorate_cluster, host):
     assert len(re.findall(r"(?m)^E?  +Timeline of seed", ran.stdout)) == 2, ran.stdout
 
 
-def test_the_example_of_the_guide_passes_and_finds_the_bug(tmp_path):
+def test_the_testing_guides_example_passes_and_detects_an_injected_bug(tmp_path):
     example = re.findall(r"(?ms)^```python\n(.*?)^```", GUIDE)[0]
     ran = run_pytest(tmp_path, example)
     assert ran.returncode == 0 and "3 passed" in ran.stdout, ran.stdout

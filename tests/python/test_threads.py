@@ -98,7 +98,7 @@ def test_a_coordinator_may_be_closed_while_threads_use_it(plant: Plant) -> None:
     assert done
 
 
-def test_handlers_get_would_block_instead_of_a_deadlock(plant: Plant) -> None:
+def test_handlers_that_use_each_others_coordinator_get_would_block_instead_of_deadlocking(plant: Plant) -> None:
     anna, bert = plant.found(2)
     both_inside = threading.Barrier(2, timeout=PATIENCE)
     found: list[object] = []
@@ -155,7 +155,9 @@ def test_a_garbage_collected_coordinator_leaves_its_group(plant: Plant) -> None:
     assert plant.until(lambda: left)[0].reason == "left"
 
 
-def test_an_actuator_acts_without_dispatch(plant: Plant, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_actuator_callback_runs_on_its_own_thread_without_dispatch(
+    plant: Plant, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (anna,) = plant.found(1, clock="monotonic")
     raised: list[BaseException | None] = []
     monkeypatch.setattr(sys, "unraisablehook", lambda what: raised.append(what.exc_value))
@@ -171,7 +173,7 @@ def test_an_actuator_acts_without_dispatch(plant: Plant, monkeypatch: pytest.Mon
     anna.on_message(heard.append)
     anna.on_vote_request(lambda asked: anna.send_vote(asked.poll, True))
     anna.on_vote_result(results.append)
-    while not (results and results.pop().yes()):  # a busy machine may take too long for the vote
+    while not (results and results.pop().yes()):  # retry, since the vote may time out under load
         anna.request_action("close", anna.action_time() + 0.6, timeout=0.5, tolerance=PATIENCE)
         plant.until(lambda: results)
     until(lambda: raised)

@@ -19,8 +19,8 @@ from members import PATIENCE, free_beacon, lose_next_outcome, until
 
 coordination = pytest.importorskip("tooz.coordination")
 
-# Short elections speed up founding, and no test needs a stable leader. The long peer timeout prevents evictions on a
-# busy machine.
+# Short elections speed up group formation, and no test needs a stable leader. The long peer timeout prevents evictions
+# on a busy machine.
 TIMING = quorate.Timing(peer_timeout=5.0)
 TIMING_IN_URL = "peer_timeout_ms=5000"
 
@@ -61,7 +61,7 @@ def stop(coordinator: Any) -> None:
 
 
 class Site:
-    """Starts the coordinators of one group, and ends them."""
+    """Starts tooz coordinators for one group, in this process or in a child, and stops them after the test."""
 
     def __init__(self, endings: contextlib.ExitStack) -> None:
         self.beacon = free_beacon()
@@ -109,7 +109,7 @@ def test_a_killed_process_loses_its_lock_leadership_and_membership(site: Site) -
     assert not carl.get_lock(b"disk").acquire(blocking=False)
 
 
-def test_without_a_size_a_holder_outlasts_the_member_and_not_its_own_eviction(site: Site) -> None:
+def test_by_default_a_lock_survives_a_crash_of_the_only_voter_but_not_its_holders_eviction(site: Site) -> None:
     site.url += "&peer_timeout_ms=2000"
     first = site.elsewhere("first")
     first("me.create_group(b'empty').get()")
@@ -122,7 +122,7 @@ def test_without_a_size_a_holder_outlasts_the_member_and_not_its_own_eviction(si
     late.watch_elected_as_leader(b"shift", lambda event: 1)
     assert late.get_members(b"empty").get() == set()
 
-    # The holder sleeps through the founding, so the new registry doesn't know of it.
+    # The lock holder is frozen while the group is re-created, so the new registry has no record of its lock.
     holder.freeze()
     first.kill()
     assert late.get_lock(b"another").acquire(blocking=PATIENCE)
@@ -148,7 +148,7 @@ def test_without_a_size_a_holder_outlasts_the_member_and_not_its_own_eviction(si
     assert holder("lock.is_still_owner(), lock.release()") == (False, False)
 
 
-def test_a_founding_gives_no_lock_back_that_another_has_had(site: Site) -> None:
+def test_recreating_the_group_does_not_return_a_lock_to_its_evicted_holder(site: Site) -> None:
     site.url += "&peer_timeout_ms=2000"
     member = site.elsewhere("member")
     member("me.get_groups().get()")

@@ -9,7 +9,7 @@ import pytest
 import quorate
 
 
-def test_a_change_is_a_value(plant):
+def test_a_watch_event_can_be_compared_copied_and_pickled(plant):
     (anna,) = plant.found(1)
     registry, changes = anna.registry(), []
     anna.wait(registry.create("/web/a/b", "data", make_parents=True))
@@ -32,7 +32,7 @@ def test_a_change_is_a_value(plant):
         restored.node.children()
 
 
-def test_events_and_errors_are_values(plant):
+def test_events_and_errors_compare_equal_after_pickling(plant):
     (anna,) = plant.found(1)
     received = []
     anna.on_message(received.append)
@@ -44,7 +44,7 @@ def test_events_and_errors_are_values(plant):
     assert pickle.loads(pickle.dumps(done)) == done
 
 
-def test_a_lease_can_be_copied_and_shown(plant):
+def test_a_lease_can_be_copied_and_its_repr_shows_the_token(plant):
     (anna,) = plant.found(1)
     leases = []
     quorate.Lease.take(anna.registry(), "/lease", quorate.LeaseOptions("anna", 60), leases.append)
@@ -53,14 +53,14 @@ def test_a_lease_can_be_copied_and_shown(plant):
 
 
 @pytest.mark.parametrize("outcome", ["yes", "no"])
-def test_a_predicate_without_parentheses_is_not_always_true(outcome):
+def test_a_boolean_method_used_without_parentheses_has_the_truth_value_of_its_result(outcome):
     result = quorate.VoteResult(outcome=outcome)
     assert bool(result.yes) is result.yes() is quorate.VoteResult.yes(result) is (outcome == "yes")
     assert result.yes == (outcome == "yes")
     assert not quorate.Node().exists and quorate.RequestDone().ok
 
 
-def test_a_request_equals_its_id_unless_that_belongs_to_another_group(plant):
+def test_requests_with_the_same_id_are_equal_unless_different_group_objects_issued_them(plant):
     first, second = (group.sync() for group in plant.found(2))
     assert first == quorate.Request(int(first)) == first and first != second
 

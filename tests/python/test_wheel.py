@@ -21,5 +21,5 @@ platform_tag = runpy.run_path(str(Path(__file__).parents[2] / "python/build_whee
         ("cpython-311", "riscv64", "linux_riscv64"),
     ],
 )
-def test_platform_tag(abi, kernel, tag):
+def test_platform_tag_prefers_the_interpreters_architecture_to_the_kernels(abi, kernel, tag):
     assert platform_tag(abi, kernel) == tag

@@ -1,7 +1,8 @@
 """Runs the driver tests of the installed tooz package against quorate://.
 
 Usage: tooz_suite.py one|three [ARGUMENTS OF PYTEST]
-one: the URL has no size. three: two members are running, and the tests' coordinators compete for the third seat."""
+one: the URL sets no group size, so the group has one voter.
+three: the group has three voters. This script starts two, and the tests' coordinators compete to be the third."""
 
 import importlib.util
 import multiprocessing
@@ -12,7 +13,7 @@ import sys
 from members import MALLOC_IS_FORK_SAFE, free_beacon
 
 SKIPPED = 77
-# members.CALM
+# The long timeouts of members.CALM, as URL options. They prevent elections on a busy machine.
 CALM_IN_URL = "election_min_ms=500&election_max_ms=1000&peer_timeout_ms=5000"
 OF_ANY_DRIVER = ["test_coordination.py", "test_partitioner.py"]
 OF_OTHERS = "Zake or IPC or File"
@@ -28,7 +29,7 @@ def main(size: str, *arguments: str) -> int:
     if not MALLOC_IS_FORK_SAFE:
         multiprocessing.set_start_method("spawn")  # for the tests that use a process pool
     url = f"quorate://suite?beacon={free_beacon()}&{CALM_IN_URL}" + {"one": "", "three": "&size=3"}[size]
-    # These keep the group alive between the tests. A founding for each test would take half a minute in all.
+    # These coordinators keep the group alive between tests. Re-creating it for each test would add 30 s in total.
     for number in range(1 if size == "one" else 2):
         coordination.get_coordinator(url, b"there-%d" % number).start()
     os.environ["TOOZ_TEST_URL"] = url

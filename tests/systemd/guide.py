@@ -1,4 +1,4 @@
-"""Takes commands and files from the manual, so that the test fails if the manual is wrong."""
+"""Extracts commands and configuration files from docs/, so that the test fails if the documentation is wrong."""
 
 import pathlib
 import re

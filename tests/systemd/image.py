@@ -5,7 +5,7 @@ import re
 import shutil
 import subprocess
 
-# The containers have no route to a mirror, so the image holds everything that the test needs.
+# The containers have no route to a Debian mirror, so the image holds everything that the test needs.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "sudo", "procps", "needrestart", "python3-pymodbus",
          "python3-serial-asyncio"]
 
@@ -20,7 +20,7 @@ def names(field):
 
 
 def dependencies(packages):
-    """Returns the names of the Debian packages that the .deb files need, apart from each other."""
+    """Returns the names of the Debian packages that the .deb files depend on, excluding `packages` themselves."""
     own = {output("dpkg-deb", "--field", package, "Package").strip() for package in packages}
     depends = ",".join(output("dpkg-deb", "--field", package, "Depends") for package in packages)
     # debootstrap does not resolve a virtual package, so name the package that provides it on this machine.

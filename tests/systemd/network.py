@@ -1,4 +1,4 @@
-"""The plant's private network, which has no route to any other."""
+"""An isolated network for the test's containers, built from network namespaces and a bridge."""
 
 import os
 import subprocess
@@ -9,7 +9,7 @@ def ip(arguments):
 
 
 class Network:
-    """One namespace holds the switch, the device and the control room. Each machine has another one."""
+    """One network namespace holds the bridge, the Modbus device and Prometheus. Each container has its own."""
 
     ADDRESS = "10.0.0.50"
 
@@ -43,6 +43,6 @@ class Network:
         return process
 
     def get(self, url):
-        """Returns the body of an HTTP response as seen from ADDRESS, or an empty string after an error."""
+        """Requests `url` from the bridge's namespace. Returns the response body, or an empty string after an error."""
         curl = ["curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "10", url]
         return subprocess.run(["ip", "netns", "exec", self._switch, *curl], text=True, stdout=subprocess.PIPE).stdout

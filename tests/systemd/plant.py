@@ -1,4 +1,4 @@
-"""Three machines, a Modbus device, and what an operator can observe of them."""
+"""Runs three containers and a Modbus device, and reads their status, their metrics and the device's write log."""
 
 import collections
 import itertools
@@ -55,7 +55,7 @@ class Plant:
         return until(lambda: [write for write in self.writes()[seen:] if fields.items() <= write._asdict().items()])[0]
 
     def await_status(self, *lines):
-        """Waits until `quorate status` prints all these lines on each machine, apart from their alignment."""
+        """Waits until `quorate status` prints all these lines on each machine, ignoring extra whitespace."""
         for machine in self.machines:
             until(lambda: " ".join(machine.attempt(guide.command("quorate status")).stdout.split()),
                   lambda status: all(line in status for line in lines))
@@ -66,7 +66,7 @@ class Plant:
         self.await_write(machine=active.name)
 
     def page(self):
-        """Returns the page's /data, or an empty dictionary if the page does not respond."""
+        """Returns the JSON that `quorate page` serves at /data, or an empty dictionary if it does not respond."""
         return json.loads(self.network.get("http://10.0.0.3:8800/data") or "{}")
 
     def await_health(self, health):
