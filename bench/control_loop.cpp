@@ -1,5 +1,5 @@
-// control-loop: the time of each call that a 1 kHz loop makes at the leader of 3 members,
-// in C++ and in C.
+// control-loop: measures the duration of each C++ and C API call in a 1 kHz loop on the leader of a
+// group of 3.
 #include "bench/member/control_loop.h"
 
 #include "bench/measurements.h"

@@ -49,7 +49,7 @@ void measure_wal_append(const Profile&, const Report& report) {
             Rated without;
             with.take(disk.ask("append" + loop, "synced"));
             without.take(disk.ask("bare" + loop, "synced"));
-            if (i == 0) continue;  // warming up
+            if (i == 0) continue;  // The first burst is the warm-up.
             ours.add(with);
             bare.add(without);
         }

@@ -136,7 +136,8 @@ std::vector<std::int64_t> LanGroup::times(const std::string& name) {
 }
 
 std::vector<LanGroup::Interval> LanGroup::lease_gaps() {
-    std::vector<Interval> leases{{load_.end, load_.end}};  // ends a gap that is still open
+    // This empty sentinel lease closes a gap that lasts until the end of the load.
+    std::vector<Interval> leases{{load_.end, load_.end}};
     for (const auto& [host, process] : members_) {
         const Samples changes = Samples::parse(query(host, "series lease"));
         for (std::size_t i = 0; i < changes.size() && changes.at(i) < load_.end; i += 2) {

@@ -1,4 +1,4 @@
-// A group of three member processes on LANs of their own, for the `network` benchmark and for
+// A group of three member processes on isolated virtual LANs, for the `network` benchmark and for
 // tests.
 //
 //   LanGroup group({.lans = 2});
@@ -19,31 +19,32 @@
 
 namespace quorate::bench {
 
-/// A period of 0 ms disables that part of the load.
+/// Configures the group and its load. Setting an interval to 0 ms disables that kind of traffic.
 struct LanSettings {
     std::string_view profile = "lan";
     std::size_t lans = 1;
     bool keys = false;
     bool real_time = false;  ///< runs the members under SCHED_FIFO
     int dscp = 0;
-    int commit_ms = 50;  ///< between the commits of each member; every fifth comes with a vote
+    /// The interval between each member's commits. It also requests a vote with every fifth commit.
+    int commit_ms = 50;
     int mirror_ms = 1;
     int mirror_bytes = 256;
-    int message_ms = 0;  ///< between the short unordered messages of each member
-    int bulk_ms = 0;     ///< between the lease holder's unordered messages of bulk_bytes
+    int message_ms = 0;  ///< interval between each member's short unordered messages
+    int bulk_ms = 0;     ///< interval between the lease holder's unordered messages of bulk_bytes
     int bulk_bytes = 0;
 };
 
 class LanGroup {
 public:
     static constexpr std::size_t hosts = 3;
-    /// In nanoseconds of CLOCK_MONOTONIC.
+    /// A time interval, in nanoseconds of CLOCK_MONOTONIC.
     struct Interval {
         std::int64_t begin = 0;
         std::int64_t end = 0;
     };
     struct Backlog {
-        std::int64_t requests = 0;  ///< without a result
+        std::int64_t requests = 0;  ///< requests that have not completed
         std::int64_t messages = 0;  ///< missing deliveries of unordered messages
     };
 
@@ -58,19 +59,20 @@ public:
     /// Waits until the running members are exactly the live voters, and one of them holds the
     /// lease. Returns that member's host.
     std::size_t await_settled();
-    /// Starts all members, and returns await_settled().
+    /// Starts all members and waits until the group is stable. Returns the lease holder's host.
     std::size_t form();
     /// Sends a command (member/lan_worker.h), and returns the values of the response.
     std::string query(std::size_t host, const std::string& command);
 
     void start_load();
     void stop_load();
-    /// Waits up to `timeout` (under 30 s) for all requests and messages, and returns what is left.
+    /// Waits up to `timeout` (under 30 s) until all requests have completed and all messages are
+    /// delivered. Returns the numbers that are still outstanding.
     Backlog drain(Duration timeout);
     Interval load_interval() const { return load_; }
-    /// Returns the values that all running members have recorded in a series.
+    /// Returns all running members' samples of the measurement `name` (see member/lan_worker.h).
     Samples series(const std::string& name);
-    /// Returns the sorted times in a series, from start_load() on.
+    /// Returns the timestamps in series(name) that were recorded since start_load(), sorted.
     std::vector<std::int64_t> times(const std::string& name);
     /// Returns the parts of load_interval() in which no member held the lease, in order.
     std::vector<Interval> lease_gaps();
@@ -80,7 +82,7 @@ private:
 
     const LanSettings settings_;
     netns::Lans lans_;
-    std::string key_folder_;  ///< empty without keys
+    std::string key_folder_;  ///< empty if encryption is off
     std::map<std::size_t, Process> members_;
     Interval load_;
 };

@@ -37,7 +37,8 @@ struct Results {
     double growth_kib_per_second = 0;
     Samples publish;
     Samples read;
-    Samples lag;  ///< for each kill, the missing blocks multiplied by the cycle time
+    /// For each leader kill, the number of blocks that the new leader missed, times the cycle time.
+    Samples lag;
 };
 
 /// Returns the largest growth of any member's resident memory, in KiB per second.
@@ -74,7 +75,7 @@ Results run(const Timing& timing, bool ordered) {
     results.read = Samples::parse(members.following().expect("samples", burst_bound));
 
     for (int kill = 0; kill < kills; ++kill) {
-        // The varying pause spreads the kills over the cycle.
+        // Vary the delay, so that the kills occur at different phases of the 1 ms cycle.
         sleep_for(milliseconds(200) + mirror_cycle * kill / kills);
         for (std::size_t i = 0; i < members.size(); ++i) members.member(i).forget();
         members.restart(members.leader());

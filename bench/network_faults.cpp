@@ -24,11 +24,11 @@ struct Fault {
     LanSettings settings;
     std::vector<std::string> drops = {};
     std::chrono::milliseconds blackout{};
-    std::size_t slow_links = 0;  ///< the number of hosts on 1 Mbit/s, followers first
+    std::size_t slow_links = 0;  ///< the number of hosts limited to 1 Mbit/s; the leader is last
     bool member_down = false;
 };
 
-/// Returns the number after `prefix` in `name`, or nothing unless it is from `least` to `most`.
+/// Returns the number after `prefix` in `name`, or nullopt if there is none in [least, most].
 std::optional<double> parameter(const std::string& name, std::string_view prefix, double least,
                                 double most) {
     if (!name.starts_with(prefix) || name == prefix) return std::nullopt;
@@ -54,7 +54,8 @@ Fault parse_fault(const std::string& name, const Profile& profile) {
         fault.drops = {Lans::whole_lan(0)};
     } else if (name == "slow-links" || name == "saturated-links") {
         if (name == "slow-links") {
-            // The usual mirror and the usual requests each exceed the rate of the leader's link.
+            // Reduce the load: at their default rates, either the mirror or the requests alone
+            // would saturate the leader's link.
             fault.settings.mirror_ms = 0;
             fault.settings.commit_ms = 200;
         }
@@ -77,12 +78,13 @@ Fault parse_fault(const std::string& name, const Profile& profile) {
 
 void prepare_process() {
     if (const auto why = Lans::why_not()) throw Failed(*why);
-    // With private names, the namespaces disappear even if the benchmark is interrupted.
+    // Mount a private /run/netns, so that the network namespaces are removed even if the benchmark
+    // is interrupted.
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", "none", MS_REC | MS_SLAVE, nullptr) != 0 ||
         mount("none", "/run/netns", "tmpfs", 0, nullptr) != 0) {
         throw Failed("cannot mount a private /run/netns: this requires CAP_SYS_ADMIN");
     }
-    // A priority above the members' ends each blackout on time.
+    // Run at a higher priority than the members, so that this thread ends each outage on time.
     sched_param priority{};
     priority.sched_priority = 60;
     if (sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &priority) != 0) {
@@ -120,8 +122,8 @@ std::vector<Quantity> summarize(LanGroup& group) {
     return result;
 }
 
-/// Adds the times from the end of each blackout until the lease and commits are back. A group that
-/// does not recover counts as recovered at the end of the run.
+/// Appends recovery times to `to`: from the end of each blackout until a member holds the lease,
+/// and until the next commit. If the group never recovers, the end of the run is used.
 void add_recovery(std::vector<Quantity>& to, LanGroup& group,
                   const std::vector<Interval>& blackouts) {
     const std::int64_t end = group.load_interval().end;
@@ -167,7 +169,7 @@ std::vector<Interval> inject(const Fault& fault, const NetworkOptions& options, 
         const std::int64_t begin = monotonic_ns();
         group.lans().black_out(0, fault.blackout);
         blackouts.push_back({begin, monotonic_ns()});
-        // The random part varies the phase relative to the heartbeats.
+        // Add jitter, so that the blackouts start at different points of the heartbeat interval.
         std::this_thread::sleep_for(1500ms + std::chrono::milliseconds(random() % 250));
     }
     std::this_thread::sleep_until(end);

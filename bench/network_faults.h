@@ -7,13 +7,14 @@
 namespace quorate::bench {
 
 struct NetworkOptions {
-    std::vector<std::string> faults = {};    ///< empty selects the standard set
-    std::vector<bool> keys = {false, true};  ///< each fault runs once for each element
+    std::vector<std::string> faults = {};    ///< fault names; if empty, the default faults are run
+    std::vector<bool> keys = {false, true};  ///< encryption off or on: one run per fault and value
     bool tcp_only = false;                   ///< blocks UDP in both groups
-    std::chrono::seconds length{20};         ///< of each run
+    std::chrono::seconds length{20};         ///< duration of each run
 };
 
-/// Throws std::invalid_argument for an unknown fault, before it measures anything.
+/// Runs the benchmark and reports one result per run. Throws std::invalid_argument for an unknown
+/// fault, before it measures anything.
 void measure_network(const Profile& profile, const NetworkOptions& options, const Report& report);
 
 }  // namespace quorate::bench

@@ -134,8 +134,8 @@ const std::vector<Plant::Turn>& Plant::turns() {
     return turns_;
 }
 
-/// Adds one act to `turns_`. Throws Failed if a controller acted after its successor. The file
-/// lists the acts in the order in which they happened.
+/// Adds one controller output to `turns_`. Throws Failed if a controller wrote an output after its
+/// successor did. The shared file lists the outputs in chronological order.
 void Plant::take(const Turn& act) {
     const auto is_its = [&](const Turn& turn) {
         return turn.program == act.program && turn.token == act.token;

@@ -21,7 +21,7 @@
 
 namespace quorate::bench {
 
-/// Runs the worker `controller FILE HOST`, which appends its acts to FILE while it is active.
+/// Runs the process `controller FILE HOST`. While active, it appends a line to FILE every 1 ms.
 void run_controller(const std::vector<std::string>& arguments);
 
 class Plant {
@@ -57,12 +57,13 @@ public:
     void await_end(std::size_t host);
     void cut_off(std::size_t host);
 
-    /// Reads the new acts from the shared file and returns all turns so far.
+    /// Reads new controller output from the shared file. Returns each period in which a controller
+    /// was active, oldest first.
     const std::vector<Turn>& turns();
-    /// Waits until there are more than `known` turns.
+    /// Waits for a takeover, that is, until turns() has more than `known` elements.
     void await_turn(std::size_t known);
-    /// Waits until every member reports that one member may fail, and then until one controller has
-    /// been active for `time`. Returns that controller's turn.
+    /// Waits until every member reports that the group can tolerate one failure, and then until one
+    /// controller has been active for `time`. Returns that controller's active period.
     Turn await_calm(Duration time);
     /// Polls `condition` every 5 ms until it is true. Throws Failed after 30 s.
     static void await(const std::string& what, const std::function<bool()>& condition);

@@ -63,7 +63,7 @@ Figure in_turns(const std::string& name, Samples (*burst)(Ensemble&), int bursts
     for (int i = 0; i <= bursts; ++i) {
         const Samples one = run(python);
         const Samples other = run(cpp);
-        if (i == 0) continue;  // warming up
+        if (i == 0) continue;  // The first burst is the warm-up.
         ours.add(one);
         theirs.add(other);
     }

@@ -35,7 +35,7 @@ void measure(Ensemble& members, const std::string& name, std::uint64_t outstandi
             --i;
             continue;
         }
-        if (i == 0) continue;  // warming up
+        if (i == 0) continue;  // The first burst is the warm-up.
         ours.add(with);
         theirs.add(without);
     }

@@ -22,7 +22,7 @@ std::int64_t number_told(Process& member, const std::string& command, const char
     return std::stoll(member.expect(word, burst_bound));
 }
 
-/// Adds the maximum lateness that the member's loop reports to `samples`.
+/// Queries the maximum delay of the member's event loop, and adds it to `samples`.
 void add_lateness(Process& member, Samples& samples) {
     samples.add(number_told(member, "late", "late"));
 }
@@ -41,9 +41,9 @@ void report_lateness(const std::string& name, const Samples& samples, BareSleepe
     report(figure);
 }
 
-/// Without `fifo`, the threads compete for the CPUs, so lateness reflects the machine. With `fifo`,
-/// the loops run under SCHED_FIFO, so lateness reflects the loop itself. `a_second` is the number
-/// of nodes to create per second, or 0 for no limit.
+/// Runs one variant of the benchmark. With `fifo`, the members' loops run under SCHED_FIFO, so
+/// their delays come from their own work and not from CPU contention. `a_second` is the number of
+/// nodes to create per second, or 0 for no limit.
 void measure(const std::string& name, const Profile& profile, const Report& report, bool fifo,
              std::uint64_t a_second) {
     Ensemble members(3, profile.timing, fifo ? MemberMode::loop_fifo : MemberMode::usual);

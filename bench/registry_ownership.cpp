@@ -32,7 +32,7 @@ void measure_registry_lock(const Profile& profile, const Report& report) {
     Ensemble members(3, profile.timing);
     members.await_settled();
     for (std::size_t i = 0; i < members.size(); ++i) members.member(i).say("contend 1");
-    // Timestamps of all members, keyed by the holder's position in the lock queue.
+    // The times of each grant and release, keyed by the holder's position in the lock queue.
     std::map<std::uint64_t, std::int64_t> granted;
     std::map<std::uint64_t, std::int64_t> released;
     for (int i = 0; i < turns; ++i) {

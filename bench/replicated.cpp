@@ -45,13 +45,14 @@ struct Transfers {
     Samples took;
     std::vector<double> rates_before;
     std::vector<double> rates_during;
-    double newcomer_kib = 0;  ///< the maximum of all rounds
-    double leader_kib = 0;    ///< the maximum of all rounds
+    double newcomer_kib = 0;  ///< the new member's peak memory beyond its state, over all rounds
+    double leader_kib = 0;    ///< the leader's peak memory growth, over all rounds
     double elections = 0;
     double failed = 0;
 };
 
-/// Replaces a follower with a new process, and waits until that process's replica is current.
+/// Replaces a follower with a new process, waits until its replica has caught up, and adds the
+/// measurements to `results`.
 void transfer(Ensemble& members, std::uint64_t bytes, int outstanding, Transfers& results) {
     members.await_settled();
     Process& leader = members.leading();
@@ -86,7 +87,7 @@ void transfer(Ensemble& members, std::uint64_t bytes, int outstanding, Transfers
 
 void measure_transfers(const Timing& timing, int outstanding, const Report& report) {
     constexpr std::size_t rounds = 5;
-    std::optional<double> us_per_mib;  // of the smallest state
+    std::optional<double> us_per_mib;  // baseline: transfer time per MiB of the smallest state
     for (const int mib : {64, 128, 256}) {
         const std::uint64_t bytes = static_cast<std::uint64_t>(mib) << 20;
         Ensemble members(3, timing);
@@ -133,7 +134,8 @@ void measure_submit(const Profile& profile, const Report& report) {
         members.leading().say(command);
         return members.leading().expect("ordered", burst_bound);
     };
-    run("ordered 1000 1500 256");  // The log touches new memory until its first compaction.
+    // Warm up, because the log causes page faults until its first compaction.
+    run("ordered 1000 1500 256");
     for (const std::string outstanding : {"1", "64"}) {
         Rated submitted;
         Rated ordered;

@@ -45,8 +45,8 @@ public:
         for (const std::size_t host : {0, 1}) plant_.start(host, options_);
     }
 
-    /// Injects `fault` and returns the nanoseconds from the active controller's last act to its
-    /// successor's first act.
+    /// Injects `fault` and returns the nanoseconds from the active controller's last output to its
+    /// successor's first output.
     std::int64_t gap_after(Fault fault) {
         const Plant::Turn old = plant_.await_calm(300ms + some_of(heartbeat_));
         const std::size_t known = plant_.turns().size();
@@ -86,8 +86,9 @@ public:
         return turns[known].first_ns - turns[known - 1].last_ns;
     }
 
-    /// Partitions the standby for `cut` so that it misses log entries, kills the active member, and
-    /// heals the partition. Returns the nanoseconds from the healing to the standby's first act.
+    /// Partitions the standby for the duration `cut` so that it misses log entries, kills the
+    /// active member, and heals the partition. Returns the nanoseconds from then until the
+    /// standby's first output.
     std::int64_t return_after(Duration cut) {
         const Plant::Turn old = plant_.await_calm(300ms);
         plant_.cut_off(1 - old.host);
@@ -112,8 +113,8 @@ private:
     std::string options_;
 };
 
-/// A keepalived instance that runs VRRP 3 with the other host. Writing `1` to its `failed` file
-/// notifies it immediately that its program has exited.
+/// A keepalived instance that runs VRRP 3 with the other host. Writing `1` to its tracked file
+/// `failed` simulates the exit of the monitored program, which keepalived notices immediately.
 class Keepalived {
 public:
     Keepalived(Plant& plant, std::size_t host, Duration interval)
@@ -177,7 +178,7 @@ Figure baseline_for(Fault fault, const Profile& profile) {
     if (access(keepalived, X_OK) != 0) return {"", "none: keepalived is not installed"};
     if (fault == Fault::program_hung)
         return {"", "none: keepalived receives no heartbeats from the program"};
-    // The minimum interval of VRRP
+    // VRRP's minimum advertisement interval is 10 ms.
     const Duration interval = std::max<Duration>(profile.timing.heartbeat, 10ms);
     Plant plant("");
     Samples samples;

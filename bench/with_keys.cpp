@@ -23,7 +23,7 @@ void measure_echo(Ensemble& with_keys, Ensemble& without, const Report& report) 
     for (int i = 0; i <= bursts; ++i) {
         const Samples one = run(with_keys);
         const Samples other = run(without);
-        if (i == 0) continue;  // warming up
+        if (i == 0) continue;  // The first burst is the warm-up.
         encrypted.add(one);
         plain.add(other);
     }

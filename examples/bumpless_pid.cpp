@@ -49,7 +49,8 @@ void run_controller(quorate::Coordinator& coordinator, quorate::Group& group, bo
     while (stopping == 0) coordinator.dispatch(std::chrono::milliseconds(100));
 }
 
-/// Simulates a first-order lag under a varying load. It holds the last output until the next one.
+/// Simulates the controlled process: a first-order lag under a varying load. The last controller
+/// output stays in effect until the next one arrives.
 void run_plant(quorate::Coordinator& coordinator, quorate::Group& group) {
     Output held, received;
     group.on_message_to_member([&](const quorate::MessageToMember& message) {

@@ -14,8 +14,8 @@ namespace consensus {
 /// Votes on whether all members' files are equal, and prints each decision.
 class FileComparison {
 public:
-    /// Returns the file's contents, or nothing if the file is missing. A topic has at most 64 KiB,
-    /// so use a hash for a larger file.
+    /// Returns the file's contents, or nullopt if the file is missing. The contents become the
+    /// vote's topic, which is limited to 64 KiB, so return a hash for a larger file.
     using Read = std::function<std::optional<std::string>()>;
 
     FileComparison(quorate::Coordinator& coordinator, quorate::Group& group, Read read,
@@ -27,7 +27,7 @@ public:
         group.on_vote_request([this](const quorate::VoteRequest& request) { vote(request); });
         // All members get the same decisions in the same order, each with its log index.
         group.on_vote_result([&out](const quorate::VoteResult& result) {
-            if (result.error) return;  // this member's request failed, which is no decision
+            if (result.error) return;  // this member's request failed, so there is no decision
             out << "decision " << result.index << ": " << to_string(result.outcome) << ", "
                 << result.yes_votes << " yes and " << result.no_votes << " no of "
                 << result.electorate << '\n';
@@ -65,11 +65,11 @@ private:
         next_ = clock_.now() + std::chrono::seconds(1);
     }
 
-    quorate::HostClock clock_;  ///< virtual in a test, unlike std::chrono::steady_clock
+    quorate::HostClock clock_;  ///< follows simulated time in tests, unlike steady_clock
     quorate::Group& group_;
     Read read_;
     std::ostream& out_;
-    bool waiting_ = false;  ///< true while this member's vote is open
+    bool waiting_ = false;  ///< true while the vote that this member requested is undecided
     std::chrono::steady_clock::time_point next_ = clock_.now();
 };
 

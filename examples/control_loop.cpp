@@ -59,7 +59,7 @@ public:
         coordinator_.dispatch(0s, events_per_cycle);  // any backlog waits for later cycles
         const std::uint32_t reading = ++cycles_;      // simulates a sensor reading
         if (!group_.has_quorum() || !group_.leader()) return;
-        // If the queue is full, the next cycle's reading replaces this one.
+        // If the queue is full, this reading is dropped. The next cycle sends a newer one.
         (void)group_.send_to_leader(std::as_bytes(std::span(&reading, 1)));
 
         const auto token = group_.fencing_token();

@@ -1,8 +1,9 @@
 // The relay of the microgrid example. microgrid.cpp runs it on a real machine, and
 // tests/microgrid_test.cpp in a simulated cluster.
 //
-// The tie breaker's position determines a relay's groups. A timed action is not atomic, so a relay
-// that has missed one, or has restarted, must not depend on having seen it.
+// The position of the tie breaker, which connects the grid's two sides, determines which groups a
+// relay joins. A relay reads that position instead of tracking the timed switching actions, because
+// it can miss an action or restart.
 #pragma once
 
 #include <quorate/quorate.h>
@@ -44,13 +45,13 @@ public:
     /// `equipment` must outlive `coordinator`.
     Relay(quorate::Coordinator& coordinator, Equipment& equipment, Settings settings)
         : coordinator_(coordinator), equipment_(equipment), settings_(std::move(settings)) {
-        settings_.member.clock = quorate::ActionClock::group;  // needs no time service
+        settings_.member.clock = quorate::ActionClock::group;  // needs no NTP or PTP
         settings_.member.drop_stale_leader_messages = true;
         settings_.member.component_timeout = 1s;  // a leader that hangs is replaced
     }
 
-    /// Follows the breaker's position, and sends set points. Call it every 100 ms. Joining a group
-    /// takes milliseconds, so a faster loop should leave that to another thread.
+    /// Joins the groups that match the breaker's position, and sends set points. Call it every 100
+    /// ms. Joining takes milliseconds, so a faster loop should leave that to another thread.
     void poll() {
         const bool closed = equipment_.is_tie_closed();
         set_membership("all", closed);
@@ -73,7 +74,8 @@ public:
         }
     }
 
-    /// Returns the group of the relays that are electrically connected, or null while changing it.
+    /// Returns the group of the relays that are electrically connected to this one, or null while
+    /// this relay is switching groups.
     quorate::Group* island() const {
         return get(equipment_.is_tie_closed() ? "all" : settings_.side);
     }
@@ -92,14 +94,15 @@ private:
 
     void set_membership(const std::string& name, bool wanted) {
         quorate::Group* group = get(name);
-        // A durable member keeps its seat, so that the group has a quorum when it is needed again.
+        // Stop instead of leaving: a durable member then remains a voter, so the group has a quorum
+        // when it is needed again.
         if (group != nullptr && !wanted) coordinator_.stop_group(*group);
         if (group != nullptr || !wanted) return;
         quorate::MemberOptions options = settings_.member;
         // The members of grid.leaders change with each election, so it is never durable.
         const bool durable = !options.data_dir.empty() && name != "leaders";
         options.data_dir = durable ? options.data_dir + "/" + name : "";
-        // A side that must survive the loss of a relay needs three of them.
+        // Each side has two relays here. To tolerate a relay failure, it would need three.
         auto joined = coordinator_.join_group(
             "grid", name, {.size = size_of(name), .timing = settings_.timing, .durable = durable},
             options);
@@ -113,7 +116,8 @@ private:
         }
     }
 
-    /// Proposes the operator's order, once this relay knows the deciding group's clock.
+    /// Proposes the operator's pending command as a timed action, once this relay is synchronized
+    /// with the clock of the group that votes on it.
     void request_switching() {
         const std::string name = equipment_.is_tie_closed() ? "all" : "leaders";
         quorate::Group* group = get(name);
@@ -145,7 +149,8 @@ private:
     void handle_actions(quorate::Group& group, const std::string& name) {
         const bool closes = name != "all";
         group.on_vote_request([this, &group, name, closes](const quorate::VoteRequest& request) {
-            // A side's former and current leader must not close the tie without the other side.
+            // Reject a request to close from another relay of this side. Otherwise this side's
+            // former and current leaders could close the breaker without the other side's consent.
             const bool one_sided = closes && request.requester != group.id() &&
                                    request.topic.ends_with(settings_.side);
             group.send_vote(request.poll, request.topic.starts_with(question_in(name)) &&
@@ -184,7 +189,8 @@ private:
         });
         group.on_refused([this, show, name](const quorate::Refused& refused) {
             show(refused.reason);
-            has_failed_ |= name != "leaders";  // which is full until a former leader has left
+            // A refusal by grid.leaders is temporary: it is full until a former leader has left.
+            has_failed_ |= name != "leaders";
         });
     }
 

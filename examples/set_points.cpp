@@ -1,4 +1,4 @@
-// set_points: a table of set points that is equal at all members. Shows Replicated.
+// set_points: a table of set points, replicated on all members with quorate::Replicated.
 // To try it, run `set_points anna`, and the same for bert and carl. Type `set boiler 70` or
 // `add boiler 5` into any of them. If each has its own --data DIRECTORY, the group is durable.
 // Further arguments are seeds. Without seeds, the members discover each other through the beacon.

@@ -12,10 +12,11 @@ namespace standby {
 
 inline constexpr std::chrono::milliseconds period{10};
 
-/// The member named "third" is only a tiebreaker, and needs no Controller::cycle().
+/// Returns the options of the member `name`. The member "third" is only a tiebreaker, and need not
+/// call Controller::cycle().
 inline quorate::CoordinatorOptions options_for(const std::string& name) {
     quorate::CoordinatorOptions options{.component = name};
-    options.priority = name == "third" ? 0 : 1;  // if elected, it transfers leadership at once
+    options.priority = name == "third" ? 0 : 1;  // if elected, "third" transfers leadership
     options.component_timeout = 10 * period;     // expires after ten cycles without dispatch()
     return options;
 }

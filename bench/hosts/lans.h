@@ -35,18 +35,18 @@ public:
     /// Runs a program on `host`, and returns its output. `command` is parsed by the shell.
     std::string run(std::size_t host, const std::string& command) const;
 
-    // Matches for drop(), in the syntax of nft(8).
+    // Packet match expressions for drop(), in the syntax of nft(8).
     static std::string random_loss(double percent);
     static std::string whole_lan(std::size_t lan);
     static constexpr const char* all_udp = "ip protocol udp";
 
-    /// Drops every packet that satisfies one of `matches`. Replaces the earlier ones atomically.
+    /// Drops every packet that satisfies one of `matches`. Atomically replaces the previous rules.
     void drop(const std::vector<std::string>& matches);
-    /// Stops all forwarding on `lan` for `length`, and returns when it resumes. The hosts keep
-    /// their carrier. Unlike drop(), it starts no program, so it can time short outages.
+    /// Stops all forwarding on `lan` for `length`, and returns when it resumes. The hosts' links
+    /// stay up. Unlike drop(), it spawns no process, so even short outages have an accurate length.
     void black_out(std::size_t lan, std::chrono::milliseconds length);
     void set_carrier(std::size_t host, std::size_t lan, bool present);
-    /// Limits both directions of the host's link, each with a queue of 50 ms.
+    /// Limits the bandwidth of the host's link in both directions, queueing packets up to 50 ms.
     void limit_rate(std::size_t host, std::size_t lan, int kbit_per_second);
 
 private:
@@ -57,7 +57,7 @@ private:
     std::size_t hosts_;
     std::size_t lans_;
     std::string prefix_;
-    int switch_socket_ = -1;  ///< belongs to the bridges' namespace, for ioctl()
+    int switch_socket_ = -1;  ///< a socket in the bridges' network namespace, for ioctl()
 };
 
 }  // namespace quorate::netns

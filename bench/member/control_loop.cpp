@@ -61,10 +61,10 @@ public:
         group_.on_vote_request({});
     }
 
-    /// Runs one cycle. A cycle makes only one request, so that the time of every kind of request
-    /// includes waking the worker. The queries rotate, so that each is equally often the first call
-    /// after the sleep, when the caches are cold. C++ and C take turns, each for whole rotations of
-    /// the queries and requests.
+    /// Runs one cycle. A cycle makes only one request, so that every request's duration includes
+    /// waking the worker thread. The order of the queries rotates, so that each is equally often
+    /// the first call after the sleep, when the caches are cold. The loop switches between the C++
+    /// and C APIs only after complete rotations of the queries and requests.
     void cycle(std::uint64_t number, bool recorded) {
         constexpr std::size_t queries = slot("ask");
         constexpr std::size_t requests = slot("dispatch") - queries;
@@ -93,7 +93,7 @@ public:
 private:
     static constexpr std::string_view topic = "raise the set point by one step";
 
-    /// Selects the interface of the following cycles, including that of their event handlers.
+    /// Selects the C or the C++ API for the following cycles and their event handlers.
     void use_c(bool in_c) {
         in_c_ = in_c;
         if (!in_c) {
@@ -158,7 +158,7 @@ private:
                     return group_.ask(own_id_, bytes_, std::chrono::seconds(1), ignore);
                 });
             case slot("request_vote"):
-                // The followers fail on any outcome but yes, so the timeout is generous.
+                // The timeout is long, because followers treat any outcome but yes as an error.
                 return timed(call, [&] {
                     return group_.request_vote(topic, {.timeout = std::chrono::seconds(10)}, {},
                                                ignore);

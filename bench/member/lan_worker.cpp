@@ -131,14 +131,15 @@ private:
 
     Group& group_;
     const std::int64_t commit_ms_;
-    /// Spreads the members' commits evenly, so that even a short blackout delays one of them.
+    /// This member's time offset. It staggers the members' commits, so that even a short network
+    /// outage delays one of them.
     const std::int64_t phase_ms_;
     const std::int64_t mirror_ms_;
     const std::int64_t message_ms_;
     const std::int64_t bulk_ms_;
     const Payload short_{std::string(16, '.')};
     const Payload bulk_;
-    std::vector<std::byte> block_;  ///< starts with the time of its publication
+    std::vector<std::byte> block_;  ///< the mirrored data, prefixed with its publication timestamp
     Mirror mirror_;
     std::optional<ReplicaWorker> replica_;
     std::map<std::string, Samples> series_;
@@ -162,7 +163,7 @@ MemberOptions read_lan_options(LanArguments& given) {
         if (!key) throw Failed(key.error().message);
         options.security = {.secret_key = *key, .authorized_keys = folder};
     }
-    // A short log makes a late joiner need a snapshot.
+    // Retain little of the log, so that a late joiner must catch up from a snapshot.
     options.kept_bytes = 1 << 20;
     return options;
 }

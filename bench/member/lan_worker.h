@@ -21,7 +21,8 @@
 
 namespace quorate::bench {
 
-/// The arguments are the KEY=VALUE words of LanGroup::start(). Runs until standard input closes.
+/// Runs a member until standard input closes. `arguments` are the KEY=VALUE settings that
+/// LanGroup::start() passes.
 void run_lan_worker(const std::vector<std::string>& arguments);
 
 }  // namespace quorate::bench

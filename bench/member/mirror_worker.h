@@ -24,7 +24,7 @@ public:
 
     /// Runs a cycle if one is due. Returns the time until the next cycle.
     Duration turn();
-    /// Times the next `count` calls that publish or, on a member without the lease, that read.
+    /// Measures the next `count` publish calls, or read calls if this member lacks the lease.
     void time_calls(std::uint64_t count) { untimed_ = count; }
 
 private:
@@ -35,12 +35,12 @@ private:
 
     Group& group_;
     const int record_;
-    std::optional<Mirror> mirror_;  ///< empty in the baseline
+    std::optional<Mirror> mirror_;  ///< empty in the baseline run, which uses send_ordered()
     Block block_{};
-    Block delivered_{};  ///< the baseline's newest block
+    Block delivered_{};  ///< the last block received as an ordered message (baseline run only)
     bool had_lease_ = false;
     std::int64_t next_ns_ = 0;
-    std::uint64_t untimed_ = 0;  ///< the number of samples that are still wanted
+    std::uint64_t untimed_ = 0;  ///< the number of calls that remain to be measured
     Samples samples_;
 };
 

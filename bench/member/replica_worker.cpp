@@ -9,8 +9,8 @@
 namespace quorate::bench {
 
 ReplicaWorker::ReplicaWorker(Group& group) : group_(group), replica_(group, "bench", *this) {
-    // A reallocation of the state would count as the library's memory. Unused pages are not
-    // resident.
+    // Reserve the maximum state size, or reallocations would be measured as the library's memory
+    // use. Reserved pages are not resident until they are written.
     state_.reserve(256 << 20);
     replica_.on_error([](const Error& error) { throw Failed(error.message); });
     replica_.on_current([this](bool current) {

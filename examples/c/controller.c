@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/// The device. A shared file stands in for the process image of a fieldbus.
+/// The simulated motor's state. It is mapped from a shared file, which stands in for fieldbus I/O.
 typedef struct {
     quorate_token token;
     double output, speed;

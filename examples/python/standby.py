@@ -66,7 +66,7 @@ if __name__ == "__main__":
         component=name,
         seeds=seeds,
         priority=0 if name == "third" else 1,  # if elected, the third member transfers leadership at once
-        component_timeout=0.1,  # ten cycles without a dispatch()
+        component_timeout=0.1,  # the loop counts as hung after ten cycles without dispatch()
     )
     if seeds:
         options.beacon = ""

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Three members, each with a file and an output.
+/// Three simulated members, each with its file contents and its captured output.
 struct Members {
     explicit Members(std::uint64_t seed) : cluster{{.seed = seed}} {
         for (std::size_t i = 0; i < files.size(); ++i) {
@@ -37,14 +37,14 @@ struct Members {
     quorate::testing::Cluster cluster;
 };
 
-TEST(FileComparison, FollowsTheContentsOfTheFiles) {
+TEST(FileComparison, DecidesYesWhileFilesMatchAndNoAfterOneChanges) {
     Members members(1);
     ASSERT_TRUE(members.run_until_printed(1, ": yes, 3 yes and 0 no of 3"));
     members.files[2] = "0.9";
     EXPECT_TRUE(members.run_until_printed(1, ": no"));
 }
 
-TEST(FileComparison, DecidesAndAsksAgainIfTheLeaderDiesDuringTheVote) {
+TEST(FileComparison, FinishesTheVoteAndStartsAnotherAfterTheLeaderDies) {
     Members members(1);
     members.cluster.hang(members.host(2));  // keeps the vote open
     ASSERT_TRUE(members.run_until_printed(1, "voting yes"));
@@ -54,7 +54,7 @@ TEST(FileComparison, DecidesAndAsksAgainIfTheLeaderDiesDuringTheVote) {
     EXPECT_TRUE(members.run_until_printed(1, ": yes, 2 yes and 0 no of 2"));
 }
 
-TEST(FileComparison, NeverFindsAllThreeEqualWhileOneDiffersUnderRandomFaults) {
+TEST(FileComparison, NeverCountsThreeYesVotesWhileOneFileDiffersUnderRandomFaults) {
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         Members members(seed);
         members.files[2] = "0.9";

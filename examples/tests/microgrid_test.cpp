@@ -16,7 +16,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Four relays and their tie breaker. The equipment checks each command that it receives.
+/// Four relays and the circuit breaker between the grid's two sides. The simulated equipment
+/// validates each command that it receives.
 struct Grid {
     struct Bay : microgrid::Equipment {
         explicit Bay(Grid& its_grid) : grid(its_grid) {}
@@ -73,7 +74,8 @@ struct Grid {
         }
     }
 
-    /// Runs a relay, and randomly orders a switching or takes the relay out of its group.
+    /// Runs one cycle of a relay. At random, also commands it to switch the breaker, or removes it
+    /// from its group.
     void run_cycle(quorate::Coordinator& host, microgrid::Relay& relay) {
         relay.poll();
         if (switches && random() % 50 == 0) relay.obey(closed ? "open tie" : "close tie");
@@ -90,7 +92,7 @@ struct Grid {
     bool disturbs = true;
     std::uint64_t operations = 0;
     std::map<std::string, quorate::Duration>
-        requested_at;  ///< by topic, in the cluster's true time
+        requested_at;  ///< the simulated time at which each action was requested, by topic
     std::deque<Bay> bays;
     quorate::testing::Cluster cluster;
     std::mt19937_64 random;
@@ -110,7 +112,7 @@ void run_grid_with_faults(bool durable) {
         grid.cluster.run_with_faults(30s, [] { return !testing::Test::HasFailure(); });
         operations_under_faults += grid.operations;
 
-        // Without faults, the tie switches in both directions, and the relays follow it.
+        // Once the faults end, the breaker must open and close, and the relays must share the load.
         grid.disturbs = false;
         const std::uint64_t goal = grid.operations + 2;
         ASSERT_TRUE(grid.cluster.run_until([&] { return grid.operations >= goal; }, 120s));
@@ -120,15 +122,15 @@ void run_grid_with_faults(bool durable) {
     EXPECT_GE(operations_under_faults, seeds / 2);
 }
 
-TEST(MicrogridFaults, VolatileRelaysSwitchOnTimeAndOnce) {
+TEST(MicrogridFaults, VolatileRelaysPerformEachActionOnTimeAndAtMostOnce) {
     run_grid_with_faults(false);
 }
 
-TEST(MicrogridFaults, DurableRelaysSwitchOnTimeAndOnce) {
+TEST(MicrogridFaults, DurableRelaysPerformEachActionOnTimeAndAtMostOnce) {
     run_grid_with_faults(true);
 }
 
-TEST(MicrogridFaults, TheTieStaysClosedWhileAnObjectorIsCutOff) {
+TEST(MicrogridFaults, BreakerStaysClosedWhileARelayThatWouldVoteNoIsPartitioned) {
     Grid grid(1, false);
     grid.bays[0].relay->obey("hold");
     grid.cluster.run_for(5s);

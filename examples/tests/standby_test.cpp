@@ -49,7 +49,7 @@ TEST(StandbyController, TakesOverAtTheSameSetPointAfterEachKindOfFault) {
     }
 }
 
-TEST(StandbyController, NeverDrivesWithAStaleTokenUnderRandomFaults) {
+TEST(StandbyController, NeverSendsOutputWithAStaleFencingTokenUnderRandomFaults) {
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         Plant plant(seed);
         plant.cluster.run_with_faults(30s, [&] { return plant.stale_commands == 0; });

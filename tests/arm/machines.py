@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 SOURCES = Path(__file__).resolve().parents[2]
-# ctest sets these two.
+# ctest sets these two environment variables.
 TARGET = os.environ["QUORATE_ARCHITECTURE"]
 NATIVE_PROGRAMS = Path(os.environ["QUORATE_NATIVE_PROGRAMS"])
 

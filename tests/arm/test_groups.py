@@ -1,4 +1,4 @@
-"""Groups in which all members have the target architecture."""
+"""Tests groups whose members all run on the emulated ARM architecture."""
 
 import re
 import shutil
@@ -35,7 +35,7 @@ def permitted_by(unit: str) -> set[str]:
 
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="there is no systemd-analyze")
-def test_the_units_permit_the_system_calls_of_a_member(target: Machine, plant: Plant) -> None:
+def test_systemd_units_allow_all_system_calls_of_a_member(target: Machine, plant: Plant) -> None:
     """On 32-bit targets, the system calls that take 64-bit times have different names."""
     trace = plant.folder / "trace"
     traced = [*target.qemu, "-strace", "-D", str(trace), target.quorate[-1]]

@@ -53,6 +53,6 @@ def test_a_c_program_builds_against_the_packages_and_runs(target: Machine, tmp_p
     output_of(*target.qemu, tmp_path / "hello")
 
 
-def test_the_targets_python_takes_part_in_a_group(target: Machine) -> None:
+def test_python_package_joins_a_group_on_arm(target: Machine) -> None:
     output_of(*target.qemu, "-E", f"PYTHONPATH={target.root}/usr/lib/python3/dist-packages",
               target.sysroot / "usr/bin/python3", SOURCES / "tests/install/component.py", target.root)

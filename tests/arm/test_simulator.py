@@ -1,4 +1,4 @@
-"""A simulator seed violates no invariant on the target, and produces the same trace as the native build."""
+"""Checks that the simulator violates no invariant on ARM, and that each seed gives the same trace as a native build."""
 
 import pytest
 from machines import NATIVE_PROGRAMS, Machine, output_of

@@ -1,10 +1,11 @@
-// Invalid arguments give an error code and a message.
+// Tests that the C API returns an error code and a message for invalid arguments.
 #include <pthread.h>
 
 #include "harness.h"
 
 #define REJECTS(call, words) FAILS(call, QUORATE_BAD_ARGUMENT, words)
-/// Repeats the call, with each of its pointers P(0, ...) to P(count - 1, ...) NULL in turn.
+/// Runs `call` once for each of its `count` arguments marked P(index, pointer), passing NULL for
+/// that argument. Expects each call to be rejected.
 #define EACH_NULL(count, call) \
     for (int nulled = 0; nulled < (count); ++nulled) REJECTS(call, "is NULL")
 #define P(index, pointer) (nulled == (index) ? NULL : (pointer))
@@ -129,7 +130,7 @@ static void rejects_invalid_enumerators_and_sizes(void) {
     CHECK(mirror == NULL && replica == NULL);
 }
 
-static void accepts_a_later_struct_unless_it_sets_a_new_field(void) {
+static void accepts_a_struct_from_a_newer_header_unless_an_unknown_field_is_set(void) {
     quorate_group* group = start("anna", options_for(1))->group;
     struct {
         quorate_poll_options known;
@@ -167,8 +168,8 @@ static void rejects_invalid_options(void) {
     quorate_options_destroy(options);
 }
 
-/// The names are part of the ABI.
-static void knows_every_released_option(void) {
+/// Option names are part of the ABI, so a released name must stay valid.
+static void recognizes_every_released_option_name(void) {
     char integers[] =
         "size max_voters durable heartbeat_ns election_min_ns election_max_ns peer_timeout_ns "
         "refound_after_ns beacon_hops dscp trust_refusals priority component_timeout_ns "
@@ -198,7 +199,7 @@ static void* fail_on_another_thread(void* unused) {
     return unused;
 }
 
-static void names_errors_and_keeps_a_message_for_each_thread(void) {
+static void returns_error_names_and_keeps_the_last_error_message_per_thread(void) {
     CHECK(EQUAL(quorate_error_name(QUORATE_OK), "ok"));
     CHECK(EQUAL(quorate_error_name(QUORATE_NO_LEADER), "no_leader"));
     CHECK(EQUAL(quorate_error_name(QUORATE_REPLY_LOST), "reply_lost"));
@@ -213,9 +214,9 @@ static void names_errors_and_keeps_a_message_for_each_thread(void) {
 int main(int argc, char** argv) {
     RUN(rejects_null_for_every_required_pointer);
     RUN(rejects_invalid_enumerators_and_sizes);
-    RUN(accepts_a_later_struct_unless_it_sets_a_new_field);
+    RUN(accepts_a_struct_from_a_newer_header_unless_an_unknown_field_is_set);
     RUN(rejects_invalid_options);
-    RUN(names_errors_and_keeps_a_message_for_each_thread);
-    RUN(knows_every_released_option);
+    RUN(returns_error_names_and_keeps_the_last_error_message_per_thread);
+    RUN(recognizes_every_released_option_name);
     return 64;
 }

@@ -1,4 +1,5 @@
-// Checks the conversion of every event, because src/c/events.h selects the fields by their names.
+// Tests the conversion of every C++ event to a C event. src/c/events.h matches fields by name, so a
+// renamed field could be dropped silently.
 #include "c/events.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// No exception leaves the C interface. This file is compiled as C++11.
+// Tests that no C++ exception escapes from the C API. This file is compiled as C++11.
 #include <stdexcept>
 
 #include "harness.h"
@@ -12,7 +12,7 @@ static int dispatch_with(quorate_callback thrower) {
     return code;
 }
 
-static void turns_exceptions_of_callbacks_into_codes() {
+static void converts_exceptions_from_callbacks_to_error_codes() {
     start("anna", options_for(1));
     await_leader();
     const auto throws_error = [](void*, const quorate_event*) { throw std::runtime_error("oops"); };
@@ -24,6 +24,6 @@ static void turns_exceptions_of_callbacks_into_codes() {
 }
 
 int main(int argc, char** argv) {
-    RUN(turns_exceptions_of_callbacks_into_codes);
+    RUN(converts_exceptions_from_callbacks_to_error_codes);
     return 64;
 }

@@ -1,4 +1,4 @@
-// Members, leases, messages, votes and actions through the C interface, on real sockets.
+// Tests membership, leases, messages, votes and timed actions through the C API, on real sockets.
 #include <poll.h>
 #include <pthread.h>
 
@@ -79,7 +79,7 @@ static void runs_callbacks_only_in_dispatch(void) {
     quorate_coordinator_destroy(coordinator);
 }
 
-static void gives_the_next_leader_a_newer_token(void) {
+static void gives_the_next_leader_a_newer_fencing_token(void) {
     start_pair(&leader, &follower);
     quorate_token first, second;
     UNTIL(quorate_fencing_token(leader->group, &first) == QUORATE_OK);
@@ -139,7 +139,7 @@ static void delivers_each_kind_of_message(void) {
     CHECK(EQUAL(seen->data, "hot") && seen->calls == 1);
 }
 
-static void counts_votes_by_the_poll_options(void) {
+static void vote_outcome_respects_the_voting_rule_min_yes_and_timeout(void) {
     start_pair(&leader, &follower);
     quorate_poll_options options = {.struct_size = sizeof options,
                                     .voting = QUORATE_VOTING_CONSENSUS,
@@ -226,9 +226,9 @@ static void waits_in_dispatch_while_another_thread_joins_and_sends(void) {
 int main(int argc, char** argv) {
     RUN(reports_the_roster_and_properties);
     RUN(runs_callbacks_only_in_dispatch);
-    RUN(gives_the_next_leader_a_newer_token);
+    RUN(gives_the_next_leader_a_newer_fencing_token);
     RUN(delivers_each_kind_of_message);
-    RUN(counts_votes_by_the_poll_options);
+    RUN(vote_outcome_respects_the_voting_rule_min_yes_and_timeout);
     RUN(runs_and_cancels_timed_actions);
     RUN(waits_in_dispatch_while_another_thread_joins_and_sends);
     return 64;

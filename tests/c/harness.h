@@ -1,4 +1,4 @@
-// Assertions and members for the test programs of the C interface. Valid as C99 and C++11.
+// Assertion macros and helpers that start members, for the C API tests. Valid as C99 and C++11.
 #pragma once
 
 #include <quorate/c.h>
@@ -19,7 +19,7 @@ static inline void check_at(bool holds, const char* condition, const char* file,
 #define OK(call) CHECK((call) == QUORATE_OK)
 #define FAILS(call, code, words) CHECK((call) == (code) && strstr(quorate_error_message(), words))
 #define EQUAL(a, b) (strcmp(a, b) == 0)
-/// Dispatches all members until the condition holds.
+/// Dispatches all members' events until the condition holds. Fails the test after 30 s.
 #define UNTIL(condition)                                                        \
     for (const time_t deadline = time(NULL) + 30; !(condition); dispatch_all()) \
     check_at(time(NULL) < deadline, #condition, __FILE__, __LINE__)
@@ -49,7 +49,7 @@ typedef struct {
     quorate_coordinator* coordinator;
     quorate_group* group;
     quorate_id id;
-    Seen seen[QUORATE_EVENT_SECURITY_NOTICE + 1];  ///< by kind
+    Seen seen[QUORATE_EVENT_SECURITY_NOTICE + 1];  ///< the last event of each kind
 } Member;
 
 static Member members[4];
@@ -62,14 +62,14 @@ static inline void dispatch_all(void) {
     }
 }
 
-/// Waits for an event since the last call, and returns it.
+/// Waits until `seen` has recorded an event since the previous call, and returns `seen`.
 static inline const Seen* next(Seen* seen) {
     UNTIL(seen->calls > 0);
     seen->calls = 0;
     return seen;
 }
 
-/// Returns options with a timing at which a busy machine causes no election.
+/// Returns options with timeouts long enough to avoid spurious elections on a busy machine.
 static inline quorate_options* options_for(int size) {
     quorate_options* options;
     OK(quorate_options_create(&options));
@@ -104,7 +104,7 @@ static inline Member* start(const char* name, quorate_options* options) {
     return member;
 }
 
-/// Waits until a member holds the lease and all know that leader, and returns it.
+/// Waits until a member holds the lease and all members report it as leader. Returns that member.
 static inline Member* await_leader(void) {
     int turn = 0;
     Member* leader;

@@ -22,7 +22,8 @@ static void react(void* group, const quorate_event* event) NONBLOCKING {
     }
 }
 
-/// Returns true if the member holds the lease. The calls that need it must not allocate without it.
+/// Makes one control cycle's calls, and returns true if the member holds the lease. Calls that
+/// require the lease are also made without it, because their error paths must not allocate either.
 static bool cycle(Member* member, quorate_mirror* mirror) NONBLOCKING {
     bool flag;
     quorate_id id;
@@ -120,7 +121,7 @@ int main(void) {
 
     CHECK(events[QUORATE_EVENT_JOINED] > 0);
 
-    // The replica comes last, because dispatching its commands allocates.
+    // Test the replica last, because dispatching its commands allocates memory.
     const quorate_machine machine = {sizeof machine, apply, snapshot, restore};
     quorate_replica* replica;
     OK(quorate_replica_create(members[0].group, "machine", &machine, NULL, &replica));

@@ -1,10 +1,10 @@
-// Mirrors, replicas, data directories and keys through the C interface.
+// Tests mirrors, replicated state machines, data directories and authentication through the C API.
 #include "harness.h"
 
 static Member *leader, *follower;
 static Seen done;
 
-static void mirrors_blocks_of_the_lease_holder(void) {
+static void mirror_replicates_only_data_published_by_the_lease_holder(void) {
     start_pair(&leader, &follower);
     quorate_mirror *source, *copy;
     OK(quorate_mirror_create(leader->group, "pid", 4, &source));
@@ -34,7 +34,7 @@ static void mirrors_blocks_of_the_lease_holder(void) {
     quorate_mirror_destroy(source);
 }
 
-/// A machine that counts the bytes of its commands.
+/// A state machine that counts the bytes of its commands.
 typedef struct {
     quorate_replica* replica;
     char value;
@@ -49,7 +49,7 @@ typedef struct {
     quorate_command last;
     bool current;
     int error;
-    char message[500];  ///< of the first error
+    char message[500];  ///< the message of the first error
 } Counter;
 
 static int apply(void* context, const quorate_command* command, quorate_buffer* reply) {
@@ -95,14 +95,14 @@ static void replicate(Member* member, const char* name, Counter* counter) {
     OK(quorate_replica_create(member->group, name, &machine, counter, &counter->replica));
 }
 
-/// Returns the outcome of a command. `done` has the reply.
+/// Submits a command, waits for it, and returns its error code. Stores the reply in `done`.
 static int submit(Counter* counter, const char* command) {
     UNTIL(counter->current);
     OK(quorate_replica_submit(counter->replica, command, strlen(command), record, &done));
     return next(&done)->event.error;
 }
 
-static void replicates_a_machine_to_a_late_replica(void) {
+static void state_machine_replica_created_late_catches_up(void) {
     start_pair(&leader, &follower);
     Counter first = {0}, late = {0};
     replicate(follower, "counter", &first);
@@ -129,7 +129,7 @@ static void expect_fault(Counter* counter, const char* words) {
     quorate_replica_destroy(counter->replica);
 }
 
-static void reports_the_failure_of_each_machine_callback(void) {
+static void reports_the_failure_of_each_state_machine_callback(void) {
     leader = start("anna", options_for(1));
     Counter counter = {.fault = APPLY_FAILS};
     replicate(leader, "apply", &counter);
@@ -158,14 +158,14 @@ static void reports_the_failure_of_each_machine_callback(void) {
     expect_fault(&counter, "returned 73");
 }
 
-static void lets_a_machine_destroy_its_own_replica(void) {
+static void apply_callback_may_destroy_its_own_replica(void) {
     Counter counter = {.fault = DESTROYS_ITSELF};
     replicate(start("anna", options_for(1)), "counter", &counter);
     submit(&counter, "+");
     CHECK(counter.value == '1');
 }
 
-static void keeps_a_machine_in_its_data_directory(void) {
+static void restores_a_state_machine_from_the_data_directory_after_a_restart(void) {
     char folder[] = "/tmp/quorate-c-XXXXXX";
     CHECK(mkdtemp(folder) && chdir(folder) == 0);
     for (int run = 1; run <= 2; ++run) {
@@ -209,11 +209,11 @@ static void admits_only_members_with_the_key_and_token(void) {
 }
 
 int main(int argc, char** argv) {
-    RUN(mirrors_blocks_of_the_lease_holder);
-    RUN(replicates_a_machine_to_a_late_replica);
-    RUN(reports_the_failure_of_each_machine_callback);
-    RUN(lets_a_machine_destroy_its_own_replica);
-    RUN(keeps_a_machine_in_its_data_directory);
+    RUN(mirror_replicates_only_data_published_by_the_lease_holder);
+    RUN(state_machine_replica_created_late_catches_up);
+    RUN(reports_the_failure_of_each_state_machine_callback);
+    RUN(apply_callback_may_destroy_its_own_replica);
+    RUN(restores_a_state_machine_from_the_data_directory_after_a_restart);
     RUN(admits_only_members_with_the_key_and_token);
     return 64;
 }

@@ -16,7 +16,7 @@ def is_public(name: str) -> bool:
 
 @cache
 def statements_of(module: Path) -> list[ast.stmt]:
-    """Prefers a stub, because only that has the signatures of generated overloads and keyword arguments."""
+    """Returns the module's statements. Prefers its .pyi stub, which alone has the generated overloads and keywords."""
     files = module / "__init__.pyi", module / "__init__.py", module.with_suffix(".py")
     return next((ast.parse(each.read_bytes()).body for each in files if each.exists()), [])
 
@@ -81,7 +81,7 @@ def describe(name: str, node: ast.stmt, module: Path) -> Iterator[list[str]]:
 
 
 def look_up(name: str, word: str, module: Path) -> Iterator[list[str]]:
-    """Describes the definition of `word` in `module` under `name`, following relative imports."""
+    """Yields the interface of the symbol `word` in `module`, labelled as `name`. Follows relative imports."""
     for node in statements_of(module):
         if word in names_in(node):
             yield from describe(name, node, module)
@@ -99,7 +99,7 @@ def interface(site: Path) -> Iterator[list[str]]:
             continue
         name = ".".join(parts)
         yield [f"import {name}"]
-        # Users reach these two modules directly, although they have no __all__.
+        # These two modules have no __all__, but users access them directly, so list all their public names.
         is_open = name in ("pytest_quorate", "quorate.networkzero.config")
         for node in statements_of(module):
             words = [each for each in names_in(node) if each == "__version__" or (is_open and is_public(each))]

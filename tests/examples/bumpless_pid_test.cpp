@@ -1,4 +1,4 @@
-// Tests the bumpless_pid example by the output that its plant receives around a takeover.
+// Tests the bumpless_pid example by checking the controller output before and after a failover.
 #include <gtest/gtest.h>
 
 #include <cmath>
@@ -22,8 +22,8 @@ protected:
         members_.start("plant", {"plant"});
         for (const char* name : {"anna", "bert", "carl"}) start_controller(name);
     }
-    /// Kills the active controller once the plant has settled, and restarts it after the takeover.
-    /// Returns the largest change of the output between two cycles around the takeover.
+    /// Kills the active controller once the measurement is steady, and restarts it after the
+    /// takeover. Returns the largest change of the output between two cycles around the takeover.
     double largest_step_at_takeover() {
         std::string active;
         await_output(members_, "a settled plant", [&] {
@@ -92,7 +92,8 @@ TEST_F(BumplessPidExample, OutputDoesNotJumpWithMirror) {
 
 TEST_F(BumplessPidExample, OutputJumpsWithoutMirror) {
     start({"--no-mirror"});
-    // A successor that was active before an earlier election still has its own integral.
+    // Try several takeovers: a successor that was active earlier still has its PID integral, so its
+    // output may not jump.
     double step = 0;
     for (int kills = 0; kills < 3 && step <= 30; ++kills) step = largest_step_at_takeover();
     EXPECT_GT(step, 30);

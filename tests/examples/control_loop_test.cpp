@@ -1,4 +1,4 @@
-// control_loop: its scheduling, its failover, and its cycle under RealtimeSanitizer.
+// Tests the control_loop example: scheduling, failover, and its cycle under RealtimeSanitizer.
 #include <gtest/gtest.h>
 #include <linux/capability.h>
 #include <sched.h>
@@ -26,7 +26,7 @@ void await_steps(ExampleMember& member, int steps) {
     }
 }
 
-/// Runs three members through a leader's death. All but that leader must exit with status 0.
+/// Starts three members and kills the leader. The others must make progress and exit with status 0.
 void run_through_failover(const std::string& program) {
     Members members(program);
     for (const std::string name : {"anna", "bert", "carl"}) members.start(name, {"--no-rt", name});
@@ -72,7 +72,7 @@ TEST(ControlLoopExample, runs_under_sched_fifo_with_locked_memory) {
         scheduling.emplace(sched_getscheduler(thread), parameters.sched_priority);
     }
     ASSERT_EQ(scheduling.count({SCHED_FIFO, 45}), 1u);
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // they ignore mlockall()
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // both ignore mlockall()
     std::ifstream status("/proc/" + std::to_string(threads.front()) + "/status");
     std::string word;
     while (status >> word && word != "VmLck:") continue;
@@ -85,11 +85,12 @@ TEST(ControlLoopExample, runs_under_sched_fifo_with_locked_memory) {
     anna.expect_end();
 }
 
-TEST(ControlLoopExample, names_the_missing_privilege_and_the_option_to_run_without_it) {
+TEST(ControlLoopExample, error_names_the_missing_capability_and_suggests_the_no_rt_option) {
     rlimit limit{};
     getrlimit(RLIMIT_RTPRIO, &limit);
     if (limit.rlim_cur > 0) GTEST_SKIP() << "RLIMIT_RTPRIO permits SCHED_FIFO without a capability";
-    // The bounding set belongs to a thread, and the child process inherits it.
+    // Drop the capability in a separate thread: the bounding set is per thread, and the child
+    // process inherits it.
     std::thread([] {
         prctl(PR_CAPBSET_DROP, CAP_SYS_NICE, 0, 0, 0);
         ExampleMember anna("control_loop", {"anna", "tcp://127.0.0.1:1"});
@@ -112,7 +113,7 @@ protected:
         unsetenv("QUORATE_CYCLE_FAULT");
     }
 
-    /// Expects the sanitizer to stop a cycle with that fault (rtsan_hooks.cpp) at `function`.
+    /// Injects `fault` (see rtsan_hooks.cpp), and expects the sanitizer to abort in `function`.
     static void expect_report(const char* fault, const std::string& function) {
         setenv("QUORATE_CYCLE_FAULT", fault, 1);
         ExampleMember anna("control_loop_rtsan", {"--no-rt", "anna", "tcp://127.0.0.1:1"});
@@ -123,7 +124,7 @@ protected:
     }
 };
 
-TEST_F(ControlLoopUnderRtsan, is_clean_from_the_first_cycle_through_a_failover) {
+TEST_F(ControlLoopUnderRtsan, reports_no_violation_from_startup_through_a_failover) {
     run_through_failover("control_loop_rtsan");
 }
 

@@ -1,4 +1,5 @@
-// coroutines: co_await resumes with a request's outcome, a vote's result, or an immediate refusal.
+// Tests that co_await in the coroutines example returns a request's outcome, a vote's result, or an
+// immediate refusal.
 #include <gtest/gtest.h>
 
 #include "members.h"
@@ -9,9 +10,10 @@ namespace {
 TEST(CoroutinesExample, resumes_each_coroutine_with_the_result_of_its_own_request) {
     Members members("coroutines");
     ExampleMember& anna = members.start("anna", {"anna", "open breaker 7"});
-    anna.await("announcement: failed: .+");  // alone, it has no leader
+    anna.await("announcement: failed: .+");  // anna alone cannot elect a leader
     ExampleMember& bert = members.start("bert", {"bert", "close breaker 7"});
-    // A valid message, but longer than the 64 KiB of a topic: request_vote() refuses it at once.
+    // carl's text fits in a message, but exceeds the 64 KiB limit of a vote's topic, so
+    // request_vote() rejects it immediately.
     ExampleMember& carl = members.start("carl", {"carl", std::string(70'000, 'x')});
 
     anna.await("announcement: committed at index [1-9][0-9]*");

@@ -31,7 +31,7 @@ using quorate::ErrorCode;
 using Clock = std::chrono::steady_clock;
 
 struct Ledger : quorate::StateMachine {
-    std::string keys;  ///< Each key follows a space.
+    std::string keys;  ///< all keys, each preceded by a space
     std::ptrdiff_t count = 0;
     std::string pumps;
     bool is_upgraded = false;
@@ -83,7 +83,7 @@ public:
 private:
     struct Command {
         std::string key;
-        quorate::RequestId first_attempt = 0;  ///< 0 until that attempt has failed
+        quorate::RequestId first_attempt = 0;  ///< 0 until the first attempt has failed
     };
 
     quorate::Completion completion(const Command& command) {
@@ -117,7 +117,7 @@ private:
     std::vector<Command> to_retry_;
 };
 
-/// Repeats the command, which is idempotent, until it is acknowledged.
+/// Submits the idempotent command "pumps=11" until it is acknowledged, then kills this process.
 [[noreturn]] void submit_new_command_and_crash(quorate::Coordinator& coordinator,
                                                quorate::Replicated& replica) {
     bool is_pending = false;
@@ -196,7 +196,8 @@ int main(int argc, char** argv) {
         submitter.retry();
         if (mode == "flow" && submitter.unfinished() < 8) {
             submitter.submit();
-            group.send("noise");  // Commands cause no events at other members, but messages do.
+            // Fill the other members' event queues: unlike commands, messages generate events.
+            group.send("noise");
         } else if (mode == "pause" && submitter.unfinished() == 0) {
             std::cout << "idle\n";
             mode.clear();

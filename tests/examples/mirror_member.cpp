@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Returns the allocated bytes. The resident size would include AddressSanitizer's quarantine.
+/// Returns the allocated heap bytes. RSS would include freed memory that AddressSanitizer retains.
 std::size_t heap_bytes() {
     if (__sanitizer_get_current_allocated_bytes != nullptr) {
         return __sanitizer_get_current_allocated_bytes();
@@ -38,7 +38,8 @@ int main(int argc, char** argv) {
         .component = argv[1], .seeds = {argv + 2, argv + argc}, .beacon = ""};
     options.priority = options.component == "publisher" ? 1 : 0;
     quorate::Coordinator coordinator{options};
-    // An eviction would discard a backlog that the test must detect.
+    // Use a long peer timeout: evicting the stopped member would free its send queue, and hide the
+    // memory growth that the test checks for.
     const quorate::Timing timing{50ms, 500ms, 1s, 120s};
     quorate::Group& group = coordinator.join_group("mirror", "A", {.size = 3, .timing = timing});
     std::cout << argv[1] << " listens at " << group.status().endpoint << '\n';

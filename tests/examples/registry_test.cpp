@@ -44,7 +44,7 @@ TEST(LockExample, grants_the_lock_to_each_member_even_after_a_holder_is_killed) 
     members.end_all();
 }
 
-TEST(Chat, delivers_messages_questions_and_news) {
+TEST(Chat, delivers_broadcasts_direct_requests_and_subscribed_messages) {
     Members people("chat");
     people.start("anna", {"anna"});
     people.start("bert", {"bert", "news"});

@@ -27,7 +27,7 @@ protected:
         await_three_voters();
         await_acks();
     }
-    /// Sends SIGKILL to all victims before it waits for any, and keeps their acknowledgements.
+    /// Kills all `victims` at once, and saves their acknowledged commands for the final check.
     void kill(const std::vector<std::string>& victims) {
         for (const std::string& name : victims) members[name].process.send_signal(SIGKILL);
         for (const std::string& name : victims) {
@@ -37,7 +37,8 @@ protected:
             members.kill(name);
         }
     }
-    /// Excludes the acknowledgements so far of `name` and of killed members from the final check.
+    /// Exempts the commands acknowledged so far by `name` or by killed members from the final check
+    /// for lost commands.
     void forget_acks(const std::string& name) {
         acks_of_killed_.clear();
         std::erase_if(members[name].said,
@@ -63,7 +64,7 @@ protected:
         await_count(name, prefix, before + 1);
         return last(name, prefix);
     }
-    /// Waits for enough further acknowledgements at one member that a snapshot becomes due.
+    /// Waits until `name` has acknowledged 60 more commands, which is enough to trigger a snapshot.
     void await_acks(const std::string& name) {
         await_count(name, "ack ", count(name, "ack ") + 60);
     }
@@ -72,7 +73,7 @@ protected:
         for (auto& [name, member] : members.all()) before[name] = count(name, "ack ");
         for (const auto& [name, acks] : before) await_count(name, "ack ", acks + 60);
     }
-    /// Like await_acks(), for a replica that need not be current.
+    /// Like await_acks(), but also counts failed commands, because the replica may be out of date.
     void await_outcomes(const std::string& name) {
         const auto outcomes = [&] { return count(name, "ack ") + count(name, "failed "); };
         const std::size_t wanted = outcomes() + 60;
@@ -115,8 +116,9 @@ protected:
         ADD_FAILURE() << "no command was acknowledged after a retry";
     }
 
-    /// The member at `position` in leader_first() acknowledges a command that the others ignore,
-    /// and crashes. The command must survive until all members are upgraded.
+    /// Makes the member leader_first()[position] submit a command that only upgraded members
+    /// understand, and crash after the reply. Expects the command's effect on every replica once
+    /// all members are upgraded.
     void expect_new_command_to_survive_its_submitter(std::size_t position) {
         allowed_error = "diverged";
         start_all();
@@ -206,24 +208,27 @@ TEST_F(ReplicatedProcesses, DurableGroupKeepsCommandsThatARolledBackProgramCanno
     start_all({"rare-snapshots"});
     kill(names);
     for (const std::string& name : names) start(name, {"throw"});
-    // This many commands span several checkpoints.
+    // Wait for 200 failed commands, so that several checkpoints occur in the meantime.
     for (const std::string& name : names) await_count(name, "failed ", 200);
     kill(names);
     for (const std::string& name : names) start(name);
     expect_equal_and_complete_ledgers();
 }
 
-TEST_F(ReplicatedProcesses, VolatileGroupKeepsANewCommandOfALeaderThatCrashesAfterTheReply) {
+TEST_F(ReplicatedProcesses,
+       VolatileGroupKeepsAckedCommandWhenTheOnlyUpgradedMemberCrashesAsLeader) {
     expect_new_command_to_survive_its_submitter(0);
 }
 
-TEST_F(ReplicatedProcesses, DurableGroupKeepsANewCommandOfAFollowerThatCrashesAfterTheReply) {
+TEST_F(ReplicatedProcesses,
+       DurableGroupKeepsAckedCommandWhenTheOnlyUpgradedMemberCrashesAsFollower) {
     durable = true;
     expect_new_command_to_survive_its_submitter(1);
 }
 
 TEST_F(ReplicatedProcesses, KilledMemberCatchesUpAfterRestart) {
-    // Without a version, the others would store no snapshot while the submitter is away.
+    // Set a state machine version. Without one, the other members would store no snapshot while
+    // bert, which has submitted commands, is down.
     start_all({"version"});
     kill({"bert"});
     await_acks();
@@ -263,7 +268,8 @@ TEST_F(ReplicatedProcesses, VolatileGroupReportsLossAndConvergesAfterMajorityIsK
     start_all({"refound"});
     const std::size_t losses = count("anna", "error lost");
     kill({"bert", "carl"});
-    // A command in flight has no final outcome until the reset, which needs a restarted member.
+    // Do not wait for "idle" yet: in-flight commands complete only when the group is reset, which
+    // requires a restarted member.
     members["anna"].process.write_line("pause");
     start("bert", {"refound"});
     start("carl", {"refound"});

@@ -1,4 +1,5 @@
-// standby: when the active controller hangs or dies, the other one continues from its set point.
+// Tests the standby example: if the active controller hangs or dies, the other one takes over at
+// the last set point.
 #include <gtest/gtest.h>
 
 #include "members.h"

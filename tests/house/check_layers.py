@@ -19,13 +19,13 @@ ALLOWED = {
     # Serializes log entries for both the network and the disk.
     "codec": {"base", "raft", "registry", "consensus"},
     "wire": {"base", "raft", "registry", "consensus", "codec"},
-    # The web server of the metrics and the live page. The executable links it too.
+    # The HTTP server for metrics and the status web page. The executable links it too.
     "http": {"io"},
     "channel": {"base"},
     "net": {"base", "io", "wire", "channel"},
     "storage": {"base", "io", "raft", "consensus", "codec"},
     "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage"},
-    # The ZooKeeper protocol on an abstract store, and that store's implementation on a member.
+    # The ZooKeeper protocol on top of an abstract store, and an implementation of that store backed by a group member.
     "zookeeper/server": {"base", "registry", "io"},
     "zookeeper/serving": {"base", "registry", "consensus", "io", "zookeeper/server", "group"},
     # The registry API, backed by a ZooKeeper client instead of a group's worker.
@@ -36,9 +36,9 @@ ALLOWED = {
     "recipes": set(),
     # The C interface wraps the public headers.
     "c": set(),
-    # Queries members over the network, and presents the results of Group's queries.
+    # Monitoring: queries remote members, and formats a Group's status and metrics.
     "observe": {"base", "registry", "io", "wire", "net", "http"},
-    # A client of two ensembles, which copies a tree from one to the other.
+    # Copies a tree of nodes from one ZooKeeper ensemble to another, as a client of both.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
 # The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
@@ -51,7 +51,7 @@ IMPURE = re.compile(
     r"#include\s*<(thread|mutex|atomic|condition_variable|future|fstream|iostream|filesystem|"
     r"sys/.*|unistd\.h|pthread\.h|zmq.*|spdlog/.*|ctime)>|std::random_device|system_clock::now|"
     r"steady_clock::now|\bgetenv\(")
-# The exceptions for pure modules, each with its reason.
+# Maps each (file, header) that is exempt from the IMPURE check to the reason.
 EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any thread",
            ("base/block_owner.cpp", "atomic"): "any thread returns a block to its owner",
            ("base/block_pool.h", "sys/mman.h"): "a destroyed pool must return its memory to the system",

@@ -31,7 +31,7 @@ def main(executable, root):
     for name in [name for name, _ in selectors] + alerts:
         assert f"`{name}`" in manual, f"observability.md does not list {name}"
 
-    # This member has no state machine and no peer. test_replicated.py and test_paths.py in tests/python check the rest.
+    # Skip the metrics that need a state machine or a peer. tests/python/test_{replicated,paths}.py check those.
     absent = ("quorate_machine_", "quorate_replica_", "quorate_path_")
     selectors = [each for each in selectors if not each[0].startswith(absent)]
     command = [executable, "run", "--group", "test.alerts", "--size", "1", "--beacon", "off", "--json",

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs the alert rules' unit tests. Repeats them with the labels that Prometheus stores if targets have their own label
-# `group`, which must not change any alert.
+# Runs the unit tests of the Prometheus alert rules. Repeats them with `group` renamed to `exported_group`, as
+# Prometheus does if a scrape target has its own `group` label. The same alerts must fire.
 set -eu
 command -v promtool >/dev/null || { echo 'skipped: promtool is missing'; exit 77; }
 cd "$(dirname "$0")"

@@ -4,7 +4,7 @@
 set -eu
 source=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$1"
-expect() {  # PAGE PATTERN
+expect() {  # Usage: expect HTML_FILE PATTERN
     grep -q -- "$2" "$1" || { echo "$1 of the API reference lacks $2"; exit 1; }
 }
 for link in $(grep -o 'href="[^":#]*"' index.html | cut -d '"' -f 2); do
@@ -27,6 +27,6 @@ if python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
     for module in quorate quorate.networkzero quorate.riaps quorate.testing quorate.tooz; do
         expect index.html "href=\"python/$module.html\""
     done
-    expect python/quorate.html 'id="Group.request_vote".*min_yes.*<pre>'  # generated, with keywords and a docstring
+    expect python/quorate.html 'id="Group.request_vote".*min_yes.*<pre>'  # a generated method and its docstring
     expect python/quorate.html 'id="Client.ensure_path"'                  # imported from a private module
 fi

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs BUILD_DIR somewhere, then builds and runs a component that finds it there, also as a plugin and by a Makefile.
+# Installs BUILD_DIR into a temporary prefix, then builds and runs programs and a plugin against it, with CMake and
+# make.
 #   install_and_use.sh BUILD_DIR
 set -eu
 build=$1

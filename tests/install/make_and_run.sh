@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the README's program with a Makefile, against what pkg-config finds, and runs it.
+# Builds the README's program with a Makefile, against the Quorate installation that pkg-config finds, and runs it.
 #   make_and_run.sh FOLDER [VARIABLE=VALUE for make]...
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)

@@ -33,7 +33,7 @@ if ls "$room"/packed/libquorate-ensemble-dev_*.deb >/dev/null 2>&1; then
     "$room/component/on_an_ensemble"
 fi
 
-# The manual is complete, and the installed examples build.
+# Check that the installed documentation is complete, and that the installed examples build.
 manual=$root/usr/share/doc/quorate
 cmp "$here/../../README.md" "$manual/README.md"
 for folder in docs examples; do diff -r -x __pycache__ "$here/../../$folder" "$manual/$folder"; done
@@ -44,7 +44,7 @@ cmake --build "$room/examples" --target example_lock example_tests
 readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0.2'
 
 if command -v doxygen >/dev/null; then "$here/api_reference.sh" "$manual/api"; fi
-# Only the manual is exempt from the scan for libraries.
+# Check that the library package has a shlibs file: only the documentation package may skip the shared library scan.
 grep -q "^libquorate " "$root"/var/lib/dpkg/info/libquorate[0-9]*.shlibs
 
 if [ "${QUORATE_BUILD_C:-1}" = 1 ]; then

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs a member, and checks that its unit file permits the system calls that it makes.
+# Runs a member under strace, and checks that the systemd unit's SystemCallFilter allows all of its system calls.
 #   permitted_calls.sh EXECUTABLE UNIT
 set -eu
 for tool in strace systemd-analyze; do

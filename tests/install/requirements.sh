@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks that an unmet requirement gives one clear message: a compiler option, a library, a tool or quorate-bench.
+# Checks that a missing compiler option, library, tool or quorate-bench executable produces one clear error message.
 #   requirements.sh EXECUTABLE
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
@@ -9,7 +9,7 @@ cd "$folder"
 fail() { cat output; echo "$1"; exit 1; }
 expect() { for text in "$@"; do grep -qF -e "$text" output || fail "the output lacks: $text"; done; }
 
-compile() {  # OPTIONS HEADER...
+compile() {  # Usage: compile OPTIONS HEADER...
     # shellcheck disable=SC2046,SC2086  # several options
     printf '#include <%s>\n' "${@:2}" |
         LC_ALL=C "${CXX:-c++}" $(pkg-config --cflags-only-I capnp) $1 -I "$source/include" -fsyntax-only -x c++ - >output 2>&1
@@ -38,7 +38,7 @@ env -u QUORATE_WERROR cmake -S "$source" --preset release -B "$folder/plain" -DQ
 grep -q -e -Wall plain/compile_commands.json
 ! grep -qE -e '-Werror( |$)' plain/compile_commands.json || fail "warnings are errors by default"
 
-# Without apt, script/bootstrap names the missing tools, or continues.
+# Without apt, script/bootstrap must list the missing tools, and succeed if none is missing.
 mkdir bin
 ln -s "$(command -v bash)" "$(command -v grep)" bin
 ! PATH=$folder/bin CXX=c++ "$source/script/bootstrap" >output 2>&1 || fail "script/bootstrap succeeded without CMake"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Lets the project in parent/ fetch the working tree's sources from a local git URL, and checks that nothing leaks into it.
+# Builds Quorate as a CMake subproject of parent/, which fetches the working tree's sources from a local git URL. Checks
+# that no private flag, include path or installed file leaks into the parent project.
 #   subproject.sh plan|compile|run FOLDER [CMAKE_OPTION...]
 # `plan` compiles one module, `compile` all of the core, and `run` builds the optional libraries too and runs three copies of
 # the README's program. FOLDER is replaced. A constant path lets ccache reuse the objects.

@@ -15,7 +15,7 @@ with_cmake() {
 with_cmake
 with_cmake -DQUORATE_COMPONENTS=c -DCMAKE_DISABLE_FIND_PACKAGE_CapnProto=ON -DCMAKE_DISABLE_FIND_PACKAGE_PkgConfig=ON
 
-# pkg-config sees no package of the system.
+# Hide the system's packages from pkg-config, to check that quorate-c depends on none of them.
 flags=$(PKG_CONFIG_LIBDIR=$libdir/pkgconfig pkg-config --define-variable=prefix="$prefix" --cflags --libs quorate-c)
 for compiler in "cc -std=c99" "c++ -x c++ -std=c++17 -fno-exceptions -fno-rtti"; do
     # shellcheck disable=SC2086  # several words

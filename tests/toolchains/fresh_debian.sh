@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Follows the README in a new, minimal Debian system, with a copy of the working tree. Needs its own mount namespace.
+# Runs the README's build steps on a copy of the working tree, in a minimal Debian chroot. Needs its own mount
+# namespace.
 #   fresh_debian.sh RELEASE ROOT       ROOT is replaced
 set -euo pipefail
 release=$1 root=$2

@@ -1,4 +1,4 @@
-// Parses the code blocks of a manual page: files to save, commands to run and expected output.
+// Parses the code blocks of a Markdown tutorial: files to save, commands to run, expected output.
 #pragma once
 
 #include <string>
@@ -6,7 +6,8 @@
 
 namespace quorate::tutorial {
 
-/// A code block that starts with ```LANGUAGE WORD…. A comment in the page explains the words.
+/// A code block that starts with ```LANGUAGE WORD…. A comment in docs/tutorials/tutorial.md
+/// explains the WORD arguments.
 struct Block {
     std::string language;
     std::vector<std::string> words;

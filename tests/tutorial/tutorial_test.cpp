@@ -21,7 +21,7 @@ using blackbox::Duration;
 using blackbox::Process;
 using netns::Network;
 
-/// Long enough for compilers and shell scripts on a busy machine.
+/// The timeout of each tutorial command: long enough to compile on a busy machine.
 constexpr Duration readers_patience{400'000};
 
 class Tutorial : public testing::Test {
@@ -30,7 +30,7 @@ protected:
         std::string name = (std::filesystem::temp_directory_path() / "quorate-XXXXXX").string();
         ASSERT_NE(mkdtemp(name.data()), nullptr);
         home_ = name;
-        // Services run as another user.
+        // Make the directory readable by all, because the services run as another user.
         std::filesystem::permissions(home_, std::filesystem::perms(0755));
         if (!Network::why_not()) {
             network_ = std::make_unique<Network>(2);
@@ -186,8 +186,8 @@ protected:
         return all;
     }
 
-    /// Returns the prefix of a "NAME leads" line, because either member may lead. Returns nullopt
-    /// for other lines.
+    /// Returns the text before "NAME leads", so that lines compare equal whichever member is the
+    /// leader. Returns nullopt for other lines.
     static std::optional<std::string> leaderless(const std::string& line) {
         static const std::regex leads("(.*: )[a-z]+ leads");
         std::smatch match;
@@ -200,11 +200,11 @@ protected:
     std::map<std::string, std::unique_ptr<Process>> terminals_;
 };
 
-TEST_F(Tutorial, makes_a_first_group_in_one_program) {
+TEST_F(Tutorial, step_1_forms_a_group_in_one_process) {
     follow(1);
 }
 
-TEST_F(Tutorial, makes_a_first_group_in_python) {
+TEST_F(Tutorial, step_1_forms_a_group_in_python) {
     follow_in_python(1);
 }
 
@@ -237,11 +237,12 @@ TEST_F(TutorialOnTwoHosts, runs_the_members_as_services) {
     follow(4);
 }
 
-TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
+TEST_F(TutorialOnTwoHosts, three_groups_share_one_port_and_the_status_page_shows_health) {
     prepare(5);
     for (const Block& block : blocks_in(5)) {
         if (block.words.at(0) == "desk" && block.language == "sh") {
-            // Like a reader, wait until bert has joined before switching terminals.
+            // Wait until bert has joined all three groups before switching terminals, as a user
+            // would.
             int groups = 0;
             terminals_.at("bert")->await_line(
                 [&](const std::string& line) {
@@ -252,7 +253,8 @@ TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
         }
         ASSERT_NO_FATAL_FAILURE(take(block));
     }
-    // The firewall of the page's host accepts only the members' port from bert's host.
+    // The status page must work although its host's firewall admits only connections from bert's
+    // host to the members' port.
     ASSERT_NO_FATAL_FAILURE(await_on_the_page(
         "page['health'] == 'good' and [m['condition'] for m in page['members']] == ['well'] * 2 "
         "and ('/setpoint', '0.8') in [(n['path'], n['data']) for n in page['registry']['nodes']]"));

@@ -1,4 +1,4 @@
-// The component as a plugin: a shared object that a host loads.
+// Builds component.cpp as a shared object, which host.cpp loads with dlopen().
 #define main run_component
 #include "component.cpp"  // NOLINT(bugprone-suspicious-include): the same sources, as a plugin
 #undef main
