@@ -1,4 +1,4 @@
-// Each part of the component's API works on a simulated host.
+// Tests that each part of the public API works on a simulated host.
 #include <filesystem>
 
 #include "quorate/recipes/adverts.h"
@@ -46,14 +46,14 @@ TEST_F(KitComponents, DispatchWaitsInVirtualTime) {
     EXPECT_LT(cluster_.now() - start, 12s + 1ms);
 }
 
-TEST_F(KitComponents, RegistryReadsFollowTheGroupWithoutAWatch) {
+TEST_F(KitComponents, RegistryReadsSeeAnotherMembersWriteWithoutAWatch) {
     at_a_.registry().create("/x");
     EXPECT_TRUE(cluster_.run_until([&] { return at_b_.registry().find("/x").exists(); }, 100ms));
     EXPECT_FALSE(cluster_.run_until([&] { return at_b_.registry().find("/y").exists(); }, 2s));
     EXPECT_TRUE(contains(cluster_.timeline(), "run_until() timed out after 2 s"));
 }
 
-TEST_F(KitComponents, PulledEventsWaitForTheComponent) {
+TEST_F(KitComponents, InPullModeEventsStayQueuedUntilTheComponentReadsThem) {
     at_b_.pull_events();
     at_a_.send("kept");
     cluster_.run_for(1s);
@@ -122,7 +122,7 @@ TEST_F(KitComponents, RecipesUseTheAddressAndProcessIdOfTheSimulatedHost) {
     EXPECT_EQ(advertise(at_b_, "light").error().code, ErrorCode::left);
 }
 
-TEST_F(KitComponents, HostAddressCompletesOnlyTheMissingParts) {
+TEST_F(KitComponents, HostAddressFillsInOnlyAMissingHostOrPort) {
     const Registry& registry = at_c_.registry();
     for (const char* part : {"80", ":80", "0.0.0.0:80", "[::]:80", "192.168.*:80"}) {
         EXPECT_EQ(*registry.host_address(part), "10.0.0.3:80") << part;
@@ -137,7 +137,7 @@ TEST_F(KitComponents, LeaseEndIsATimeOnTheHostClock) {
     EXPECT_LT(left, Timing{}.election_min);
 }
 
-TEST_F(KitComponents, MirrorReportsTheVirtualAgeOfItsBlock) {
+TEST_F(KitComponents, MirrorReportsTheAgeOfItsDataInVirtualTime) {
     Mirror source(at_a_, "pid", 8);
     const Mirror copy(at_b_, "pid", 8);
     const std::array block{std::byte{42}};
@@ -149,7 +149,7 @@ TEST_F(KitComponents, MirrorReportsTheVirtualAgeOfItsBlock) {
     EXPECT_LT(std::chrono::abs(info.age - 5s), 1ms);
 }
 
-TEST_F(KitComponents, TaskRunsOncePerPeriodAndMergesTheCallsOfAPause) {
+TEST_F(KitComponents, TaskRunsOncePerPeriodAndCoalescesRunsMissedWhilePaused) {
     int cycles = 0;
     cluster_.every(b_, 1ms, [&] { ++cycles; });
     cluster_.run_for(1s);
@@ -218,7 +218,7 @@ TEST(Kit, OpensNoDescriptorAndStartsNoThread) {
     EXPECT_EQ(std::pair(entries_of("/proc/self/fd"), entries_of("/proc/self/task")), before);
 }
 
-TEST(Kit, RunsAGroupWithMoreMembersThanSeats) {
+TEST(Kit, RunsAGroupWithMoreMembersThanVoters) {
     Cluster cluster{{.seed = 1}};
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.add().join_group("fleet", "A", {.size = 20}));
     Coordinator& first = cluster.run_until_leader();
@@ -227,7 +227,7 @@ TEST(Kit, RunsAGroupWithMoreMembersThanSeats) {
     EXPECT_NE(&cluster.run_until_leader(), &first);
 }
 
-TEST(Kit, HostClockCoversDaysAndOutlivesTheCluster) {
+TEST(Kit, HostClockAdvancesByDaysAndStaysReadableAfterTheClusterIsDestroyed) {
     static_assert(std::is_trivially_copyable_v<Lease>);
     HostClock clock;
     {
@@ -259,7 +259,7 @@ TEST(Kit, RunUntilLeaderWaitsForThePreferredMemberButNotForASpare) {
     }
 }
 
-TEST_F(KitComponents, ADispatcherReplacesDispatchUntilItsProcessEnds) {
+TEST_F(KitComponents, CustomDispatcherRunsTheHandlersAndIsDestroyedWhenItsHostCrashes) {
     bool in_dispatcher = false;
     std::vector<bool> handled_in_dispatcher;
     const auto captured = std::make_shared<int>();

@@ -1,4 +1,4 @@
-// Each fault has the effect that its real counterpart has.
+// Tests that each simulated fault has the same effect as the real fault.
 #include <algorithm>
 
 #include "tests/kit/three_hosts.h"
@@ -38,7 +38,7 @@ TEST_F(KitFaults, OneWayPartitionBlocksOnlyOneDirection) {
     EXPECT_EQ(exchange(), std::pair(4, 4));
 }
 
-TEST_F(KitFaults, DelaySlowsACommit) {
+TEST_F(KitFaults, CommitTakesOneRoundTripAtTheConfiguredNetworkDelay) {
     cluster_.set_network({.min_delay = 20ms, .max_delay = 20ms});
     const Duration start = cluster_.now();
     ASSERT_TRUE(at_a_.await(at_a_.send_ordered("slow")));
@@ -135,7 +135,7 @@ TEST_F(KitFaults, MemberWithASteppedClockVotesAgainstAnAction) {
     EXPECT_EQ(result.value_or(VoteResult{}).unsynchronised, std::vector{at_c_.id()});
 }
 
-TEST_F(KitFaults, ElectChoosesEachHostWithoutARequestThatTheComponentSees) {
+TEST_F(KitFaults, ElectMakesAnyHostLeaderWithoutDeliveringARequestDoneEvent) {
     at_a_.on_request_done([](const RequestDone&) { ADD_FAILURE() << "a made no request"; });
     for (Coordinator* host : {&c_, &b_, &a_}) {
         cluster_.elect(*host);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Keeps the guide to the test kit true.
+"""Checks that the code and output shown in docs/how-to/testing.md match what the test kit does.
 
 guide.py extract GUIDE BUG FIXED   writes the guide's C++ code to BUG, and with the guide's diff applied to FIXED
 guide.py check GUIDE PROGRAM       exits 1 unless PROGRAM, built from BUG, fails with the output that the guide shows

@@ -8,7 +8,7 @@ namespace {
 
 using KitMisuse = ThreeHosts;
 
-TEST_F(KitMisuse, CallFromAnotherThreadFailsThereAndInTheNextRun) {
+TEST_F(KitMisuse, CallFromAnotherThreadFailsAndAlsoFailsTheNextClusterRun) {
     std::thread([&] {
         EXPECT_TRUE(contains(at_a_.send("x").error().message, "another thread"));
         EXPECT_TRUE(contains(at_a_.await(RequestId{1}).error().message, "another thread"));
@@ -22,7 +22,7 @@ TEST_F(KitMisuse, CallFromAnotherThreadFailsThereAndInTheNextRun) {
     EXPECT_TRUE(at_a_.await(at_a_.send_ordered("the cluster still works")));
 }
 
-TEST_F(KitMisuse, CrashedHostRefusesEveryCallAndHoldsNothing) {
+TEST_F(KitMisuse, CrashedHostRejectsEveryCallAndLosesItsLeadershipAndLocks) {
     Lock lock(at_a_.registry(), "/crane");
     Mirror mirror(at_a_, "pid", 8);
     lock.acquire();
@@ -45,7 +45,7 @@ TEST_F(KitMisuse, CrashedHostRefusesEveryCallAndHoldsNothing) {
     EXPECT_EQ(a_.get_group("feeder", "A"), nullptr);
 }
 
-TEST_F(KitMisuse, FaultOnAnEndedProcessFails) {
+TEST_F(KitMisuse, PausingCrashingOrElectingACrashedHostFails) {
     cluster_.crash(b_);
     EXPECT_TRUE(contains(failure_of([&] { cluster_.pause(b_); }), "cannot pause host b"));
     EXPECT_TRUE(contains(failure_of([&] { cluster_.crash(b_); }), "cannot crash host b"));
@@ -75,7 +75,7 @@ TEST(KitLimits, EndlessEventLoopFailsAtTheTimeLimit) {
     EXPECT_TRUE(contains(failure_of([&] { cluster.add({}, main_loop); }), "time limit of 60 s"));
 }
 
-TEST_F(KitMisuse, NestedRunFails) {
+TEST_F(KitMisuse, RunningTheClusterFromAHandlerOrAWaitConditionFails) {
     at_b_.on_message([&](const Message&) { cluster_.run_for(1s); });
     at_a_.send("run");
     EXPECT_TRUE(contains(failure_of([&] { cluster_.run_for(1s); }), "from a handler"));
@@ -89,7 +89,7 @@ TEST_F(KitMisuse, SocketsAndDescriptorsAreNotAvailable) {
     EXPECT_EQ(a_.serve_registry(at_a_).error().code, ErrorCode::not_permitted);
 }
 
-TEST_F(KitMisuse, InvalidArgumentsAreNamed) {
+TEST_F(KitMisuse, ErrorMessageIdentifiesTheInvalidArgument) {
     Coordinator real{{}};
     EXPECT_TRUE(contains(failure_of([&] { cluster_.isolate(real); }), "does not belong"));
     EXPECT_TRUE(contains(failure_of([&] { cluster_.partition({a_}, {a_, b_}); }), "both sides"));
@@ -101,7 +101,7 @@ TEST_F(KitMisuse, InvalidArgumentsAreNamed) {
     EXPECT_TRUE(contains(failure_of([&] { cluster_.leader("tie.B"); }), "name one of feeder.A"));
 }
 
-TEST_F(KitMisuse, UnreachableGoalFails) {
+TEST_F(KitMisuse, ElectingAnObserverOrAwaitingALeaderWithoutAQuorumFails) {
     Coordinator& observer = add("observer", {.role = Role::observer});
     EXPECT_TRUE(contains(failure_of([&] { cluster_.elect(observer); }), "cannot make host"));
     cluster_.pause(a_);

@@ -1,4 +1,4 @@
-// Tests clusters whose networks carry packets against the behaviour of real networks.
+// Tests that the packet-level network simulation behaves like real networks.
 #include <cmath>
 
 #include "tests/kit/plant.h"
@@ -8,7 +8,8 @@
 namespace quorate::testing {
 namespace {
 
-/// The share of time with a lease, as measured with real processes (decision 30).
+/// The percentage of time during which a leader held a lease, as measured with real processes
+/// (docs/decisions/030-test-kit.md).
 struct MeasuredLease {
     PlantOptions options;
     std::uint32_t lose_one_in;
@@ -25,12 +26,13 @@ void expect_prediction_without_datagrams(MeasuredLease real, std::uint64_t runs)
         plant.cluster.run_for(30s);
         sum += plant.seen.lease_percent();
     }
-    // Five points for the model, and two standard errors for the small sample.
+    // The tolerance is five percentage points for the simulation's inaccuracy, plus two standard
+    // errors for the small sample.
     const auto count = static_cast<double>(runs);
     EXPECT_NEAR(sum / count, real.percent, 5 + 2 * real.deviation / std::sqrt(count));
 }
 
-TEST(KitNetworks, PredictTheLeaseOfAnIdleGroupWithoutDatagrams) {
+TEST(KitNetworks, LeaseAvailabilityOfAnIdleTcpOnlyGroupMatchesRealMeasurements) {
     const PlantOptions lan{.busy = false};
     const PlantOptions rt{.timing = Timing::rt(), .busy = false};
     expect_prediction_without_datagrams({lan, 100, 100, 0}, 1);
@@ -41,7 +43,7 @@ TEST(KitNetworks, PredictTheLeaseOfAnIdleGroupWithoutDatagrams) {
     expect_prediction_without_datagrams({rt, 5, 0.6, 0}, 1);
 }
 
-TEST(KitNetworks, PredictTheLeaseOfABusyGroupWithoutDatagrams) {
+TEST(KitNetworks, LeaseAvailabilityOfABusyTcpOnlyGroupMatchesRealMeasurements) {
     const Timing rt = Timing::rt();
     for (const MeasuredLease& real : {MeasuredLease{{}, 20, 89.8, 2},
                                       {{.one_down = true}, 20, 61.7, 3.5},
@@ -59,7 +61,7 @@ Plant::Observed observe_loss(const PlantOptions& options, std::uint32_t one_in) 
     return plant.seen;
 }
 
-TEST(KitNetworks, FivePercentLossCostsNoLeaseAndNoRequest) {
+TEST(KitNetworks, LeaseHoldsAndAllRequestsSucceedAtFivePercentPacketLoss) {
     const Plant::Observed seen = observe_loss({}, 20);
     EXPECT_EQ(seen.lease_percent(), 100);
     EXPECT_EQ(seen.failures, 0);
@@ -68,7 +70,7 @@ TEST(KitNetworks, FivePercentLossCostsNoLeaseAndNoRequest) {
     EXPECT_GE(observe_loss({.timing = Timing::rt(), .one_down = true}, 20).lease_percent(), 99.9);
 }
 
-TEST(KitNetworks, TwentyPercentLossFailsNoRequest) {
+TEST(KitNetworks, AllRequestsSucceedAtTwentyPercentPacketLoss) {
     const Plant::Observed seen = observe_loss({}, 5);
     EXPECT_GE(seen.lease_percent(), 99.9);
     EXPECT_EQ(seen.failures, 0);
@@ -76,7 +78,7 @@ TEST(KitNetworks, TwentyPercentLossFailsNoRequest) {
     EXPECT_GE(observe_loss({.timing = Timing::rt(), .busy = false}, 5).lease_percent(), 99);
 }
 
-TEST(KitNetworks, ShortBlackoutsCostNoLease) {
+TEST(KitNetworks, LeaderKeepsItsLeaseThroughShortNetworkOutages) {
     Plant plant({});
     for (const Duration time : {30ms, 80ms, 30ms, 80ms, 30ms, 80ms}) {
         plant.black_out(time);
@@ -100,7 +102,7 @@ TEST(KitNetworks, LeaseReturnsSoonAfterALongBlackoutOnlyWithDatagrams) {
     }
 }
 
-TEST(KitNetworks, EitherOfTwoNetworksMayFail) {
+TEST(KitNetworks, GroupToleratesTheFailureOfEitherRedundantNetwork) {
     Plant plant({.networks = 2});
     for (const std::size_t network : {0U, 1U, 0U}) {
         plant.cluster.cut_network(network);
@@ -115,7 +117,7 @@ TEST(KitNetworks, EitherOfTwoNetworksMayFail) {
     EXPECT_LE(percentile_ms(plant.seen.commit_times, 100), 20);
 }
 
-TEST(KitNetworks, MetricsShowACutNetworkAndBlockedUdp) {
+TEST(KitNetworks, MetricsShowAFailedNetworkAndBlockedUdp) {
     Plant plant({.busy = false, .networks = 2});
     const auto count = [&](PathState state) {
         plant.cluster.run_for(5s);
@@ -130,7 +132,7 @@ TEST(KitNetworks, MetricsShowACutNetworkAndBlockedUdp) {
     EXPECT_EQ(plant.seen.lease_percent(), 100);
 }
 
-TEST(KitNetworks, ASeedReplaysRandomFaultsAfterAStartOnTheSpareNetwork) {
+TEST(KitNetworks, RunWithRandomFaultsIsDeterministicIfThePrimaryNetworkStartsDown) {
     const auto run = [] {
         Cluster cluster{{.seed = 3, .networks = 2}};
         cluster.cut_network(0);

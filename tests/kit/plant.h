@@ -12,7 +12,8 @@ using namespace std::chrono_literals;
 
 struct PlantOptions {
     Timing timing = Timing::lan();
-    /// Adds a 1 kHz mirror, and 20 commits and 4 votes a second from each member.
+    /// If true, the leader publishes to a Mirror at 1 kHz, and each member sends 20 ordered
+    /// messages and requests 4 votes a second.
     bool busy = true;
     bool one_down = false;
     bool datagrams = true;

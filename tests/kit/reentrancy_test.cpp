@@ -42,7 +42,7 @@ TEST_F(KitReentrancy, CrashFromApplyInsideAwaitAppliesNoFurtherCommand) {
     EXPECT_EQ(applied, 1);
 }
 
-TEST_F(KitReentrancy, CrashFromAWatchOrACompletionIsTheLastCallback) {
+TEST_F(KitReentrancy, NoCallbackRunsAfterAWatchOrCompletionCallbackCrashesItsHost) {
     int calls = 0;
     const auto crash_b = [&](const Change&) {
         ++calls;
@@ -85,7 +85,7 @@ TEST_F(KitReentrancy, InvariantIsCheckedWhileATaskBlocks) {
     EXPECT_TRUE(contains(failure_of(run), "violated the invariant"));
 }
 
-TEST_F(KitReentrancy, WaitingComponentCannotSwallowTheExceptionOfAnother) {
+TEST_F(KitReentrancy, WaitingComponentCannotCatchAnExceptionThrownOnAnotherHost) {
     cluster_.every(c_, 1s, [&] {
         try {
             (void)at_c_.await(at_c_.ask(at_a_.id(), "throw"));
@@ -115,7 +115,7 @@ TEST_F(KitReentrancy, InvariantThatThrowsWhileATaskBlocksFailsOncePerRun) {
     EXPECT_EQ(failures, 2);
 }
 
-TEST_F(KitReentrancy, HostsThatBlockOnEachOtherFailWithBothNames) {
+TEST_F(KitReentrancy, DeadlockBetweenTwoHostsFailsWithAnErrorThatNamesBoth) {
     for (Coordinator* host : {&a_, &b_}) {
         cluster_.every(*host, 1s, [host] {
             (void)lock_within(*host, feeder(*host).registry(), "/crane", 30min);
@@ -156,7 +156,7 @@ TEST_F(KitReentrancy, GlobalTaskContinuesAfterAnException) {
     EXPECT_EQ(calls, 3);
 }
 
-TEST(KitBlockingTasks, AreCrashedByRandomFaultsWhichLeaveNoClockOffset) {
+TEST(KitBlockingTasks, RandomFaultsCrashBlockedHostsAndLeaveNoClockErrorAfterwards) {
     Cluster cluster{{.seed = 1}};
     int starts = 0;
     for (int i = 0; i < 3; ++i) {
@@ -174,7 +174,7 @@ TEST(KitBlockingTasks, AreCrashedByRandomFaultsWhichLeaveNoClockOffset) {
     }
 }
 
-TEST(KitBlockingTasks, DoNotShortenARandomFault) {
+TEST(KitBlockingTasks, DoNotReduceTheDowntimeAfterARandomCrashToZero) {
     Cluster cluster{{.seed = 1}};
     Duration crashed_at{};
     std::vector<Duration> downtimes;
@@ -186,7 +186,7 @@ TEST(KitBlockingTasks, DoNotShortenARandomFault) {
     cluster.run_with_faults(300s, [] { return true; }, {.at_once = 1});
     cluster.power_off(cluster.hosts()[0]);
     ASSERT_GT(downtimes.size(), 3u);
-    downtimes.pop_back();  // the end of the run may have shortened it
+    downtimes.pop_back();  // the end of the run may have shortened the last downtime
     for (const Duration each : downtimes) EXPECT_GT(each, 0s);
 }
 

@@ -1,4 +1,4 @@
-// One seed gives one run, and a failure reports how to replay it.
+// Tests that a seed determines the whole run, and that a failure reports how to replay the run.
 #include <cstdlib>
 
 #include "tests/kit/three_hosts.h"
@@ -6,7 +6,8 @@
 namespace quorate::testing {
 namespace {
 
-/// Uses votes and a lock, and notes what it sees, so that the timeline depends on all of it.
+/// A component that requests votes, takes a lock and logs the lock's contenders, so that
+/// nondeterminism in any of these changes the timeline.
 struct BusyComponent {
     BusyComponent(Coordinator& host, Cluster& cluster)
         : group(host.join_group("feeder", "A", {.durable = true}, {.data_dir = "data"})) {
@@ -36,7 +37,7 @@ std::string timeline_of(std::uint64_t seed, const FaultOptions& faults = {.inter
     return cluster.timeline();
 }
 
-TEST(KitReplay, OneSeedGivesOneRunWithEveryKindOfFault) {
+TEST(KitReplay, SameSeedReproducesTheTimelineUnderEveryKindOfFault) {
     const std::string timeline = timeline_of(5);
     EXPECT_EQ(timeline_of(5), timeline);
     EXPECT_NE(timeline_of(6), timeline);
@@ -87,7 +88,7 @@ std::string printed_by(const std::function<void(Cluster&)>& test) {
     try {
         Cluster cluster{{.seed = 42}};
         test(cluster);
-    } catch (const std::logic_error&) {  // from `test`
+    } catch (const std::logic_error&) {  // `test` may throw this on purpose
     }
     return ::testing::internal::GetCapturedStderr();
 }

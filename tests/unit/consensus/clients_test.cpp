@@ -95,7 +95,7 @@ TEST(Clients, LoseTheirEphemeralNodesWhenTheSessionCloses) {
     EXPECT_EQ(group.open(1, client.session).session, 0u);
 }
 
-TEST(Clients, AreNotExpiredByALeaderThatMissedTheirMove) {
+TEST(Clients, AreNotExpiredByALeaderUnawareThatTheyMovedToAnotherServer) {
     ClientStory group;
     const ClientOpened client = group.open(1);
     const ClientOpened moved = group.open(2, client.session);

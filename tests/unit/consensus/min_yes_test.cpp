@@ -16,7 +16,7 @@ struct MinYes : testing::Test {
     GroupStory group{5};
 };
 
-TEST_F(MinYes, KeepsAMajorityOpenUntilItIsReachedAlsoInASnapshot) {
+TEST_F(MinYes, PollWithAMajorityStaysOpenUntilMinYesIsReachedEvenAfterASnapshotRestore) {
     open(Voting::majority, 4);
     for (std::uint64_t voter = 1; voter <= 3; ++voter)
         EXPECT_TRUE(still_open(group.vote(voter, true)));
@@ -26,7 +26,7 @@ TEST_F(MinYes, KeepsAMajorityOpenUntilItIsReachedAlsoInASnapshot) {
     EXPECT_FALSE(was_unreachable());
 }
 
-TEST_F(MinYes, ClosesThePollWhenObjectionsAndDeparturesMakeItUnreachable) {
+TEST_F(MinYes, PollFailsOnceTooFewVotersRemainToReachMinYes) {
     open(Voting::majority, 4);
     EXPECT_TRUE(still_open(group.vote(2, false)));
     EXPECT_EQ(outcome_of(group.leave(3)), "no 0:1 of 5");
@@ -34,14 +34,14 @@ TEST_F(MinYes, ClosesThePollWhenObjectionsAndDeparturesMakeItUnreachable) {
     EXPECT_TRUE(was_unreachable());
 }
 
-TEST_F(MinYes, DoesNotLowerWhatTheKindRequires) {
+TEST_F(MinYes, ConsensusPollStillRequiresUnanimityWithALowMinYes) {
     open(Voting::consensus, 1);
     EXPECT_TRUE(still_open(group.vote(1, true)));
     EXPECT_EQ(outcome_of(group.vote(2, false)), "no 1:1 of 5");
     EXPECT_FALSE(was_unreachable());
 }
 
-TEST_F(MinYes, IsRejectedBelowItsLevel) {
+TEST_F(MinYes, IsRejectedIfTheGroupsProtocolLevelIsTooLow) {
     group = GroupStory(5);
     const Effects effects = open(Voting::majority, 4);
     ASSERT_NE(only<PollRejected>(effects), nullptr);

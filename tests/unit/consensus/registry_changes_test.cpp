@@ -13,7 +13,7 @@ using registry::Lifetime;
 struct Plant : GroupStory {
     Plant() : GroupStory(3) {}
 
-    /// Refounds the group with member 3 at protocol level 1.
+    /// Recreates the group with member 3 supporting only protocol level 1.
     void found_with_an_old_member() {
         Founding founding = machine.founding();
         founding.roster[2].level = 1;
@@ -44,7 +44,7 @@ struct Plant : GroupStory {
     std::uint64_t request = 0;
 };
 
-TEST(RegistryChanges, AcceptLargeDataFromLevel2On) {
+TEST(RegistryChanges, LargeNodeDataRequiresProtocolLevel2) {
     Plant plant;
     plant.found_with_an_old_member();
     const auto is_taken = [&](std::size_t bytes) {
@@ -65,7 +65,7 @@ TEST(RegistryChanges, AcceptLargeDataFromLevel2On) {
     EXPECT_EQ(view(restored->registry().tree().root().data).size(), 16u << 20);
 }
 
-TEST(RegistryChanges, SetCountersFromLevel2On) {
+TEST(RegistryChanges, SettingNodeCountersRequiresProtocolLevel2) {
     Plant plant;
     plant.found_with_an_old_member();
     EXPECT_EQ(plant.ask(1, registry::SetStat{"/", 50}), nullptr);
@@ -76,7 +76,7 @@ TEST(RegistryChanges, SetCountersFromLevel2On) {
     EXPECT_EQ(plant.machine.registry().tree().root().children_ever, 50u);
 }
 
-TEST(RegistryChanges, ToTheRootSurviveASnapshotEvenWithZeroVersions) {
+TEST(RegistryChanges, SnapshotPreservesAModifiedRootNodeEvenIfItsVersionsAreZero) {
     const auto root_after = [](registry::Part part, registry::SetStat stat) {
         Plant plant;
         plant.ask(1, std::move(part));
@@ -89,7 +89,7 @@ TEST(RegistryChanges, ToTheRootSurviveASnapshotEvenWithZeroVersions) {
     EXPECT_EQ(root_after(registry::Check{"/"}, {.path = "/", .changed_ms = 7}).changed_ms, 7);
 }
 
-TEST(RegistryChanges, FromOutsideTheRosterAreIgnored) {
+TEST(RegistryChanges, AreIgnoredIfTheSenderIsNoLongerAMember) {
     Plant plant;
     plant.leave(3);
     EXPECT_EQ(plant.create(3, "/a", Lifetime::persistent), nullptr);
@@ -140,7 +140,7 @@ TEST(RegistryChanges, ChangeNumbersIncreaseAcrossIncarnations) {
               later.registry().tree().find("/a")->created_at);
 }
 
-TEST(RegistryChanges, KeepAnEvictedMembersLocksUntilEndLocks) {
+TEST(RegistryChanges, EvictedMemberKeepsItsLocksUntilTheEndLocksCommand) {
     Plant plant;
     plant.create(2, "/web/two", Lifetime::ephemeral);
     plant.create(2, "/disk/two", Lifetime::lock);

@@ -21,7 +21,7 @@ const Retimed* answer_to(std::uint64_t request, const Effects& effects) {
     return nullptr;
 }
 
-TEST(Retiming, ToASlowerTimingCompletesImmediately) {
+TEST(Retiming, SwitchToLongerTimeoutsCompletesImmediately) {
     GroupStory group(3);
     const Effects effects = retime(group, Timing::wan());
     ASSERT_TRUE(answer_to(1, effects));
@@ -31,7 +31,7 @@ TEST(Retiming, ToASlowerTimingCompletesImmediately) {
     EXPECT_EQ(group.machine.founding().retimings, 1u);
 }
 
-TEST(Retiming, ToAFasterTimingCompletesAfterOldLeasesExpire) {
+TEST(Retiming, SwitchToShorterTimeoutsCompletesAfterOldLeasesExpire) {
     GroupStory group(3);
     EXPECT_TRUE(only<TimingChanged>(retime(group, Timing::rt()))) << "nobody is answered yet";
     const std::uint64_t since = group.index;
@@ -44,7 +44,7 @@ TEST(Retiming, ToAFasterTimingCompletesAfterOldLeasesExpire) {
     EXPECT_EQ(group.machine.longest_lease(), 15ms);
 }
 
-TEST(Retiming, ToTheSameTimingChangesNothing) {
+TEST(Retiming, RequestForTheCurrentTimingChangesNothing) {
     GroupStory group(3);
     EXPECT_TRUE(only<Retimed>(retime(group, Timing::lan())));
     EXPECT_EQ(group.machine.founding().retimings, 0u);
@@ -73,7 +73,7 @@ TEST(Retiming, SupersedingRequestKeepsTheLongestLease) {
     EXPECT_EQ(group.machine.longest_lease(), 1s);
 }
 
-TEST(Retiming, IsRefusedIfTheTimingExceedsRefoundAfter) {
+TEST(Retiming, IsRefusedIfTheElectionTimeoutExceedsTheRefoundAfterOption) {
     GroupStory group(3);
     const Effects effects = retime(group, {1s, 5s, 20s, 30s});
     ASSERT_TRUE(only<Retimed>(effects));

@@ -1,4 +1,5 @@
-// SeenRequests: an ordered message is applied once, however often it comes (thesis, section 6.3).
+// SeenRequests deduplicates ordered messages, so that each is applied only once (Ongaro's Raft
+// thesis, section 6.3).
 #include "consensus/seen_requests.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +26,7 @@ TEST(SeenRequests, AcceptAnOutOfOrderRequestOnlyAsARetry) {
     EXPECT_EQ(sessions.apply(member(1), {5, 5, true}, 103), 102u);
 }
 
-TEST(SeenRequests, DiscardSettledRequests) {
+TEST(SeenRequests, DiscardRecordsOfCompletedRequestsButStillRejectTheirDuplicates) {
     SeenRequests sessions;
     for (std::uint64_t serial = 1; serial <= 1000; ++serial) {
         EXPECT_FALSE(sessions.apply(member(1), {serial, serial}, serial));
@@ -60,7 +61,7 @@ TEST(StateMachineSeenRequests, ReportADuplicateMessageInsteadOfDeliveringIt) {
     EXPECT_GT(repeated.index, 0u);
 }
 
-TEST(StateMachineSeenRequests, OutliveAnEvictionAndAStateTransfer) {
+TEST(StateMachineSeenRequests, DetectADuplicateAfterAnEvictionOrASnapshotRestore) {
     GroupStory group(3);
     const OrderedMessage message{member(2), 77, 123, Payload("once"), 77};
     ASSERT_EQ(group.apply(message).size(), 1u);

@@ -260,7 +260,7 @@ TEST(Snapshot, IsRestoredFromAnUnalignedBuffer) {
     EXPECT_EQ(again->serialize().view(), bytes);
 }
 
-TEST(Snapshot, SurvivesGarbage) {
+TEST(Snapshot, RestoreHandlesTruncatedCorruptAndRandomInputSafely) {
     base::Random random(13);
     GroupStory group(5, {.size = 6});
     group.ask(Voting::majority, 1);

@@ -11,7 +11,7 @@ namespace {
 using CheckpointStep = ControlMachine::Step;
 using CheckpointPhase = Checkpoint::Phase;
 
-/// Three members, of which each has attached a replica of "table" after one command.
+/// Three members, each with a replica of the state machine "table", which holds one command.
 class UserMachineStorage : public ::testing::Test {
 protected:
     UserMachineStorage() {
@@ -56,7 +56,8 @@ protected:
                                    offset,
                                    Payload(data)});
     }
-    /// Runs a checkpoint up to its decision. Returns the chosen member, or 0 if there is none.
+    /// Opens a checkpoint and submits `reports`. Returns the member that is chosen to upload its
+    /// snapshot, or 0 if none is.
     std::uint64_t chosen_from(const std::vector<SnapshotReport>& reports) {
         step(1, CheckpointStep::abandon);
         attach_all();
@@ -81,7 +82,8 @@ protected:
         }
         return all;
     }
-    /// Leaves a snapshot, commands on both sides of a checkpoint, and half an upload.
+    /// Populates every section of the stored state: a snapshot, commands before and after a
+    /// checkpoint, and a half-finished upload.
     void fill_every_section() {
         chosen_from({with(1)});
         upload(1, 0, "older!");
@@ -107,7 +109,7 @@ TEST_F(UserMachineStorage, StoresARepeatedCommandOnce) {
     EXPECT_EQ(commands(), (std::vector<std::string>{"first", "second"}));
 }
 
-TEST_F(UserMachineStorage, IgnoresItsEntriesBelowLevel4) {
+TEST_F(UserMachineStorage, IgnoresUserMachineEntriesBelowProtocolLevel4) {
     GroupStory older(3);
     const Payload before = older.machine.serialize();
     EXPECT_NE(only<Malformed>(older.apply(message("a"))), nullptr);
@@ -138,7 +140,7 @@ TEST_F(UserMachineStorage, ReplacesTheCommandsBeforeACheckpointWithItsSnapshot) 
     EXPECT_EQ(commands(), std::vector<std::string>{"later"});
 }
 
-TEST_F(UserMachineStorage, ChoosesByExceptionsThenMajorityThenLeadership) {
+TEST_F(UserMachineStorage, ChoosesASnapshotByFewestExceptionsThenMajorityThenLeadership) {
     SnapshotReport leader = with(9);
     leader.leads = true;
     SnapshotReport doubtful = with(4, 1);
@@ -152,7 +154,7 @@ TEST_F(UserMachineStorage, ChoosesByExceptionsThenMajorityThenLeadership) {
     EXPECT_EQ(checkpoint().phase, CheckpointPhase::abandoned);
 }
 
-TEST_F(UserMachineStorage, DoesNotWaitForAReplicaThatHasLeftOrWasSilent) {
+TEST_F(UserMachineStorage, CheckpointDoesNotWaitForADepartedOrUnresponsiveReplica) {
     step(1, CheckpointStep::open);
     report(1, with(5));
     report(2, with(5));
@@ -167,7 +169,7 @@ TEST_F(UserMachineStorage, DoesNotWaitForAReplicaThatHasLeftOrWasSilent) {
     EXPECT_EQ(table().control->replicas, std::vector{member(1)});
 }
 
-TEST_F(UserMachineStorage, DecidesWhenTheLastMissingReplicaDetaches) {
+TEST_F(UserMachineStorage, CheckpointProceedsWhenTheLastAwaitedReplicaDetaches) {
     step(1, CheckpointStep::open);
     report(1, with(5));
     step(2, CheckpointStep::detach);
@@ -176,7 +178,7 @@ TEST_F(UserMachineStorage, DecidesWhenTheLastMissingReplicaDetaches) {
     EXPECT_EQ(checkpoint().phase, CheckpointPhase::uploading);
 }
 
-TEST_F(UserMachineStorage, WithdrawsTheReportOfAReplicaThatLeaves) {
+TEST_F(UserMachineStorage, DiscardsTheCheckpointReportOfAReplicaThatLeaves) {
     step(1, CheckpointStep::open);
     report(1, with(5));
     group.leave(1);
@@ -190,7 +192,7 @@ TEST_F(UserMachineStorage, RejectsAnInvalidNameAndThe65thMachine) {
     EXPECT_FALSE(submit("a"));
 }
 
-TEST_F(UserMachineStorage, ContinuesAnUploadAfterASnapshotInPiecesOfAnySize) {
+TEST_F(UserMachineStorage, ResumesAnUploadAfterRestoringASnapshotFromChunksOfAnySize) {
     fill_every_section();
     const std::string whole = group.machine.serialize().str();
     const GroupStory original = group;
@@ -208,7 +210,7 @@ TEST_F(UserMachineStorage, ContinuesAnUploadAfterASnapshotInPiecesOfAnySize) {
     }
 }
 
-TEST_F(UserMachineStorage, RejectsASnapshotThatEndsWithinItsMachines) {
+TEST_F(UserMachineStorage, RejectsASnapshotTruncatedInTheUserMachineSection) {
     fill_every_section();
     const std::string whole = group.machine.serialize().str();
     const std::size_t for_witness = group.machine.serialize_beginning().size();
@@ -221,7 +223,7 @@ TEST_F(UserMachineStorage, RejectsASnapshotThatEndsWithinItsMachines) {
     }
 }
 
-TEST_F(UserMachineStorage, ReadsTheSnapshotSampleOfLevel4) {
+TEST_F(UserMachineStorage, ReadsTheStoredSnapshotOfProtocolLevel4) {
     fill_every_section();
     const std::string written = group.machine.serialize().str();
     const auto read = StateMachine::restore(Payload(kept_bytes("4/snapshot.txt", {written}).at(0)));
@@ -233,14 +235,14 @@ TEST_F(UserMachineStorage, ReadsTheSnapshotSampleOfLevel4) {
     EXPECT_EQ(checkpoint().reports.at(1).checksum, 3u);
 }
 
-TEST_F(UserMachineStorage, PrefersANewerVersionOnlyFromLevel5) {
+TEST_F(UserMachineStorage, CheckpointPrefersANewerMachineVersionOnlyFromProtocolLevel5) {
     const SnapshotReport newer{.replica = {}, .checksum = 9, .version = 2};
     EXPECT_EQ(chosen_from({with(1), with(1), newer}), 1u);
     group.apply(RaiseLevel{level_of_machine_versions});
     EXPECT_EQ(chosen_from({with(1), with(1), newer}), 3u);
 }
 
-TEST_F(UserMachineStorage, RemovesAMachineOnlyFromLevel5AndIgnoresItsLateSteps) {
+TEST_F(UserMachineStorage, RemovingAMachineRequiresProtocolLevel5AndLateEntriesDoNotRecreateIt) {
     EXPECT_EQ(submit("table", "")->code, ErrorCode::bad_argument);
     group.apply(RaiseLevel{level_of_machine_versions});
     const ControlMachine late{member(2), "table", CheckpointStep::attach, checkpoint().id};
@@ -250,7 +252,7 @@ TEST_F(UserMachineStorage, RemovesAMachineOnlyFromLevel5AndIgnoresItsLateSteps) 
     EXPECT_TRUE(group.machine.user_machines().all().empty());
 }
 
-TEST_F(UserMachineStorage, ReadsTheSamplesOfLevel5) {
+TEST_F(UserMachineStorage, ReadsTheStoredCommandsAndSnapshotOfProtocolLevel5) {
     group.apply(RaiseLevel{level_of_machine_versions});
     step(1, CheckpointStep::open);
     const ReplicaNote note{member(1), 7, true, true, 48, "disk full"};

@@ -58,7 +58,7 @@ struct AmongOthers : OneMember {
         context.options.group = "plant.a";
         context.options.name = "relay-1";
         context.options.spec = group.machine.spec();
-        pass(std::chrono::hours(1));  // the machine has run for a while
+        pass(std::chrono::hours(1));  // simulate an hour of host uptime
     }
 
     template <class Body>
@@ -103,8 +103,8 @@ struct AmongOthers : OneMember {
         peers.mark_dead(consensus::member(number), false, context.now());
     }
 
-    /// Enters the founded incarnation with the first `voters` members as voters and the next
-    /// `learners` as learners. As the only voter, member 1 leads at once.
+    /// Starts this member's Raft node with the first `voters` members as voters and the next
+    /// `learners` as learners. If member 1 is the only voter, it becomes leader immediately.
     void enter(std::uint32_t voters = 1, std::uint32_t learners = 0) {
         known.machine = std::make_unique<consensus::StateMachine>(group.machine);
         auto snapshot = std::make_shared<raft::Snapshot>();

@@ -26,14 +26,14 @@ protected:
     Solo solo;
 };
 
-TEST_F(CommitNotice, FollowsEachCommitOfAControlLoopAtOnce) {
+TEST_F(CommitNotice, IsSentImmediatelyAfterEachCommitAtAModerateCommitRate) {
     for (int i = 0; i < 100; ++i) {
         commit_after(250us);
         ASSERT_EQ(unreported(), 0u);
     }
 }
 
-TEST_F(CommitNotice, NeedsNoFrameOfItsOwnInAClosedLoop) {
+TEST_F(CommitNotice, IsPiggybackedOnAppendsDuringBackToBackCommits) {
     saturate();
     solo.forget();
     for (int i = 0; i < 100; ++i) {
@@ -51,7 +51,7 @@ TEST_F(CommitNotice, FollowsTheLastCommitOfABurstWithinAMillisecond) {
     EXPECT_GT(solo.raft.next_deadline(), solo.now.monotonic + 1ms);
 }
 
-TEST_F(CommitNotice, IsNotPostponedLongAfterABurst) {
+TEST_F(CommitNotice, IsSentImmediatelyAgainOnceABurstIsOver) {
     saturate();
     solo.wait_for_timer();
     commit_after(30ms);

@@ -7,7 +7,7 @@
 namespace quorate::raft::test {
 namespace {
 
-/// Three entries of term 3 are committed, by leader 2.
+/// A follower that has received three committed entries of term 3 from its leader, member 2.
 struct ContradictedFollower : testing::Test {
     static Options as_in_a_group() {
         Options options = timing(1);

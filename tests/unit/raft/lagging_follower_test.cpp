@@ -29,7 +29,8 @@ void request_snapshot_for_member_3(Solo& solo) {
     ASSERT_NE(solo.last<InstallSnapshot>(3), nullptr);
 }
 
-/// Returns `may_fail` of the next heartbeat to `follower`, while the leader's own count is 1.
+/// Sets the leader's count of tolerated voter failures (`may_fail`) to 1. Returns the count that
+/// its next heartbeat reports to `follower`.
 int may_fail_sent_to(Solo& solo, std::uint64_t follower) {
     solo.raft.tell_backing({3, 1});
     solo.forget();
@@ -62,7 +63,7 @@ TEST(LaggingFollower, LeaderRetainsTheEntriesThatASlowWitnessLacks) {
     EXPECT_EQ(solo.raft.needed_after(solo.now), match);
 }
 
-TEST(LaggingFollower, LearnsOfNoSpareVoterUntilItHasTheCurrentVoters) {
+TEST(LaggingFollower, LeaderReportsZeroToleratedFailuresToAFollowerWithAStaleVoterSet) {
     Solo solo = leader_without_member_3(false);
     solo.acknowledge(4);
     request_snapshot_for_member_3(solo);

@@ -6,7 +6,7 @@
 namespace quorate::raft::test {
 namespace {
 
-TEST(ElectionAfterOutage, FollowerWaitsForItsRankOnceAndThenCampaigns) {
+TEST(ElectionAfterOutage, FollowerDropsItsPreVoteAfterAnOutageButNotTwiceInQuickSuccession) {
     Solo solo;
     solo.wait_for_timer();
     solo.raft.network_restored(solo.now);

@@ -17,7 +17,7 @@ void acknowledge_for(Solo& solo, std::uint64_t from, Nanos promised_for) {
     solo.hear(from, reply);
 }
 
-TEST(Retime, LeaseUsesTheShorterOfTwoTimings) {
+TEST(Retime, LeaseUsesTheShorterOfTheLeadersAndTheFollowersTimeouts) {
     Solo solo;
     solo.establish();
     slow_down(solo);
@@ -85,7 +85,7 @@ TEST(Retime, LeaderSendsHeartbeatsAtItsFastestFollowersRate) {
     EXPECT_EQ(solo.raft.next_deadline(), solo.now.monotonic + 300ms);
 }
 
-TEST(Retime, NewLeaderAwaitsALongerLeaseThatItLearnsOfAfterElection) {
+TEST(Retime, NewLeaderWaitsOutAPreviousLeaseWhoseLengthItLearnsAfterTheElection) {
     Solo solo;
     solo.raft.campaign(solo.now, Trigger::founding);
     solo.turn();

@@ -1,4 +1,4 @@
-// The doctor's check of whether a machine's clock counts time spent in suspend.
+// Tests how `quorate doctor` checks whether the host's clock counts time spent in suspend.
 #include <gtest/gtest.h>
 
 #include <fstream>

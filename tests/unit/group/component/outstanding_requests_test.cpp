@@ -8,8 +8,8 @@
 namespace quorate::group {
 namespace {
 
-TEST(OutstandingRequests, KeepsEachCopyWhileOthersComeAndGo) {
-    // More requests than are reserved, so that buckets collide and the pools grow.
+TEST(OutstandingRequests, PreservesEachRequestsDataWhileOthersAreAddedAndErased) {
+    // Add more requests than the reserved capacity, so that hash buckets collide and pools grow.
     OutstandingRequests requests(2);
     const auto data_of = [](RequestId request) {
         return std::string(request * 40, static_cast<char>(request));

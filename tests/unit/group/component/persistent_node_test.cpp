@@ -59,7 +59,7 @@ struct NodeOwner {
         add({.path = "/here", .lifetime = registry::Lifetime::ephemeral});
 };
 
-TEST(PersistentNode, IsRequestedAgainIfARetryReportsRolledBack) {
+TEST(PersistentNode, RequestsCreationAgainIfTheFirstAttemptWasRolledBack) {
     NodeOwner owner;
     EXPECT_EQ(owner.asked, 0) << "in dispatch() alone";
     owner.dispatch();
@@ -115,7 +115,8 @@ TEST(PersistentNode, IsRemovedIfDroppedWhileItsCreationIsUnconfirmed) {
     EXPECT_TRUE(owner.node->is_over());
 }
 
-/// Creations whose outcome neither the request nor its retry reports.
+/// A fixture for node creations whose outcome stays unknown even after a retry. PersistentNode must
+/// then find its node in the registry and adopt it.
 class UnconfirmedNode : public ::testing::Test, protected NodeOwner {
 protected:
     static registry::Create sequential(std::string prefix) {
@@ -148,7 +149,7 @@ protected:
     std::uint64_t at_ = 0;
 };
 
-TEST_F(UnconfirmedNode, IsAdoptedDirectlyUnderTheRoot) {
+TEST_F(UnconfirmedNode, IsAdoptedInsteadOfRecreatedIfItsParentIsTheRoot) {
     create_and_lose_outcome();
     dispatch();
     EXPECT_EQ(node->path(), "/here");
@@ -156,7 +157,7 @@ TEST_F(UnconfirmedNode, IsAdoptedDirectlyUnderTheRoot) {
     EXPECT_EQ(asked, 1);
 }
 
-TEST_F(UnconfirmedNode, IsRemovedOnAdoptionIfItWasDropped) {
+TEST_F(UnconfirmedNode, IsRemovedOnceFoundIfItsOwnerHasDroppedIt) {
     create_and_lose_outcome();
     node->drop();
     dispatch();
@@ -165,7 +166,7 @@ TEST_F(UnconfirmedNode, IsRemovedOnAdoptionIfItWasDropped) {
     EXPECT_EQ(removal->path, "/here");
 }
 
-TEST_F(UnconfirmedNode, IsUpdatedOnAdoptionIfItsDataChanged) {
+TEST_F(UnconfirmedNode, IsUpdatedOnceFoundIfItsOwnerHasSetNewData) {
     create_and_lose_outcome();
     node->set("new");
     dispatch();
@@ -204,7 +205,7 @@ TEST_F(UnconfirmedNode, IsNotConfusedWithAnOlderNodeOrALongerPrefix) {
     EXPECT_EQ(node->path(), "/n-0000000002");
 }
 
-TEST_F(UnconfirmedNode, IsNotConfusedWithTheNodeOfAnotherObject) {
+TEST_F(UnconfirmedNode, IsNotConfusedWithANodeThatAnotherPersistentNodeCreated) {
     node = request(sequential("/n-"));
     lose_outcome();
     const auto other = request(sequential("/n-"));

@@ -1,4 +1,5 @@
-// Rare orders of events around a replica, which a simulator seed hits only until the code changes.
+// Tests rare event orderings at a state machine replica. A fixed simulator seed would stop
+// reproducing them as soon as the code changes.
 #include <gtest/gtest.h>
 
 #include "group/component/machine_replica.h"
@@ -18,7 +19,8 @@ protected:
         machines.add_command(index, consensus::level_of_machines, {9, 9}, 0, {"table", "a"});
         return machines;
     }
-    /// Shows the replica a new incarnation, and lets it do up to `budget` restores and commands.
+    /// Publishes `machines` as the state of a new incarnation, and lets the replica run up to
+    /// `budget` steps (snapshot restores or commands).
     void enter(const consensus::UserMachines& machines, std::size_t budget = 10) {
         ++incarnations;
         feed.publish_view(
@@ -40,13 +42,13 @@ protected:
     std::vector<ErrorCode> errors;
 };
 
-TEST_F(ReplicaResets, ReportsALossIfAnotherHistoryWithHigherIndexesIsCarriedOver) {
+TEST_F(ReplicaResets, ReportsStateLossIfANewIncarnationHasADivergentHistoryWithHigherIndexes) {
     enter(with_command_at(5));
     enter(with_command_at(50).carried_over(60));
     EXPECT_EQ(errors, std::vector{ErrorCode::lost});
 }
 
-TEST_F(ReplicaResets, ReportsALossBeforeItHasCaughtUpWithThePreviousReset) {
+TEST_F(ReplicaResets, ReportsStateLossEvenWhileStillCatchingUpAfterAnEarlierReset) {
     enter(with_command_at(5));
     enter(with_command_at(5).carried_over(6), 0);
     EXPECT_TRUE(errors.empty());

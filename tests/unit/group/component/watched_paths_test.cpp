@@ -13,7 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The worker's and the component's sides of a registry, without a group.
+/// A registry without a group. The test acts as both the worker thread, which publishes changes,
+/// and the component, which watches them.
 struct WatchedRegistry {
     /// Creates or updates a node and publishes the tree, as the worker does.
     void set(const std::string& path, const std::string& data) {
@@ -53,7 +54,7 @@ struct WatchedRegistry {
                                  .is_defunct = [] { return false; }}};
 };
 
-TEST(WatchedPaths, FilterWakeUpsUnlessThereAreTooMany) {
+TEST(WatchedPaths, UnwatchedChangeWakesTheComponentOnlyIfTooManyPathsAreWatched) {
     WatchedRegistry both;
     int told = 0;
     std::vector<View> views;
@@ -82,7 +83,7 @@ TEST(WatchedPaths, FilterWakeUpsUnlessThereAreTooMany) {
     EXPECT_FALSE(both.dispatch(0ms));
 }
 
-TEST(WatchedPaths, WakeForAChangeBeforeTheWorkerLearnsOfTheWatch) {
+TEST(WatchedPaths, ChangeMadeBeforeTheWorkerLearnsOfTheWatchStillWakesTheComponent) {
     WatchedRegistry both;
     std::string data;
     const View first = both.library.handle().watch(

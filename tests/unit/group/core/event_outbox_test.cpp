@@ -67,7 +67,7 @@ struct Outbox : ::testing::Test {
     EventOutbox outbox{mailbox};
 };
 
-TEST_F(Outbox, ExpectedVoteResultFollowsAReplayAndIsNotDropped) {
+TEST_F(Outbox, AwaitedVoteResultSurvivesOverflowAndArrivesAfterReplayedEvents) {
     const PollId poll{1, 1};
     replay(1, 4);
     outbox.expect_result(7);
@@ -97,7 +97,7 @@ TEST_F(Outbox, DeliversALongReplayCompletelyBeforeNewEvents) {
     EXPECT_EQ(outbox.lost(), 0u);
 }
 
-TEST_F(Outbox, DropsNewEventsIfAReplayIsNotRead) {
+TEST_F(Outbox, DropsNewEventsIfTooManyQueueBehindAnUnreadReplay) {
     replay(1, 9);
     for (std::uint64_t i = 10; i <= 30; ++i) outbox.post(numbered(i));
     EXPECT_EQ(read(), "replay 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 lost-7");

@@ -9,7 +9,7 @@ BlockHeader block_at(std::uint64_t epoch, std::uint64_t term, std::uint64_t sequ
     return {{{epoch, term}, sequence}, base::Nanos(time), 0};
 }
 
-TEST(MirrorChannel, OrdersBlocksByTokenBeforeSequenceNumber) {
+TEST(MirrorChannel, OrdersBlocksByFencingTokenThenBySequenceNumber) {
     MirrorChannel channel(1, "pid", 8);
     EXPECT_FALSE(channel.newest());
     channel.received.store(block_at(100, 2, 5, 1), nullptr);

@@ -31,7 +31,7 @@ TEST(DiskWatch, ReportsAFullDiskAndItsRecoveryOnceEach) {
     EXPECT_EQ(told[0].state, DiskState::usable);
 }
 
-TEST(DiskWatch, EndsAMemberWhoseDiskFails) {
+TEST(DiskWatch, ReportsADiskFailureAsFatal) {
     WithDisk here;
     EXPECT_FALSE(here.disk.take({.number = 1, .failure = Error{ErrorCode::internal, "I/O error"}}));
     const auto told = here.told<DiskChanged>();

@@ -1,5 +1,5 @@
-// The paths into the log that are reached only at a follower, or with a disk or clients, do a
-// bounded amount of work in a turn.
+// Tests that forwarding retries, proposing client requests and waiting for the disk each do a
+// bounded amount of work per loop iteration.
 #include <gtest/gtest.h>
 
 #include "consensus/ordered_bytes.h"
@@ -31,7 +31,7 @@ struct LongCommands : AmongOthers, ::testing::Test {
     Proposer proposer{context, known, watch};
 };
 
-TEST_F(LongCommands, ARetryIsForwardedFromItsStagedCopy) {
+TEST_F(LongCommands, RetryForwardsThePreparedCopyWithoutEncodingItAgain) {
     const Payload data(std::string(100'001, 'x'));
     io::SendOrdered message{7, data};
     proposer.send_ordered(message);
@@ -54,7 +54,7 @@ TEST_F(LongCommands, ARetryIsForwardedFromItsStagedCopy) {
     EXPECT_TRUE(again.data == data);
 }
 
-TEST_F(LongCommands, ClientRequestsStopAtTheBudgetButNeverStarve) {
+TEST_F(LongCommands, EachIterationProposesClientRequestsUpToTheCopyBudgetButAtLeastOne) {
     std::size_t proposed = 0;
     ClientProxy desk(
         context, known, post, mailbox,
@@ -81,9 +81,9 @@ TEST_F(LongCommands, ClientRequestsStopAtTheBudgetButNeverStarve) {
     EXPECT_EQ(proposed_with(10'000), 6u);
 }
 
-/// Each output scans the records of unconfirmed writes, so their number must not grow with the
-/// turns that a long write takes.
-TEST_F(LongCommands, IdleTurnsDuringADiskWriteAddNoRecords) {
+/// take_output() scans Raft's list of pending disk writes, so that list must not grow with each
+/// loop iteration during a slow write.
+TEST_F(LongCommands, IdleIterationsDuringADiskWriteAllocateNoMemory) {
     raft::Append append;
     append.term = known.term() + 1;
     known.raft->receive(context.time, consensus::member(2), append);

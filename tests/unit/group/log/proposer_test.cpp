@@ -12,7 +12,7 @@ using consensus::member;
 using namespace std::chrono_literals;
 
 struct Member : AmongOthers {
-    /// Enters a group with `voters` voters. As the only voter, this member leads.
+    /// Joins a group with `voters` voters. If `voters` is 1, this member becomes the leader.
     explicit Member(std::uint32_t voters) : AmongOthers(3) {
         enter(voters);
         watch.entered();
@@ -20,7 +20,7 @@ struct Member : AmongOthers {
         appender.emplace(context, known, post, clocks, *polls);
         proposer.entered(*appender, forwarder);
     }
-    /// Member 2 leads from now on.
+    /// Makes this member a follower of member 2 in a new term.
     void follow() {
         raft::Append append;
         append.term = known.term() + 1;
@@ -53,7 +53,7 @@ TEST(Proposer, LeaderAppendsAndCompletesTheRequestOnceApplied) {
     here.proposer.ask(7, here.resize(7));
     EXPECT_EQ(here.known.raft->log().last_index(), before + 1);
     EXPECT_TRUE(here.told<RequestDone>().empty());
-    here.proposer.settled(member(2), 7);  // another member's request of the same number
+    here.proposer.settled(member(2), 7);  // same request id, but from another member
     EXPECT_TRUE(here.told<RequestDone>().empty());
     here.proposer.settled(member(1), 7);
     here.proposer.settled(member(1), 7);
@@ -137,7 +137,7 @@ TEST(Proposer, RegistryChangeWaitsUntilTheMemberHasJoined) {
     EXPECT_EQ(here.sent<wire::Proposals>().size(), 1u);
 }
 
-TEST(Proposer, NoLeaderRefusalDefersLaterChangesUntilTheNextTerm) {
+TEST(Proposer, DefersRegistryChangesUntilTheNextTermAfterANoLeaderError) {
     Member here(3);
     here.follow();
     io::SendTransaction first = creation_of("/a", 7);
@@ -154,7 +154,7 @@ TEST(Proposer, NoLeaderRefusalDefersLaterChangesUntilTheNextTerm) {
     here.proposer.change_registry(second);
     here.end_turn();
     EXPECT_TRUE(here.sent<wire::Proposals>().empty());
-    here.follow();  // in the next term
+    here.follow();  // member 2 is re-elected in the next term
     here.end_turn();
     EXPECT_EQ(here.sent<wire::Proposals>().size(), 1u);
 }

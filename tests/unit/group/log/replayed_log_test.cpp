@@ -64,7 +64,7 @@ TEST(ReplayedLog, HasNoMessagesUnlessRequested) {
     EXPECT_EQ(said(again), "");
 }
 
-/// Later entries are delivered as new messages, once they are known to be committed.
+/// Entries after the applied index are delivered as new messages, once known to be committed.
 TEST(ReplayedLog, EndsAtTheStoredAppliedIndex) {
     ALog log;
     log.stored.applied = 8;

@@ -72,7 +72,7 @@ TEST(Retries, RefusedRetryRestartsTheExpiryTimer) {
     EXPECT_EQ(retries.find(1), std::nullopt);
 }
 
-TEST(Retries, HoldBackTheDeduplicationWindowByAtMostHalf) {
+TEST(Retries, EvictARequestThatLagsByMoreThanHalfTheDeduplicationWindow) {
     Retries retries;
     retries.keep(5, pending(5), 0s);
     EXPECT_EQ(retries.lowest(100), 5u);

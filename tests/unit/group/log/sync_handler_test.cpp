@@ -37,7 +37,7 @@ TEST(SyncHandler, RepliesWithTheRequestersRoundAndTheCommitIndex) {
     EXPECT_EQ(answers[0].body.index, here.known.raft->commit_index());
 }
 
-TEST(SyncHandler, CompletesALocalSyncWithoutAFrame) {
+TEST(SyncHandler, CompletesTheLeadersOwnSyncWithoutSendingAReply) {
     Leading here;
     here.own.ask(5);
     here.own.on_turn();

@@ -57,7 +57,7 @@ struct Writing : AmongOthers {
     std::optional<Writes> writes;
 };
 
-TEST(Writes, ALeadersOwnCopyCountsWhenItIsOnDisk) {
+TEST(Writes, LeaderCountsItsOwnEntryTowardsCommitOnlyOnceItIsOnDisk) {
     SlowStore store;
     Writing here(1, &store);
     const raft::Index before = here.known.raft->commit_index();

@@ -42,7 +42,7 @@ TEST(FrameGate, AdmitsRaftFramesOnlyAfterAcceptingTheirIncarnation) {
     EXPECT_TRUE(here.lets_in(header, wire::RaftFrame{}));
 }
 
-TEST(FrameGate, AcceptsOnlyAFarewellFromADeadPeer) {
+TEST(FrameGate, AcceptsOnlyALeaveMessageFromAPeerDeclaredDead) {
     AtTheGate here;
     here.enter();
     here.mark_dead(2);

@@ -42,7 +42,7 @@ TEST(Links, AreClosedPeriodicallyIfUnused) {
     EXPECT_EQ(here.transport.closed.size(), 1u);
 }
 
-TEST(Links, ToALostVoterAreReopenedPeriodically) {
+TEST(Links, LinkToAnEvictedVoterIsReopenedPeriodically) {
     Linked here;
     EXPECT_TRUE(here.links.reaches(member(2))) << "it is in the roster";
     here.post.remember(*here.known.find(member(2)));

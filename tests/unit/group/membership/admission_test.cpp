@@ -50,7 +50,7 @@ struct Leader : AmongOthers {
     std::optional<Admission> admission;
 };
 
-TEST(Admission, ProposesANewcomerOnce) {
+TEST(Admission, ProposesOneJoinPerElectionTimeoutForRepeatedJoinRequests) {
     Leader here(2, 3);
     EXPECT_EQ(here.ask(3).answer, Answer::pending);
     EXPECT_EQ(here.ask(3).answer, Answer::pending);
@@ -125,7 +125,7 @@ TEST(Admission, EvictsNoMemberAfterTheLeadersOwnStall) {
     EXPECT_TRUE(here.take_proposed<consensus::Leave>().empty());
 }
 
-TEST(Admission, RaisesTheLevelOnceTheFullGroupSupportsIt) {
+TEST(Admission, RaisesTheProtocolLevelOnceTheFullGroupSupportsIt) {
     Leader here(2, 3);
     const auto join = [&](std::uint64_t number, std::uint16_t level) {
         consensus::Join joins{consensus::record(number)};

@@ -1,4 +1,4 @@
-// Failure detection: the evidence that declares a peer dead, and the evidence that revokes this.
+// Tests when the failure detector declares a peer dead, and when it considers the peer alive again.
 #include "group/membership/detection.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ TEST(Detection, ARefusedConnectionProvesASuspectDead) {
     EXPECT_FALSE(here.detection.suspects(member(2)));
 }
 
-TEST(Detection, ProbesAListeningSuspectUntilItSendsAFrame) {
+TEST(Detection, KeepsProbingASuspectThatAcceptsConnectionsUntilItSendsAFrame) {
     Watching here;
     here.meet(2);
     here.pass(1ms);
@@ -50,7 +50,7 @@ TEST(Detection, ProbesAListeningSuspectUntilItSendsAFrame) {
     EXPECT_TRUE(here.dead.empty());
 }
 
-TEST(Detection, IgnoresARefusalIfThePeerMovedThereAfterTheProbe) {
+TEST(Detection, IgnoresARefusedConnectionIfThePeersEndpointChangedSinceTheProbe) {
     Watching here;
     here.meet(2);
     here.detection.suspect(member(2));
@@ -73,7 +73,7 @@ TEST(Detection, IgnoresRefusalsIfTrustRefusalsIsOff) {
     EXPECT_EQ(here.dead.size(), 1u);
 }
 
-TEST(Detection, LateFrameRevivesAPeerAfterARefusalButNotAfterAFarewell) {
+TEST(Detection, LaterFrameRevivesAPeerAfterARefusedConnectionButNotAfterALeaveMessage) {
     Watching here;
     here.detection.declare_dead(member(2), "its endpoint refuses connections");
     here.detection.declare_dead(member(3), "it said farewell", raft::Proof::farewell);

@@ -1,5 +1,5 @@
-// Members that have not joined found an incarnation together. Each supports only one founding at a
-// time.
+// Tests how members without a group create (found) a new incarnation of it. Each member accepts
+// only one founding proposal at a time.
 #include "group/membership/founding.h"
 
 #include <gtest/gtest.h>
@@ -15,8 +15,8 @@ using namespace std::chrono_literals;
 struct Outsider : AmongOthers {
     explicit Outsider(std::uint32_t size) : AmongOthers(size) {}
 
-    /// Advances time until the member proposes a founding. Returns the proposals, or none after 10
-    /// s.
+    /// Advances time until the member proposes to found the group. Returns the proposals that it
+    /// sent, or an empty vector if it sent none within 10 s.
     std::vector<Sent<wire::FoundingProposal>> propose() {
         for (int i = 0; i < 1000; ++i) {
             founding.begin_if_possible();
@@ -74,7 +74,7 @@ TEST(Founding, IsProposedByAnotherMemberIfTheLowestIdStaysIdle) {
     EXPECT_EQ(last_of_forty.propose().size(), 39u) << "later than those before it";
 }
 
-TEST(Founding, NeedsAMajorityOfTheDeployment) {
+TEST(Founding, NeedsAMajorityOfTheConfiguredGroupSize) {
     Outsider here(5);
     here.meet(2);
     EXPECT_TRUE(here.propose().empty());

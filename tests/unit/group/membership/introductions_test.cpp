@@ -49,7 +49,7 @@ TEST(Introductions, AcceptOnlyAReplyWithTheHellosNonce) {
     EXPECT_EQ(peer->answered_at, here.context.now());
 }
 
-TEST(Introductions, ReplyToAHelloAndGreetItsSenderAndContacts) {
+TEST(Introductions, ReplyToAHelloAndSendHellosToItsSenderAndThePeersItLists) {
     Stranger here;
     wire::Hello hello;
     hello.self = Stranger::introduction_of(2);

@@ -41,7 +41,7 @@ struct Newcomer : AmongOthers {
                     post,    promises, [this](auto, auto, Nanos) { ++entered; }};
 };
 
-TEST(Joining, AsksTheLeaderOfTheOlderIncarnation) {
+TEST(Joining, SendsTheJoinRequestToTheLeaderOfTheOlderIncarnation) {
     Newcomer here;
     here.meet(2, Newcomer::in(younger, 20, 2));
     here.meet(3, Newcomer::in(older, 10, 3));

@@ -45,7 +45,7 @@ TEST(LeaderlessGroup, RemovesASilentPeerAndReadmitsIt) {
     EXPECT_TRUE(here.meets(2)) << "it was only cut off";
 }
 
-TEST(LeaderlessGroup, SendsAFarewellToAllPeers) {
+TEST(LeaderlessGroup, SendsALeaveMessageToAllPeers) {
     Guest here;
     here.meets(2);
     here.meets(3);
@@ -75,7 +75,7 @@ TEST(Properties, AreSentDirectlyInALeaderlessGroup) {
     EXPECT_TRUE(sent[0].body.all.empty());
 }
 
-TEST(Properties, OfAPeerAreReportedOnlyAfterItHasJoined) {
+TEST(Properties, AreReportedForAPeerOnlyAfterItHasJoined) {
     Guest here;
     here.meet(2);  // the peer is known, but not yet in the roster
     here.company.shows(member(2), {{"unit", "kW"}});

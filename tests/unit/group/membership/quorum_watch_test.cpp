@@ -60,17 +60,17 @@ TEST(QuorumWatch, AbandonsAnEmptyIncarnationAtOnceIfAMajorityIsDead) {
     EXPECT_FALSE(here.watch.check_quorum()) << "never, where the group is not to be founded anew";
 }
 
-TEST(QuorumWatch, AbandonsAnUnusedDurableFoundingOnlyIfANewOneIsPossible) {
+TEST(QuorumWatch, AbandonsAnUnusedDurableIncarnationOnlyIfANewOneCanBeFounded) {
     Hearer here(3);
     here.context.options.spec.durable = true;
     here.context.options.spec.refound_after = 2s;
     here.pass(1h);
     EXPECT_FALSE(here.watch.check_quorum()) << "the others may come back with it";
-    here.meet(7);  // with this unjoined peer, two of three can found a new incarnation
+    here.meet(7);  // this member and peer 7 are a majority, so they can found a new group
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
-TEST(QuorumWatch, KeepsADurableFoundingWhileTheOtherMembersCouldBeAQuorumOfVoters) {
+TEST(QuorumWatch, KeepsADurableIncarnationWhileTheUnreachableMembersCouldFormAQuorum) {
     Hearer here(3);
     GroupSpec& spec = here.context.options.spec;
     spec.durable = true;
@@ -85,7 +85,7 @@ TEST(QuorumWatch, KeepsADurableFoundingWhileTheOtherMembersCouldBeAQuorumOfVoter
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
-TEST(QuorumWatch, AbandonsAnUnusedFoundingForMembersWithTheConfiguredSize) {
+TEST(QuorumWatch, AbandonsAnUnusedIncarnationOnceEnoughPeersShareItsConfiguredGroupSize) {
     Hearer here(3);
     here.context.options.spec.durable = true;
     here.context.options.spec.refound_after = 2s;
@@ -103,7 +103,7 @@ TEST(QuorumWatch, AbandonsAnUnusedFoundingForMembersWithTheConfiguredSize) {
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
-TEST(QuorumWatch, TwoUnusedFoundingsDoNotWaitForEachOther) {
+TEST(QuorumWatch, TwoUnusedIncarnationsWithoutAQuorumDoNotWaitForEachOther) {
     Hearer here(3);
     here.context.options.spec.durable = true;
     here.context.options.spec.refound_after = 2s;

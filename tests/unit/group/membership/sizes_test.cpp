@@ -11,8 +11,8 @@ namespace {
 struct Outside : AmongOthers {
     Outside() : AmongOthers(3) { answer.spec = context.options.spec; }
     std::uint32_t size() const { return context.options.spec.size; }
-    /// Handles a HelloReply from an unjoined peer that uses `size` and reports `other` as its
-    /// alternative.
+    /// Handles a HelloReply from a peer that has not joined. The peer's group size is `size`, and
+    /// was `other` before an uncommitted resize (0 if there is none).
     void meet_with(std::uint32_t size, std::uint32_t other) {
         answer.spec.size = size;
         answer.standing.other_size = other;

@@ -1,4 +1,4 @@
-// When a follower reports that two incarnations are active at once.
+// Tests when a follower reports a split brain: two incarnations of its group active at once.
 #include <gtest/gtest.h>
 
 #include "tests/unit/group/among_others.h"

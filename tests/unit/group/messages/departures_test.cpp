@@ -9,7 +9,8 @@ namespace {
 
 struct LateReceiver : AmongOthers {
     LateReceiver() : AmongOthers(3) { enter(); }
-    /// Receives the sender's first message, which is a leader's unless `term` is 0.
+    /// Receives the first message from `sender`. A nonzero `term` marks it as sent by the leader of
+    /// that term.
     void receive(std::uint64_t sender, raft::Term term = 0) {
         wire::AppMessages frame;
         frame.sequence = 1;
@@ -25,14 +26,14 @@ struct LateReceiver : AmongOthers {
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
 };
 
-TEST(LateMessages, AreReportedLostAfterALeaveWithoutCounts) {
+TEST(LateMessages, AreReportedLostIfTheSenderLeftWithoutSendingItsMessageCount) {
     LateReceiver here;
     here.remove(3, Departure::left);
     here.receive(3);
     EXPECT_EQ(here.told<MessagesLost>().size(), 1U);
 }
 
-TEST(LateMessages, OfAnEvictedMemberAreReportedLostAfterItsFarewell) {
+TEST(LateMessages, AreReportedLostAfterAnEvictedSendersLeaveMessage) {
     LateReceiver here;
     here.remove(3, Departure::lost);
     here.receive(3);
@@ -45,7 +46,7 @@ TEST(LateMessages, OfAnEvictedMemberAreReportedLostAfterItsFarewell) {
     EXPECT_EQ(lost[0].count, 2U);
 }
 
-TEST(LateMessages, OfAReplacedLeaderAreDroppedBeforeRaftLearnsOfTheNewTerm) {
+TEST(LateMessages, StaleLeadersMessagesAreDroppedEvenBeforeRaftLearnsOfTheNewTerm) {
     LateReceiver here;
     here.context.options.member.drop_stale_leader_messages = true;
     here.receive(2, here.known.term() + 2);

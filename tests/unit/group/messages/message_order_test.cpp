@@ -73,7 +73,7 @@ TEST_F(AMessageOrder, counts_a_gap_as_lost_after_the_timeout_and_rejects_its_lat
     EXPECT_EQ(arrives(7, 1, 5, patience), Place::next);
 }
 
-TEST_F(AMessageOrder, detects_a_trailing_loss_from_a_frame_with_only_a_count) {
+TEST_F(AMessageOrder, detects_tail_loss_from_an_empty_frame_with_the_senders_message_count) {
     arrives(0, 1, 1, 0ms);
     EXPECT_EQ(arrives(3, 0, 3, 0ms), Place::early);
     EXPECT_EQ(order.give_up_waiting(patience), sender);
@@ -95,7 +95,7 @@ TEST_F(AMessageOrder, accepts_a_sender_that_restarts_its_count) {
     EXPECT_EQ(order.take_lost(sender), 0u);
 }
 
-TEST_F(AMessageOrder, a_forged_count_blocks_the_real_sender_for_only_seconds) {
+TEST_F(AMessageOrder, a_forged_message_count_blocks_the_real_sender_for_only_a_few_seconds) {
     arrives(0, 10, 1, 0ms);
     const std::uint64_t forged = std::uint64_t{1} << 63;
     EXPECT_EQ(arrives(forged, 1, forged, 0ms), Place::early);
@@ -109,7 +109,7 @@ TEST_F(AMessageOrder, a_forged_count_blocks_the_real_sender_for_only_seconds) {
     EXPECT_EQ(arrives(13, 1, 5, 4s), Place::next);
 }
 
-TEST_F(AMessageOrder, a_forged_count_expires_while_the_real_sender_keeps_sending) {
+TEST_F(AMessageOrder, a_frame_with_a_forged_message_count_expires_while_real_frames_arrive) {
     EXPECT_EQ(arrives(1'000'000, 1, 1'000'000, 0ms), Place::early);
     std::uint64_t count = 0;
     for (Nanos now = 0ms; now < 11s; now += patience / 2) {

@@ -1,4 +1,4 @@
-// Unreplicated messages: one frame per receiver and loop iteration, and reports of losses.
+// Tests unreplicated messages: batching into one frame per receiver, buffering, and loss reporting.
 #include "group/messages/messages.h"
 
 #include <gtest/gtest.h>
@@ -42,7 +42,7 @@ TEST(Messages, AreBatchedIntoOneFramePerReceiver) {
     EXPECT_EQ(here.told<RequestDone>().size(), 3u);
 }
 
-TEST(Messages, FailWithWouldBlockOnAFullLink) {
+TEST(Messages, FailWithWouldBlockWhenTheSendQueueIsFull) {
     Talker here;
     here.transport.is_full = true;
     here.send(2, 1, "open");
@@ -52,7 +52,7 @@ TEST(Messages, FailWithWouldBlockOnAFullLink) {
     EXPECT_EQ(answers[0].error->code, ErrorCode::would_block);
 }
 
-TEST(Messages, WaitForTheirSendersAdmission) {
+TEST(Messages, AreBufferedUntilTheirSenderHasJoined) {
     Talker here;
     here.messages.arrived(here.from(4), Talker::frame(1, 0, "hello"));
     EXPECT_TRUE(here.told<Message>().empty()) << "4 is not in the roster here yet";
@@ -95,7 +95,7 @@ TEST(Messages, ReportALossBeforeTheNextMessage) {
     EXPECT_EQ(told, (std::vector<std::string>{"one", "3 lost", "five"}));
 }
 
-TEST(Messages, AnExpiredFrameIsReportedBeforeTheFrameQueuedBehindIt) {
+TEST(Messages, ExpiredFrameIsReportedLostBeforeLaterFramesAreDelivered) {
     Talker here;
     here.messages.arrived(here.from(4), Talker::frame(1, 0, "expires"));
     here.pass(here.context.timing().peer_timeout - 1ms);

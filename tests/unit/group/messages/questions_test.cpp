@@ -77,7 +77,7 @@ TEST(Questions, FailWhenTheReceiverLeaves) {
     EXPECT_EQ(here.only_error(), ErrorCode::unknown_member);
 }
 
-TEST(Questions, FailImmediatelyAndOnlyOnceOnAFullLink) {
+TEST(Questions, FailImmediatelyAndOnlyOnceIfTheSendQueueIsFull) {
     Asker here;
     here.transport.is_full = true;
     io::Ask command{7, member(2), Payload("voltage?"), 1s};

@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Member 1 as the leader, with the paths that it proposes to remove.
+/// Runs member 1 as the leader, and records the paths that it proposes to remove.
 struct Leading : AmongOthers {
     Leading() : AmongOthers(3) { enter(); }
 
@@ -85,7 +85,7 @@ TEST(Expiry, RestartsTheTtlAfterALeaderChange) {
     EXPECT_EQ(here.ended_after(100ms), Leading::Paths{"/note"});
 }
 
-TEST(Expiry, RemovesAContainerAfterItsLastChild) {
+TEST(Expiry, RemovesAContainerOnceItsLastChildIsRemoved) {
     Leading here;
     here.change(registry::Create{.path = "/jobs", .lifetime = registry::Lifetime::container});
     EXPECT_EQ(here.ended_after(1h), Leading::Paths{}) << "it never had one";

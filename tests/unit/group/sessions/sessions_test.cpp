@@ -134,7 +134,7 @@ TEST(MemberSessionManager, GrantsSessionLeasesOnlyWithinTheLeadersLease) {
     here.own.publish();
     here.keeper.asked(here.context.self, {here.context.time.elapsed}, here.known.term());
     EXPECT_GT(here.shown.until, here.context.time.elapsed) << "its own, at once";
-    // The only voter's own lease stays valid, so only this Leave can end the grants.
+    // The leader's lease stays valid, so only the eviction can make it deny the next request.
     here.apply(consensus::Leave{member(2), Departure::lost});
     EXPECT_FALSE(here.ask(2));
 }

@@ -43,7 +43,7 @@ Seats count(const Configuration& agreed, const std::set<std::uint64_t>& dead = {
     return count(agreed, agreed, dead);
 }
 
-TEST(CountSeats, MayFailIsTheLiveVotersBeyondAQuorum) {
+TEST(CountSeats, ToleratedFailuresEqualLiveVotersMinusTheQuorumSize) {
     EXPECT_EQ(count(of({1, 2, 3}, 3)), (Seats{3, 3, 1}));
     EXPECT_EQ(count(of({1, 2, 3}, 3), {3}), (Seats{3, 2, 0}));
     EXPECT_EQ(count(of({1, 2, 3}, 3), {2, 3}), (Seats{3, 1, 0})) << "never less than none";
@@ -57,7 +57,7 @@ TEST(CountSeats, VacantSeatsCountTowardsTheQuorumSize) {
     EXPECT_EQ(count(of({1, 2, 3, 4}, 5)), (Seats{5, 4, 1}));
 }
 
-/// Member 1 is dead and 4 takes its seat over.
+/// Member 4 replaces the dead member 1 as a voter.
 TEST(CountSeats, NewVoterCountsOnceTheFinalConfigurationCommits) {
     const Configuration before = of({1, 2, 3}, 3);
     const Configuration both = joint({4, 2, 3}, 3, before);

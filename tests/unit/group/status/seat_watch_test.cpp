@@ -1,4 +1,4 @@
-// A follower takes may_fail from its leader's heartbeats.
+// A follower learns may_fail, the number of tolerated voter failures, from the leader's heartbeats.
 #include "group/status/seat_watch.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ struct Follower : AmongOthers {
     Follower() : AmongOthers(3) {
         enter(3);
         watch.entered();
-        pass(context.timing().election_max);  // no recent stall
+        pass(context.timing().election_max);
     }
     /// Delivers heartbeats with may_fail = 1 from leader 2 for `time`.
     void hear_for(Nanos time) {
@@ -31,7 +31,7 @@ struct Follower : AmongOthers {
     SeatWatch seats{context, known, peers, detection, watch};
 };
 
-TEST(SeatWatch, ReportsTheLeadersValueOnlyAfterSustainedHeartbeats) {
+TEST(SeatWatch, AdoptsTheLeadersCountOfToleratedFailuresOnlyAfterSustainedHeartbeats) {
     Follower here;
     here.hear_for(here.context.timing().heartbeat);
     EXPECT_EQ(here.seats.may_fail(), 0u) << "that may have been on its way for long";
@@ -39,7 +39,7 @@ TEST(SeatWatch, ReportsTheLeadersValueOnlyAfterSustainedHeartbeats) {
     EXPECT_EQ(here.seats.may_fail(), 1u);
 }
 
-TEST(SeatWatch, ReportsZeroDuringAndShortlyAfterLeaderLoss) {
+TEST(SeatWatch, ReportsZeroToleratedFailuresDuringAndShortlyAfterLeaderLoss) {
     Follower here;
     here.hear_for(2 * here.context.timing().election_max);
     ASSERT_EQ(here.seats.may_fail(), 1u);
@@ -50,7 +50,7 @@ TEST(SeatWatch, ReportsZeroDuringAndShortlyAfterLeaderLoss) {
     EXPECT_EQ(here.seats.may_fail(), 0u);
 }
 
-TEST(SeatWatch, ReportsZeroShortlyAfterItsOwnStall) {
+TEST(SeatWatch, ReportsZeroToleratedFailuresShortlyAfterItsOwnStall) {
     Follower here;
     here.hear_for(2 * here.context.timing().election_max);
     here.context.stall_ended_at = here.context.now();

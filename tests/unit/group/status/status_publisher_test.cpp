@@ -43,7 +43,7 @@ struct ShownBoard : AmongOthers {
     StatusPublisher board{context, known, transport, watch, seats, leadership, disk, shown};
 };
 
-TEST(StatusPublisher, PublishesTheLeaseAfterTheStatusWithItsToken) {
+TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {
     ShownBoard here;
     here.board.publish();
     EXPECT_EQ(here.shown.status.state, State::outside);

@@ -11,7 +11,8 @@ namespace {
 
 class EventQueueTest : public ::testing::Test {
 protected:
-    /// Returns a batch of outcomes, each of which holds a share of `owner_`.
+    /// Returns a batch of RequestDone events. Each holds a reference to `owner_`, so that
+    /// live_events() can count them.
     EventBatch* batch_of(std::initializer_list<RequestId> requests) {
         base::RecyclingVector<Event> events;
         for (const RequestId request : requests) {
@@ -57,7 +58,7 @@ TEST_F(EventQueueTest, KeepsABatchWhileOneOfItsEventsIsHeld) {
     EXPECT_EQ(live_events(), 0);
 }
 
-TEST_F(EventQueueTest, SkipsExtractedOutcomes) {
+TEST_F(EventQueueTest, PopSkipsRequestOutcomesThatWereAlreadyExtracted) {
     queue_.push_back(batch_of({1, 2, 3, 4, 5}));
     for (const RequestId request : {3, 1, 5}) EXPECT_TRUE(extract(request));
     EXPECT_FALSE(extract(3));
@@ -65,7 +66,7 @@ TEST_F(EventQueueTest, SkipsExtractedOutcomes) {
     EXPECT_EQ(pop_all(), (std::vector<RequestId>{2, 4}));
 }
 
-TEST_F(EventQueueTest, ReturnsExtractedBatchesBehindAnEventThatIsNeverDispatched) {
+TEST_F(EventQueueTest, UndispatchedEventDoesNotPreventFreeingLaterConsumedBatches) {
     queue_.push_back(batch_of({1}));
     for (RequestId request = 2; request < 100; ++request) {
         queue_.push_back(batch_of({request}));

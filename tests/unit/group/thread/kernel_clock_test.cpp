@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Returns the status that chrony sets with rtcsync.
+/// Returns the kernel clock status as chrony sets it when its rtcsync option is on.
 KernelClock kept_clock() {
     KernelClock clock;
     clock.state = TIME_OK;
@@ -19,7 +19,7 @@ KernelClock kept_clock() {
     return clock;
 }
 
-/// Returns the status `second` seconds after the first reading.
+/// Returns a kernel clock status with `maxerror`, read `second` seconds into the test.
 KernelClock reading(long second, long maxerror) {
     KernelClock clock = kept_clock();
     clock.read_at = 5000s + std::chrono::seconds(second);
@@ -27,11 +27,11 @@ KernelClock reading(long second, long maxerror) {
     return clock;
 }
 
-TEST(KernelClock, UsesAMeasuredMaxerrorAsTheBound) {
+TEST(KernelClock, UsesAMeasuredMaxerrorAsTheClockErrorBound) {
     EXPECT_EQ(KeptBound().of(kept_clock()), 1234us);
 }
 
-TEST(KernelClock, HasNoBoundWhileUnsynchronised) {
+TEST(KernelClock, HasNoErrorBoundWhileUnsynchronised) {
     KeptBound kept;
     KernelClock clock = kept_clock();
     clock.told.status = STA_UNSYNC;
@@ -41,7 +41,7 @@ TEST(KernelClock, HasNoBoundWhileUnsynchronised) {
     EXPECT_EQ(kept.of(clock), std::nullopt);
 }
 
-TEST(KernelClock, AddsThePendingSlewToTheBound) {
+TEST(KernelClock, AddsThePendingSlewToTheErrorBound) {
     KeptBound kept;
     KernelClock clock = kept_clock();
     clock.told.offset = -300'000;
@@ -52,7 +52,7 @@ TEST(KernelClock, AddsThePendingSlewToTheBound) {
     EXPECT_EQ(kept.of(clock), 1234us + 300us + 400ms);
 }
 
-TEST(KernelClock, DistrustsAMaxerrorThatHasGrownFromZero) {
+TEST(KernelClock, HasNoErrorBoundIfTheTimeServiceResetsMaxerrorToZero) {
     // systemd-timesyncd zeroes maxerror every 34 s. esterror may be left over from another service.
     for (const long estimate : {0, 56, 16'000'000}) {
         KeptBound kept;
@@ -64,8 +64,8 @@ TEST(KernelClock, DistrustsAMaxerrorThatHasGrownFromZero) {
     }
 }
 
-TEST(KernelClock, ExtrapolatesTheLastBoundIfMaxerrorMayHaveGrownFromZero) {
-    // chrony on a quiet network, an update each 64 s.
+TEST(KernelClock, ExtrapolatesTheLastErrorBoundIfMaxerrorMayHaveBeenResetToZero) {
+    // Simulates chrony on a quiet network, where it updates maxerror every 64 s.
     KeptBound kept;
     EXPECT_EQ(kept.of(reading(0, 812)), 812us);
     EXPECT_EQ(kept.of(reading(63, 812 + 63 * 500)), 812us + 31'500us);
@@ -74,12 +74,12 @@ TEST(KernelClock, ExtrapolatesTheLastBoundIfMaxerrorMayHaveGrownFromZero) {
         EXPECT_EQ(bound, 812us + second * 500us) << "at " << second;
     }
     EXPECT_EQ(kept.of(reading(128, 799)), 799us);
-    // This value is too large to have grown from 0 since the last reading.
+    // This maxerror is trusted: it is too large to have grown from 0 since the last reading.
     EXPECT_EQ(kept.of(reading(192, 40'000)), 40ms);
 }
 
-TEST(KernelClock, DropsTheBoundWhenItsTimeServiceStops) {
-    // phc2sys takes over from chrony, and sets the bound to 0 each second.
+TEST(KernelClock, DiscardsTheErrorBoundWhenTheTimeServiceStops) {
+    // phc2sys takes over from chrony, and resets maxerror to 0 each second.
     KeptBound kept;
     EXPECT_EQ(kept.of(reading(0, 812)), 812us);
     EXPECT_EQ(kept.of(reading(10, 500)), 812us + 5ms);

@@ -67,7 +67,7 @@ private:
 /// By default, kernel.sched_rt_runtime_us reserves 50 ms of each second for other threads.
 constexpr Nanos enough = 50ms;
 
-TEST(RealTimeThrottle, LeavesOthersEnoughOfTheProcessor) {
+TEST(RealTimeThrottle, LeavesOtherThreadsAtLeastFivePercentOfTheCpu) {
     for (const Nanos turn : {100us, 1000us, 3000us, 5000us, 10'000us}) {
         EXPECT_GE(BusyProcessor(1).run(turn), enough) << turn.count();
     }
@@ -77,7 +77,7 @@ TEST(RealTimeThrottle, LeavesAMarginForOtherRealTimeThreads) {
     EXPECT_GE(BusyProcessor(1).run(100us), 3 * enough);
 }
 
-TEST(RealTimeThrottle, LeavesOthersEnoughWhereTwoWorkersShareTheProcessor) {
+TEST(RealTimeThrottle, LeavesOtherThreadsAtLeastFivePercentIfTwoWorkersShareACpu) {
     for (const Nanos turn : {100us, 500us}) {
         EXPECT_GE(BusyProcessor(2).run(turn), enough) << turn.count();
     }
@@ -88,7 +88,7 @@ TEST(RealTimeThrottle, DoesNotThrottleAWorkerThatAlreadySleepsEnough) {
     for (Nanos now = 1ms; now < 5s; now += 1ms) ASSERT_EQ(throttle.end(now, 200us), std::nullopt);
 }
 
-/// Returns whether a worker that works for 17 us and sleeps for 8 us has to rest within 100 ms.
+/// Returns true if a worker alternating 17 us of work and 8 us of sleep is throttled within 100 ms.
 bool rests_if_a_sleep_costs(Nanos cpu_time_in_sleep) {
     RealTimeThrottle throttle(0s);
     Nanos cpu_time{};
@@ -100,7 +100,7 @@ bool rests_if_a_sleep_costs(Nanos cpu_time_in_sleep) {
     return false;
 }
 
-TEST(RealTimeThrottle, CountsOnlyThePartOfASleepThatLeavesTheProcessor) {
+TEST(RealTimeThrottle, DoesNotCountTheCpuOverheadOfASleepAsIdleTime) {
     EXPECT_TRUE(rests_if_a_sleep_costs(6us));
     EXPECT_FALSE(rests_if_a_sleep_costs(1us));
 }

@@ -15,7 +15,7 @@ using consensus::poll;
 struct Acting : OneMember {
     Acting() : OneMember(3) {}
 
-    /// "close breaker 7" at 10 s, within 1 ms.
+    /// Returns an action that is scheduled for time 10 s, with a tolerance of 1 ms.
     consensus::Action action() const {
         return {poll(1),
                 Payload("close breaker 7"),
@@ -72,7 +72,7 @@ TEST(ArmedActions, AreMissedIfTheGroupClockIsReset) {
     EXPECT_TRUE(here.mailbox.events.empty()) << "its leader holds it";
     EXPECT_TRUE(here.alarm.set_to.contains(poll(1)));
 
-    here.clock.time.elapsed += 1s;  // after a suspension, the leader starts a new timeline
+    here.clock.time.elapsed += 1s;  // a system suspend makes the leader reset the group clock
     here.group_clock.lead(here.clock.time, 2);
     here.armed.follow(here.group_clock);
     const auto missed = here.told<ActionMissed>();
@@ -132,7 +132,7 @@ TEST(ArmedActions, WaitUntilANewlyStartedMemberKnowsGroupTime) {
     EXPECT_EQ(here.alarm.set_to[poll(1)], 10s);
 }
 
-TEST(ArmedActions, AreMissedIfAHeartbeatShowsThatTheirTimelineWasLost) {
+TEST(ArmedActions, AreMissedIfAHeartbeatShowsThatTheGroupClockWasReset) {
     Acting here;
     here.pass(1h);
     here.group_clock.enter({}, here.context.time);
@@ -152,7 +152,7 @@ TEST(ArmedActions, CanBeCancelledWhileWaitingForGroupTime) {
     EXPECT_EQ(here.told<ActionMissed>().size(), 1u);
 }
 
-TEST(ArmedActions, OnTheMonotonicClockAreMissedAfterAReboot) {
+TEST(ArmedActions, AreMissedAfterARebootIfTheyUseTheMonotonicClock) {
     Acting here;
     const consensus::Action action = here.by(ActionClock::monotonic);
     here.armed.opened_before_start(poll(1));
@@ -164,7 +164,7 @@ TEST(ArmedActions, OnTheMonotonicClockAreMissedAfterAReboot) {
     EXPECT_EQ(here.alarm.set_to.size(), 1u) << "that clock goes on";
 }
 
-TEST(ArmedActions, ThatAnOlderVersionPerformedAreNotReportedAgain) {
+TEST(ArmedActions, AreNotReportedAgainIfAnOlderReleaseRanThemBeforeTheRestart) {
     for (const ActionClock clock : {ActionClock::realtime, ActionClock::group}) {
         Acting here;
         here.armed.begin_recovery(10s + 30us, std::nullopt);
@@ -180,7 +180,7 @@ TEST(ArmedActions, ThatAnOlderVersionPerformedAreNotReportedAgain) {
     }
 }
 
-TEST(ArmedActions, AreSettledEarlierOnASlowDisk) {
+TEST(ArmedActions, ArePersistedFurtherAheadOfTheirDueTimeOnASlowDisk) {
     Acting here;
     const SettledActions settled(here.context);
     DurationHistogram& syncs = here.context.measurements.values().disk_syncs;
@@ -193,7 +193,7 @@ TEST(ArmedActions, AreSettledEarlierOnASlowDisk) {
     EXPECT_EQ(settled.write_ahead(), 1s);
 }
 
-/// A member whose group clock shows 60 s until a leader of version 0.1.0 restarts it.
+/// A member whose group clock reads 60 s until a leader running version 0.1.0 resets the clock.
 struct UnderAnOlderLeader : Acting {
     static constexpr Nanos first_clock = GroupClock::lost;
     static constexpr Nanos second_clock = 7 * GroupClock::lost;
@@ -208,7 +208,8 @@ struct UnderAnOlderLeader : Acting {
         armed.follow(group_clock);
     }
     void restart_clock() { measure(2, 1ms, second_clock); }
-    /// Opens the poll. `stated` is 0 for a requester of version 0.1.0.
+    /// Opens a poll on an action scheduled for `at`. `stated` is the accumulated clock error that
+    /// the requester reports, which is 0 if it runs version 0.1.0.
     void request(Nanos at, Nanos stated) {
         group.apply(consensus::OpenPoll{.poll = poll(1),
                                         .requester = member(2),
@@ -218,7 +219,7 @@ struct UnderAnOlderLeader : Acting {
                                         .stamp = {1ms, 1ms}});
         armed.opened(open_poll(), group.machine);
     }
-    /// Passes the vote without this member, and returns whether this member arms the action.
+    /// Lets members 2 and 3 approve the action. Returns true if this member sets an alarm for it.
     bool arms() {
         for (const unsigned voter : {2U, 3U})
             group.apply(consensus::CastVote{poll(1), member(voter), true});
@@ -229,7 +230,7 @@ struct UnderAnOlderLeader : Acting {
     }
 };
 
-TEST(ArmedActions, AreMissedIfAnOlderLeaderMovesThemToItsRestartedClock) {
+TEST(ArmedActions, AreMissedIfScheduledBeforeAnOldVersionLeaderResetTheGroupClock) {
     for (const Nanos stated : {UnderAnOlderLeader::first_clock, Nanos{0}}) {
         for (const bool opens_first : {true, false}) {
             UnderAnOlderLeader here;
@@ -241,7 +242,7 @@ TEST(ArmedActions, AreMissedIfAnOlderLeaderMovesThemToItsRestartedClock) {
     }
 }
 
-TEST(ArmedActions, RunIfTheyWereRequestedOnAnOlderLeadersRestartedClock) {
+TEST(ArmedActions, RunIfScheduledAfterAnOldVersionLeaderResetTheGroupClock) {
     for (const Nanos stated : {UnderAnOlderLeader::second_clock, Nanos{0}}) {
         UnderAnOlderLeader here;
         here.restart_clock();

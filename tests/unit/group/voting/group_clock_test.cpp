@@ -39,7 +39,7 @@ struct Machine {
     GroupClock clock{base::raw_drift_ppm};
 };
 
-/// Simulates a heartbeat whose Append has the delay `there`, and whose response has `back`.
+/// Simulates a heartbeat at time `when`. `there` is the request's delay and `back` the response's.
 void beat(Machine& leader, Machine& follower, raft::Term term, Nanos when, Nanos there,
           Nanos back) {
     const wire::Tick tick = leader.clock.tick_for(follower.id, leader.at(when));
@@ -48,7 +48,7 @@ void beat(Machine& leader, Machine& follower, raft::Term term, Nanos when, Nanos
     leader.clock.hear(follower.id, its_raw, leader.at(when + there + back));
 }
 
-TEST(GroupClock, CountsFromTheFounding) {
+TEST(GroupClock, StartsAtZeroWhenTheGroupIsFounded) {
     Machine leader(5000s);
     EXPECT_EQ(leader.reads(1s), 0s);
     EXPECT_EQ(leader.error(1s), std::nullopt);
@@ -60,7 +60,7 @@ TEST(GroupClock, CountsFromTheFounding) {
 
 TEST(GroupClock, FollowerErrorIsHalfARoundTripAfterTheSecondAppend) {
     Machine leader(5000s);
-    Machine follower(80'000s);  // hours apart
+    Machine follower(80'000s);  // the two raw clocks differ by hours
     leader.clock.lead(leader.at(0s), 1);
     beat(leader, follower, 1, 1s, 100us, 100us);
     EXPECT_EQ(follower.error(1s + 100us), std::nullopt);
@@ -146,7 +146,7 @@ TEST(GroupClock, NewLeaderContinuesFromItsEstimateAndReportsItsError) {
     EXPECT_GE(next.clock.known().error_accumulated_since(agreed), error);
     EXPECT_LE(next.clock.known().error_accumulated_since(agreed), error + 1us);
 
-    // A follower uses the old timeline until it has measured the new leader's clock.
+    // A follower keeps using the former leader's time until it has measured the new leader's clock.
     beat(next, third, 2, took_over + 1ms, 50us, 50us);
     EXPECT_EQ(third.clock.known().strayed, agreed);
     EXPECT_TRUE(third.error(took_over + 2ms));
@@ -166,21 +166,21 @@ TEST(GroupClock, AccumulatedErrorCoversAPreviousLeaderThatWasNeverMeasured) {
         beat(first, third, 1, 1s + i * 10ms, 10us, 10us);
     }
     second.clock.lead(second.at(2s), 2);
-    beat(second, third, 2, 2s + 1ms, 10us, 10us);  // one heartbeat is not yet a measurement
+    beat(second, third, 2, 2s + 1ms, 10us, 10us);  // measuring a clock takes two heartbeats
     third.clock.lead(third.at(3s), 3);
     const Nanos off = third.reads(3s) - second.reads(3s);
     EXPECT_GE(third.clock.known().error_accumulated_since(second.clock.known().strayed),
               std::chrono::abs(off));
 }
 
-TEST(GroupClock, ASuspensionVoidsTheIntervalUntilTheNextExchange) {
+TEST(GroupClock, SystemSuspendInvalidatesTheErrorBoundUntilTheNextRoundTrip) {
     Machine leader(5000s);
     Machine follower(80'000s);
     leader.clock.lead(leader.at(0s), 1);
     for (int i = 0; i < 2; ++i) beat(leader, follower, 1, 1s + i * 10ms, 50us, 50us);
     ASSERT_TRUE(follower.error(1s + 20ms));
     follower.slept = 10s;
-    follower.start -= 10s;  // its raw clock stood still
+    follower.start -= 10s;  // the raw clock stops during a suspend
     EXPECT_EQ(follower.error(12s), std::nullopt);
     // The leader's latest response from this follower predates the suspension.
     beat(leader, follower, 1, 12s, 50us, 50us);
@@ -196,7 +196,7 @@ TEST(GroupClock, IgnoresARoundTripThatBeganBeforeASuspensionAndRestart) {
     leader.clock.lead(leader.at(0s), 1);
     for (int i = 0; i < 2; ++i) beat(leader, follower, 1, 1s + i * 10ms, 50us, 50us);
     const wire::Tick held_up = leader.clock.tick_for(follower.id, leader.at(1s + 20ms));
-    Machine again(80'000s - 10s);  // its raw clock stood still meanwhile
+    Machine again(80'000s - 10s);  // the restarted follower, whose raw clock missed 10 s
     again.id = follower.id;
     again.slept = 10s;
     again.clock.enter(of_clock, again.at(12s));
@@ -207,7 +207,7 @@ TEST(GroupClock, IgnoresARoundTripThatBeganBeforeASuspensionAndRestart) {
     EXPECT_LE(std::chrono::abs(again.reads(12s + 11ms) - leader.reads(12s + 11ms)), 60us);
 }
 
-TEST(GroupClock, TimelineIsLostIfTheNewLeaderHasNoValidEstimate) {
+TEST(GroupClock, IsMarkedAsResetIfTheNewLeaderHasNoValidTimeEstimate) {
     Machine leader(5000s);
     Machine follower(80'000s);
     leader.clock.lead(leader.at(0s), 1);
@@ -217,7 +217,7 @@ TEST(GroupClock, TimelineIsLostIfTheNewLeaderHasNoValidEstimate) {
     follower.start -= 10s;
     follower.clock.lead(follower.at(12s), 2);
     EXPECT_GE(follower.clock.known().error_accumulated_since(agreed), GroupClock::lost);
-    EXPECT_EQ(follower.error(12s), 0s);  // applies to actions that are agreed from now on
+    EXPECT_EQ(follower.error(12s), 0s);  // the reset clock is valid for newly agreed actions
 }
 
 TEST(GroupClock, IgnoresATickWithAnInvalidAccumulatedError) {
@@ -238,11 +238,12 @@ TEST(SharedGroupTime, NeverGoesBackWithinAnIncarnation) {
     EXPECT_EQ(shared.read(5s), 5s + 100us);
     shared.set(time_of(of_clock, 40us));
     EXPECT_EQ(shared.read(5s + 1us), 5s + 100us);
-    // While the clock is held to keep it monotonic, its lead over the estimate adds to the error.
+    // The clock stands still instead of going back. It is now 59 us ahead of the estimate, which
+    // adds to the error bound.
     const Moment now{.monotonic = 5s, .elapsed = 5s + 1us, .raw = 5s + 1us};
     EXPECT_EQ(shared.error(now), 10us + 59us);
     EXPECT_EQ(shared.read(5s + 70us), 5s + 110us);
-    // Another incarnation's time counts from its own founding.
+    // Time may go back in a new incarnation, whose clock starts at zero.
     shared.set(time_of({8, 8}, -4s));
     EXPECT_EQ(shared.read(5s + 70us), 1s + 70us);
 }

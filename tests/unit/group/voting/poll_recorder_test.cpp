@@ -118,7 +118,7 @@ TEST(PollRecorder, UpdatesItsRecordsFromASnapshot) {
     EXPECT_EQ(here.told(2), "open: relay-1 none, relay-2 none, relay-3 none");
 }
 
-TEST(PollRecorder, OutlivesTheIncarnation) {
+TEST(PollRecorder, RecordsAnOpenPollAsLostWhenTheIncarnationIsAbandoned) {
     Recording here;
     here.take(here.group.ask(Voting::majority));
     here.take(here.group.vote(1, true));
