@@ -15,7 +15,7 @@ bool all_say(Room& room, const std::vector<Member*>& members, std::uint32_t may_
     });
 }
 
-TEST(SeatsTold, a_new_member_raises_the_reported_fault_tolerance_once_it_is_a_voter) {
+TEST(SeatEvents, a_new_member_raises_the_reported_fault_tolerance_once_it_is_a_voter) {
     Room room(3);
     ASSERT_TRUE(all_say(room, room.pointers(), 1));
     std::vector<Member*> rest = room.pointers();

@@ -47,7 +47,7 @@ bool has_words(const std::string& text, const std::string& part) {
     return text.find(part) != std::string::npos;
 }
 
-TEST(Finding, registry_and_status_need_only_the_name_of_the_group) {
+TEST(GroupDiscovery, registry_and_status_need_only_the_name_of_the_group) {
     GroupOfMembers group(3, followed_by(calm_timing(), {"--beacon", beacon_to_find_on()}));
     const Ended made = run_looking({"registry", "create", "/setpoint", "49.98"});
     ASSERT_EQ(made.status, 0) << made.errors;
@@ -56,7 +56,7 @@ TEST(Finding, registry_and_status_need_only_the_name_of_the_group) {
     EXPECT_EQ(Json::parse(run_looking({"status", "--json"}).output)["leader"], group.leader_id());
 }
 
-TEST(Finding, discovers_a_member_through_a_multicast_beacon) {
+TEST(GroupDiscovery, discovers_a_member_through_a_multicast_beacon) {
     const std::string beacon = beacon_to_find_on("239.192.7.7");
     Member one("one", {"--size", "1", "--beacon", beacon});
     const Ended ended = run_looking({"status", "--json"}, beacon);
@@ -64,7 +64,7 @@ TEST(Finding, discovers_a_member_through_a_multicast_beacon) {
     EXPECT_EQ(Json::parse(ended.output)["name"], "one");
 }
 
-TEST(Finding, members_subcommand_lists_the_endpoints_of_all_members) {
+TEST(GroupDiscovery, members_subcommand_lists_the_endpoints_of_all_members) {
     GroupOfMembers group(3);
     const Ended ended = run({"members", "--json", "--connect", group[0].endpoint});
     std::map<std::string, std::string> endpoints;
@@ -75,7 +75,7 @@ TEST(Finding, members_subcommand_lists_the_endpoints_of_all_members) {
     for (auto& member : group.all()) EXPECT_EQ(endpoints[member->name], member->endpoint);
 }
 
-TEST(Finding, skips_seeds_that_hang_or_have_no_registry) {
+TEST(GroupDiscovery, skips_seeds_that_hang_or_have_no_registry) {
     Member hung("hung", {"--size", "1"});
     hung.process.send_signal(SIGSTOP);
     GroupOfMembers group({{}, {}, {"--role", "witness"}}, calm_timing());
@@ -86,7 +86,7 @@ TEST(Finding, skips_seeds_that_hang_or_have_no_registry) {
     EXPECT_EQ(ended.status, 0) << ended.errors;
 }
 
-TEST(Finding, watch_fails_over_to_another_member) {
+TEST(GroupDiscovery, watch_fails_over_to_another_member) {
     GroupOfMembers group(3, calm_timing());
     Member& first = group.follower();
     Process watching({"watch", "--group", "test.A", "--beacon", "off", "--seed", first.endpoint,
@@ -98,7 +98,7 @@ TEST(Finding, watch_fails_over_to_another_member) {
     EXPECT_NE(next["name"], first.name);
 }
 
-TEST(Finding, explains_why_no_member_was_found) {
+TEST(GroupDiscovery, explains_why_no_member_was_found) {
     Member other("other", {"--size", "3", "--beacon", beacon_to_find_on()});
     const Ended unheard = run(
         {"status", "--group", "test.B", "--beacon", beacon_to_find_on(), "--search-ms", "2000"});
@@ -118,7 +118,7 @@ TEST(Finding, explains_why_no_member_was_found) {
     }
 }
 
-TEST(Finding, needs_keys_to_query_a_group_but_not_to_list_it) {
+TEST(GroupDiscovery, needs_keys_to_query_a_group_but_not_to_list_it) {
     const Keys keys;
     const Keys others;
     const Arguments asking = keys.of("asking");

@@ -7,7 +7,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-class PutBack : public Durable {
+class RestoredBackup : public Durable {
 protected:
     std::string copy_of(std::size_t i) const { return directory(i) + "-copy"; }
     void copy(std::size_t i) const { fs::copy(directory(i), copy_of(i)); }
@@ -43,7 +43,7 @@ protected:
     }
 };
 
-TEST_F(PutBack, member_with_a_divergent_log_exits_and_can_be_repaired) {
+TEST_F(RestoredBackup, member_with_a_divergent_log_exits_and_can_be_repaired) {
     start_whole_group();
     say(*members_[0], "before");
     start_from_an_earlier_day();
@@ -60,7 +60,7 @@ TEST_F(PutBack, member_with_a_divergent_log_exits_and_can_be_repaired) {
     EXPECT_GT(say(back, "back"), 0u);
 }
 
-TEST_F(PutBack, observer_without_a_directory_resets_and_rejoins) {
+TEST_F(RestoredBackup, observer_without_a_directory_resets_and_rejoins) {
     start_whole_group();
     Member observer("o", {"--size", "3", "--role", "observer", "--seed", members_[0]->endpoint});
     EXPECT_FALSE(observer.process.await_event("joined").is_null());

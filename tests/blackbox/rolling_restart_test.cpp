@@ -90,7 +90,7 @@ Process::Program rolling_restart(const Arguments& endpoints, const std::string& 
 }
 
 /// The restarts alternate between SIGTERM and SIGKILL.
-TEST(RollingRestart, of_twenty_members_under_load_loses_no_ordered_message) {
+TEST(RollingRestart, twenty_restarts_under_load_lose_no_ordered_message) {
     GroupOfMembers group(3);
     Arguments endpoints;
     Arguments options{"--size", "3"};

@@ -86,7 +86,7 @@ TEST(GroupOfOne, grows_to_three_despite_a_crash_of_any_member) {
     }
 }
 
-TEST(MemberWithoutAPlace, waits_to_join_a_full_group_until_an_eviction_or_a_resize) {
+TEST(SurplusMember, waits_to_join_a_full_group_until_an_eviction_or_a_resize) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
         GrowingGroup group(seed, 3, 4);

@@ -136,15 +136,15 @@ TEST(PowerCuts, of_all_machines_at_any_file_operation_violate_no_invariant) {
 }
 
 // Each of the next three tests covers a different third of the file operations.
-TEST(DiskTroubles, failed_sync_stops_the_member_and_violates_no_invariant) {
+TEST(DiskFaults, failed_sync_stops_the_member_and_violates_no_invariant) {
     EXPECT_GT(strike_at({0, 3}, Trouble::failed_sync), 0);
 }
 
-TEST(DiskTroubles, no_member_exits_because_of_slow_syncs) {
+TEST(DiskFaults, no_member_exits_because_of_slow_syncs) {
     EXPECT_EQ(strike_at({1, 3}, Trouble::slow_syncs), 0);
 }
 
-TEST(DiskTroubles, no_member_exits_because_of_a_temporarily_full_disk) {
+TEST(DiskFaults, no_member_exits_because_of_a_temporarily_full_disk) {
     EXPECT_EQ(strike_at({2, 3}, Trouble::no_room), 0);
 }
 

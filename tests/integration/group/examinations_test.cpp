@@ -8,7 +8,7 @@
 namespace quorate::group {
 namespace {
 
-TEST(Examination, ReportsThatNoThreadCanBeCreated) {
+TEST(HostDiagnostics, ReportsThatNoThreadCanBeCreated) {
     for (const ThreadOptions& wanted : {ThreadOptions{}, ThreadOptions{.cpus = {0}}}) {
         const quorate::testing::NoThreadsLeft none;
         const Finding finding = examine_scheduling({.group = wanted});

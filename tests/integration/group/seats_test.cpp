@@ -6,7 +6,7 @@
 namespace quorate::testing {
 namespace {
 
-TEST(SeatsTold, group_of_two_tolerates_no_failure) {
+TEST(SeatEvents, group_of_two_tolerates_no_failure) {
     Room room(2);
     std::vector<Seats> told;
     room[0].group.on_seats([&](const Seats& seats) { told.push_back(seats); });

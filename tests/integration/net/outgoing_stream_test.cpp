@@ -62,7 +62,7 @@ TEST_F(Outgoing, WritesAtMostItsByteBudgetBetweenPolls) {
 }
 
 /// The receiver is slow, so frames on a new connection could overtake those on the old one.
-TEST(WornOutKey, AKeyAtItsByteLimitIsReplacedWithoutLosingOrReorderingFrames) {
+TEST(Rekeying, AKeyAtItsByteLimitIsReplacedWithoutLosingOrReorderingFrames) {
     constexpr std::uint64_t most_bytes = 100'000;
     constexpr std::size_t frames_a_turn = 7;
     const KeyBox box;

@@ -7,7 +7,7 @@
 namespace quorate::net::test {
 namespace {
 
-class WalledIn : public testing::TestWithParam<bool> {
+class PeerBehindFirewall : public testing::TestWithParam<bool> {
 protected:
     TcpOptions options_of(const std::string& name) {
         if (!GetParam()) return {};
@@ -45,10 +45,10 @@ protected:
     const TcpOptions member_ = options_of("member");
 };
 
-INSTANTIATE_TEST_SUITE_P(, WalledIn, testing::Bool(),
+INSTANTIATE_TEST_SUITE_P(, PeerBehindFirewall, testing::Bool(),
                          [](const auto& keys) { return keys.param ? "with_keys" : "in_clear"; });
 
-TEST_P(WalledIn, receives_queued_and_later_frames_over_a_reverse_connection) {
+TEST_P(PeerBehindFirewall, receives_queued_and_later_frames_over_a_reverse_connection) {
     Node asker(walled_in("127.0.0.1"));
     Node member(member_);
     ask(asker, member, member);
@@ -62,7 +62,7 @@ TEST_P(WalledIn, receives_queued_and_later_frames_over_a_reverse_connection) {
     EXPECT_EQ(texts(member), std::vector<std::string>{"question"}) << "an offer is no frame";
 }
 
-TEST_P(WalledIn, a_reverse_connection_reaches_the_right_group_on_a_shared_port) {
+TEST_P(PeerBehindFirewall, a_reverse_connection_reaches_the_right_group_on_a_shared_port) {
     SharedPorts ports;
     TcpOptions options = member_;
     options.listen = "tcp://127.0.0.1:" + std::to_string(unused_port(SOCK_STREAM));
@@ -76,7 +76,7 @@ TEST_P(WalledIn, a_reverse_connection_reaches_the_right_group_on_a_shared_port) 
     EXPECT_TRUE(offers_until_answered(asker, second, first));
 }
 
-TEST_P(WalledIn, a_reverse_connection_receives_no_frames_addressed_to_another_host) {
+TEST_P(PeerBehindFirewall, a_reverse_connection_receives_no_frames_addressed_to_another_host) {
     Node asker(walled_in("127.0.0.2"));  // advertises 127.0.0.2, but dials from 127.0.0.1
     Node member(member_);
     ask(asker, member, member);

@@ -53,9 +53,9 @@ std::string image_of(const Tree& tree) {
     return image;
 }
 
-class OfSeed : public testing::TestWithParam<std::uint64_t> {};
+class RandomOperations : public testing::TestWithParam<std::uint64_t> {};
 
-TEST_P(OfSeed, RegistryMatchesTheReferenceModel) {
+TEST_P(RandomOperations, RegistryMatchesTheReferenceModel) {
     Asking asking{base::Random(GetParam())};
     base::Random& random = asking.random;
     Registry registry;
@@ -106,7 +106,7 @@ TEST_P(OfSeed, RegistryMatchesTheReferenceModel) {
     EXPECT_EQ(other.locks(), registry.locks());
 }
 
-TEST_P(OfSeed, CorruptedSnapshotIsRejectedOrReencodesIdentically) {
+TEST_P(RandomOperations, CorruptedSnapshotIsRejectedOrReencodesIdentically) {
     Asking asking{base::Random(GetParam())};
     Registry registry;
     for (std::uint64_t at = 1; at <= 100; ++at) {
@@ -127,7 +127,7 @@ TEST_P(OfSeed, CorruptedSnapshotIsRejectedOrReencodesIdentically) {
     EXPECT_FALSE(longer.add(image + "x"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Random, OfSeed, testing::Range<std::uint64_t>(1, 9),
+INSTANTIATE_TEST_SUITE_P(Random, RandomOperations, testing::Range<std::uint64_t>(1, 9),
                          [](const auto& each) { return "seed_" + std::to_string(each.param); });
 
 }  // namespace

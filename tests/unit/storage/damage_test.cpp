@@ -7,9 +7,9 @@
 namespace quorate::storage {
 namespace {
 
-struct Kept : testing::Test {
-    Kept() : Kept(true) {}
-    explicit Kept(bool stops) {
+struct StoredData : testing::Test {
+    StoredData() : StoredData(true) {}
+    explicit StoredData(bool stops) {
         LogWriter log_writer(folder, owner, 1, {}, limits);
         EXPECT_TRUE(log_writer.begin());
         io::LogStore::Write first;
@@ -65,7 +65,7 @@ struct Kept : testing::Test {
     std::string state;
 };
 
-TEST_F(Kept, RecoversAllDataButRejectsADifferentMemberId) {
+TEST_F(StoredData, RecoversAllDataButRejectsADifferentMemberId) {
     const auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found && found->stored.base);
     EXPECT_EQ(found->stored.entries.size(), 20u);
@@ -75,7 +75,7 @@ TEST_F(Kept, RecoversAllDataButRejectsADifferentMemberId) {
               std::string::npos);
 }
 
-TEST_F(Kept, ReportsAFlippedBitInLogOrSnapshot) {
+TEST_F(StoredData, ReportsAFlippedBitInLogOrSnapshot) {
     // Skip the last block: no later block proves that it was synced, so corruption there looks like
     // a torn write.
     expect_each_bit_told(false);
@@ -88,8 +88,8 @@ TEST_F(Kept, ReportsAFlippedBitInLogOrSnapshot) {
 }
 
 /// The files of a member that was killed after its last sync.
-struct Killed : Kept {
-    Killed() : Kept(false) {}
+struct Killed : StoredData {
+    Killed() : StoredData(false) {}
 };
 
 TEST_F(Killed, ReportsAFlippedBitInTheLog) {
@@ -118,7 +118,7 @@ TEST_F(Killed, FailsToStartIfTheLogIsCorruptedAfterRecovery) {
     EXPECT_TRUE(begun.error().message.starts_with(log)) << begun.error().message;
 }
 
-TEST_F(Kept, RejectsFilesWithANewerFormatVersion) {
+TEST_F(StoredData, RejectsFilesWithANewerFormatVersion) {
     for (const std::string& name : {log, state}) {
         ++folder.bytes_of(name)[word];
         const std::string told = problem();
@@ -128,7 +128,7 @@ TEST_F(Kept, RejectsFilesWithANewerFormatVersion) {
     }
 }
 
-TEST_F(Kept, ReportsTheOffsetOfADamagedHeader) {
+TEST_F(StoredData, ReportsTheOffsetOfADamagedHeader) {
     for (const std::string& name : {log, state}) {
         for (const std::size_t byte : {std::size_t{0}, FileHeader::bytes - 1}) {
             folder.bytes_of(name)[byte] ^= 1;
@@ -140,7 +140,7 @@ TEST_F(Kept, ReportsTheOffsetOfADamagedHeader) {
     }
 }
 
-TEST_F(Kept, ReportsAMissingLogIfOtherFilesRemain) {
+TEST_F(StoredData, ReportsAMissingLogIfOtherFilesRemain) {
     ASSERT_TRUE(folder.remove(log));
     EXPECT_NE(problem().find("all log segments (log-*) are missing"), std::string::npos)
         << "its state is left";
@@ -149,7 +149,7 @@ TEST_F(Kept, ReportsAMissingLogIfOtherFilesRemain) {
         << "a spare file is left";
 }
 
-TEST_F(Kept, LeavesUnrelatedFilesUntouched) {
+TEST_F(StoredData, LeavesUnrelatedFilesUntouched) {
     const auto others = {"new-plan", "new-log.txt", "spare-key", "log-2026", "state-of-affairs"};
     for (const char* name : others) {
         ASSERT_TRUE((*folder.create(name))->write(0, "of the user"));
@@ -164,7 +164,7 @@ TEST_F(Kept, LeavesUnrelatedFilesUntouched) {
     }
 }
 
-TEST_F(Kept, RemovesAPartialSnapshotSupersededByAReceivedOne) {
+TEST_F(StoredData, RemovesAPartialSnapshotSupersededByAReceivedOne) {
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found);
     LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
@@ -178,7 +178,7 @@ TEST_F(Kept, RemovesAPartialSnapshotSupersededByAReceivedOne) {
     EXPECT_EQ(count(folder, "new-"), 0u);
 }
 
-TEST_F(Kept, ReportsATruncatedLogButAcceptsAnEmptyFolder) {
+TEST_F(StoredData, ReportsATruncatedLogButAcceptsAnEmptyFolder) {
     for (const std::size_t length : {folder.bytes_of(log).size() - 1, FileHeader::bytes - 1}) {
         folder.bytes_of(log).resize(length);
         const std::string told = problem();

@@ -26,14 +26,14 @@ std::string monitored(Plant& plant, const std::string& name) {
     return text.substr(value, text.find('\n', value) - value);
 }
 
-TEST(ZooKeeperWords, RuokSucceedsWithoutAQuorum) {
+TEST(FourLetterCommands, RuokSucceedsWithoutAQuorum) {
     Plant plant;
     plant.store.serves_as.reset();
     EXPECT_EQ(answer_to(plant, "ruok"), "imok");
     EXPECT_EQ(answer_to(plant, "srvr").find("Mode: "), std::string::npos);
 }
 
-TEST(ZooKeeperWords, MntrKeepsTheEphemeralCountCorrectAsNodesAndSessionsChange) {
+TEST(FourLetterCommands, MntrKeepsTheEphemeralCountCorrectAsNodesAndSessionsChange) {
     constexpr std::int32_t ephemeral = 1;
     Plant plant(with_all_words());
     Caller caller(plant);
@@ -63,7 +63,7 @@ TEST(ZooKeeperWords, MntrKeepsTheEphemeralCountCorrectAsNodesAndSessionsChange) 
     EXPECT_EQ(monitored(plant, "ephemerals_count"), "0");
 }
 
-TEST(ZooKeeperWords, MntrPrintsFractionsOnlyInAverages) {
+TEST(FourLetterCommands, MntrPrintsFractionsOnlyInAverages) {
     Settings settings = with_all_words();
     settings.add_metrics = [](std::vector<ServerMetric>& rows) {
         MetricTable to(rows);
