@@ -162,7 +162,7 @@ TEST(ActionOutcome, StaysMissedAfterLeavingAndRejoining) {
     EXPECT_EQ(feeder.ran_at.size(), 2U);
 }
 
-TEST(ActionOutcome, StaysMissedAfterLeavingAndAPowerCut) {
+TEST(ActionOutcome, ActionMissedBecauseItsMemberLeftDoesNotRunAfterAPowerLoss) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
         Feeder feeder(ActionClock::realtime, true, seed);
         feeder.agree("trip", 5s);

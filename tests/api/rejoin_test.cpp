@@ -69,7 +69,7 @@ TEST_P(Rejoining, KeepsHandlersSubscriptionsAndProperties) {
     EXPECT_EQ(self->properties, (std::vector<Property>{{"kept", "1"}}));
 }
 
-TEST_P(RejoiningWithALog, RestoresWatchesPresencesAndLocks) {
+TEST_P(RejoiningWithALog, RestoresWatchesEphemeralNodesAndLocks) {
     std::string seen;
     const View view =
         group.registry().watch("/limit", [&](const Change& e) { seen = e.node.data(); });

@@ -100,7 +100,7 @@ TEST_F(ReplicatedRepair, APoisonCommandDoesNotBlockReplicasAfterTheSubmittingOne
     EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "disk full"));
 }
 
-TEST_F(ReplicatedRepair, APoisonCommandDoesNotBlockReplicasIfItsSubmitterFailsToRestore) {
+TEST_F(ReplicatedRepair, ReplicasRecoverFromAPoisonCommandWhoseSubmitterCannotRestoreASnapshot) {
     start();
     for (const std::size_t i : {1, 2}) plant[i].table.before_apply = reject_pumps;
     plant.add_replica(0).table.before_restore = [] { throw 7; };

@@ -176,7 +176,7 @@ TEST(RegistryChanges, RemovingTheLastOrphanedLockForgetsItsSession) {
     EXPECT_TRUE(plant.machine.orphaned_locks().empty()) << "as whoever is given the state sees it";
 }
 
-TEST(RegistryChanges, EndLocksIgnoresALiveSession) {
+TEST(RegistryChanges, EndLocksCommandDoesNotReleaseTheLocksOfALiveSession) {
     Plant plant;
     plant.create(2, "/disk/two", Lifetime::lock);
     plant.apply(EndLocks{plant.session_of(2)});

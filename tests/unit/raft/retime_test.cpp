@@ -28,7 +28,7 @@ TEST(Retime, LeaseUsesTheShorterOfTheLeadersAndTheFollowersTimeouts) {
     EXPECT_EQ(solo.raft.lease_until(), solo.now.elapsed + 990ms);
 }
 
-TEST(Retime, AcknowledgementWithAnExpiredLeaseGrantDoesNotCommit) {
+TEST(Retime, AcknowledgementWithAnExpiredLeaseGrantDoesNotAdvanceTheCommitIndex) {
     Solo solo;
     solo.establish();
     slow_down(solo);

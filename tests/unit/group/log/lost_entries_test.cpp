@@ -42,7 +42,7 @@ TEST(LostEntries, AreDetectedIfARestartedMemberLacksAcknowledgedEntries) {
     EXPECT_FALSE(here.shown()) << "it has what it had";
 }
 
-TEST(LostEntries, AreNotReportedIfARejectedAppendHasAnotherCause) {
+TEST(LostEntries, AreNotReportedIfAnAppendIsRejectedForAReasonOtherThanDataLoss) {
     WithFollower here;
     here.from.run = 5;
     EXPECT_FALSE(here.shown()) << "no earlier start has acknowledged anything";

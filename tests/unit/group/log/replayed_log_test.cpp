@@ -59,7 +59,7 @@ TEST(ReplayedLog, IncludesRequestedMessagesFromBeforeTheSnapshot) {
     EXPECT_EQ(again.machine->serialize(), log.group.machine.serialize());
 }
 
-TEST(ReplayedLog, HasNoMessagesUnlessRequested) {
+TEST(ReplayedLog, RedeliversNoMessagesWithoutAStartIndex) {
     const ReplayedLog again = replay_log(ALog().stored, Role::member, std::nullopt);
     EXPECT_EQ(said(again), "");
 }

@@ -26,7 +26,7 @@ TEST(Retries, AreFoundByTheOriginalOrTheLatestRequestId) {
     EXPECT_EQ(retries.find(9), std::nullopt);
 }
 
-TEST(Retries, EvictTheOldestOverTheCountLimit) {
+TEST(Retries, EvictTheOldestRequestWhenTheCountLimitIsExceeded) {
     Retries retries;
     for (RequestId id = 1; id <= Retries::most + 1; ++id) retries.keep(id, pending(id), 0s);
     EXPECT_EQ(retries.find(1), std::nullopt);
