@@ -186,6 +186,18 @@ def test_killed_member_fails_over_and_is_restarted(plant):
     assert not plant.has_overlap()
 
 
+def test_killed_program_fails_over_while_its_member_keeps_running(plant):
+    for machine, other in ((plant.bert, plant.anna), (plant.anna, plant.bert)):
+        # systemd detects a real OOM kill only with cgroup v2, so the test checks the policy and sends the same signal.
+        assert machine.run("systemctl show --value --property=OOMPolicy quorate-run@pump").strip() == "continue"
+        before = services(machine)
+        _, pid, _ = plant.await_write(machine=machine.name).process
+        machine.run(f"kill -KILL {pid}")
+        plant.await_redundancy(active=other)
+        assert services(machine) == before
+    assert not plant.has_overlap()
+
+
 def test_two_broken_programs_turn_the_page_red_and_raise_alerts(plant):
     plant.await_health("good")
     for machine in plant.controllers:

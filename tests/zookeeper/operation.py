@@ -26,7 +26,7 @@ OF_LEADERS = "followers synced_followers pending_syncs last_proposal_size min_pr
 class Service:
     """A server started with the command from its unit file. The test receives its notifications in place of systemd."""
 
-    def __init__(self, folder, number, port, lines):
+    def __init__(self, folder, number, port, lines, options=()):
         self.name = f"server-{number}"
         self.port = port
         served = servers.Served(f"{folder}/{number}", port, lines, number)
@@ -36,7 +36,7 @@ class Service:
         self.heard = ""
         self.errors = served.folder / "errors"
         command = re.search(r"^ExecStart=quorate (.*)", UNIT.read_text(), re.M)[1]
-        arguments = command.replace("/etc/quorate/%i.cfg", str(served.settings)).split()
+        arguments = command.replace("/etc/quorate/%i.cfg", str(served.settings)).split() + list(options)
         with self.errors.open("w") as errors:
             self.process = subprocess.Popen(
                 [os.environ["QUORATE"], *arguments, "--metrics", "127.0.0.1:0"], stdout=subprocess.PIPE, stderr=errors,
@@ -77,7 +77,7 @@ def at_leader(three, **wanted):
     return await_that(find, f"no leader has {wanted}")
 
 
-def the_first_runs_without_the_others(first):
+def first_server_answers_probes_before_it_has_a_quorum(first):
     assert wire.word(first.port, "ruok") == "imok"
     assert not servers.serves(first.port)
     for part in ("READY=1\n", "STATUS=does not serve clients", "WATCHDOG=1\n"):
@@ -86,7 +86,7 @@ def the_first_runs_without_the_others(first):
     await_that(lambda: first.scraped().get("quorum_size") == 3, "it has no metrics")
 
 
-def the_numbers_are_true(three):
+def mntr_and_metrics_report_correct_values(three):
     leader, _ = at_leader(three, followers=2, synced_followers=2, quorum_size=3, global_sessions=0)
     follower = next(each for each in three if each is not leader)
     await_that(lambda: follower.has_logged(f"serves clients as follower; {leader.name} leads") or
@@ -116,7 +116,7 @@ def the_numbers_are_true(three):
     at_leader(three, ephemerals_count=0, global_sessions=0)
 
 
-def one_connection_too_many_is_told(server):
+def excess_connections_are_counted_and_logged_once(server):
     held = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(20)]
     await_that(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
     await_that(lambda: server.has_logged("127.0.0.1: too many connections from that address (maxClientCnxns is 5)"),
@@ -127,7 +127,7 @@ def one_connection_too_many_is_told(server):
     await_that(lambda: wire.word(server.port, "ruok") == "imok", "it takes no connections any more")
 
 
-def nobody_is_held_as_the_quorum_is_lost(three):
+def losing_the_quorum_disconnects_clients_and_notifies_systemd(three):
     leader, _ = at_leader(three, synced_followers=2)
     last, other = (each for each in three if each is not leader)
     other.process.kill()
@@ -148,25 +148,52 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     assert last.has_told("STOPPING=1\n")
 
 
-def unusable_options_are_named(folder):
+def error_message_names_the_invalid_option(folder):
     served = servers.Served(f"{folder}/alone", servers.free_ports(1)[0])
-    for option in ("--log", "--metrics"):
+    for option in ("--log", "--metrics", "--trust-refusals"):
         ended = subprocess.run([os.environ["QUORATE"], "serve", str(served.settings), option, "nonsense"],
                                capture_output=True, text=True, timeout=60)
         assert ended.returncode == 64 and option in ended.stderr, ended
 
 
-def main(folder, three):
+def start_three(folder, started, options=()):
+    """Starts the servers of an ensemble one by one. Yields each, after adding it to `started`."""
+    folder = tempfile.mkdtemp(dir=folder)
     ports = servers.free_ports(6)
     lines = ["maxClientCnxns=5", *(f"server.{i + 1}=127.0.0.1:{ports[3 + i]}:{ports[3 + i]}" for i in range(3))]
     for i in range(3):
-        three.append(Service(folder, i + 1, ports[i], lines))
-        if i == 0:
-            the_first_runs_without_the_others(three[0])
-    the_numbers_are_true(three)
-    one_connection_too_many_is_told(three[0])
-    nobody_is_held_as_the_quorum_is_lost(three)
-    unusable_options_are_named(folder)
+        started.append(Service(folder, i + 1, ports[i], lines, options))
+        yield started[-1]
+
+
+def refusal_triggers_the_election_only_if_trusted(folder, started):
+    metric = 'quorate_leader_changes_total{group="zookeeper.ensemble",trigger="%s"}'
+    for options, trigger in (([], "leader_dead"), (["--trust-refusals", "false"], "timeout")):
+        survivors = list(start_three(folder, started, options))
+        leader, _ = at_leader(survivors, synced_followers=2)
+        survivors.remove(leader)
+
+        def elections(trigger):
+            return sum(each.scraped().get(metric % trigger, 0) for each in survivors)
+
+        before = elections(trigger)
+        leader.process.kill()
+        await_that(lambda: elections(trigger) > before, f"no election was triggered by {trigger}")
+        assert trigger == "leader_dead" or elections("leader_dead") == 0
+        for each in survivors:
+            each.process.kill()
+
+
+def main(folder, started):
+    starting = start_three(folder, started)
+    three = [next(starting)]
+    first_server_answers_probes_before_it_has_a_quorum(three[0])
+    three += starting
+    mntr_and_metrics_report_correct_values(three)
+    excess_connections_are_counted_and_logged_once(three[0])
+    losing_the_quorum_disconnects_clients_and_notifies_systemd(three)
+    error_message_names_the_invalid_option(folder)
+    refusal_triggers_the_election_only_if_trusted(folder, started)
 
 
 with tempfile.TemporaryDirectory(prefix="zookeeper_") as room:
