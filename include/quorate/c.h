@@ -349,7 +349,7 @@ int quorate_request_vote(quorate_group* group, const void* topic, size_t size, c
                          quorate_callback done, quorate_callback on_result, void* context);
 /// Casts this member's vote on a QUORATE_EVENT_VOTE_REQUEST. Any thread; real-time.
 int quorate_send_vote(quorate_group* group, quorate_id poll, bool yes, quorate_callback done, void* context);
-/// Like quorate_request_vote(), but if the vote passes, the voters get QUORATE_EVENT_ACTION_DUE when
+/// Like quorate_request_vote(), but if the vote passes, the polled members get QUORATE_EVENT_ACTION_DUE when
 /// quorate_action_time() reaches `at_ns`, which must be after the vote's timeout. Any thread; real-time.
 int quorate_request_action(quorate_group* group, const void* topic, size_t size, int64_t at_ns,
                            const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,

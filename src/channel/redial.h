@@ -10,7 +10,7 @@ namespace quorate::channel {
 
 class Channel;
 
-/// What a link keeps between calls of decide_redial().
+/// The state that a link keeps between calls of decide_redial().
 struct DialHistory {
     /// The acknowledged position when an outage last caused a redial
     std::optional<Position> redialled_at_position;

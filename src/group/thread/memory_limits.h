@@ -11,7 +11,7 @@
 
 namespace quorate::group {
 
-/// What a join is about to add to the process, apart from what its options imply.
+/// The memory that a join needs in addition to the amount that its options imply.
 struct MemoryDemand {
     std::size_t bytes_per_request = 0;  ///< in the reserve of the Group
     bool starts_libzmq = false;

@@ -120,7 +120,7 @@ private:
 
     Nanos round_trip_{};
     Nanos variation_{};
-    Nanos margin_{};               ///< what the timeout adds to round_trip_
+    Nanos margin_{};               ///< the retransmission timeout minus round_trip_
     Nanos peak_variation_{};       ///< the maximum of variation_ in this round trip
     std::uint64_t round_end_ = 0;  ///< an ACK beyond this position ends the round trip
     Nanos written_at_{};
