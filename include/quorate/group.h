@@ -490,16 +490,18 @@ public:
     /// result callback of a VoteResult.
     std::optional<Event> next_event();
 
-    /// Readable (POLLIN) while events of this group wait; as Coordinator::descriptor(). Constant.
+    /// Like Coordinator::descriptor(), for this group only. Constant, so it stays open after Left.
     int descriptor() const;
 
 private:
     friend class Coordinator;
     friend class Mirror;
     friend class Replicated;
+    friend struct PythonGroup;
     class Impl;
     explicit Group(std::unique_ptr<Impl> impl);
     Impl& impl() const;
+    int duplicate_descriptor() const;
     Request publish_view(std::string_view topic, Payload data, Completion done);
     std::unique_ptr<Impl> impl_;
 };

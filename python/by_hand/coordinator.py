@@ -69,10 +69,13 @@ class Coordinator(_Closing):
                 made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
                 joined = self._register(made, name, options)
             joined._events.received_left, joined._outcomes.refusal = False, None
+            joined._events.joins += 1
             joined._events.capacity = options.mailbox_events
             if options.component_timeout:
                 # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
                 dispatcher.longest_sleep = min(dispatcher.longest_sleep, options.component_timeout / 4)
+        if name in dispatcher.pulled:
+            dispatcher.notify()  # waiting tasks need the group's new descriptor
         return joined
 
     def prepare_group(self, type: str, instance: str) -> Group:
@@ -135,13 +138,13 @@ class Coordinator(_Closing):
         """Runs the handlers on the asyncio event loop until the Coordinator is closed."""
         import asyncio  # imported lazily: it is the slowest import here, and most programs do not need it
 
-        from ._asyncio import readable
+        from ._asyncio import duplicate, readable
 
         dispatcher = self._dispatcher
         dispatcher.forever_tasks += 1
         try:
             while not dispatcher.has_ended():
-                await readable(self.descriptor(), dispatcher.longest_sleep)
+                await readable(duplicate(self.descriptor()), dispatcher.longest_sleep)
                 if not dispatcher.has_ended() and not self.dispatch() and dispatcher.pulled:
                     await asyncio.sleep(SHORT_SLEEP)  # the descriptor stays readable until the events are pulled
         finally:

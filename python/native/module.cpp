@@ -18,6 +18,14 @@
 #include "python/native/testing.h"
 #include "quorate/version.h"
 
+namespace quorate {
+/// Gives the package's own waits a descriptor. They avoid Group::descriptor(), whose result is
+/// constant and must therefore stay open after the member has left.
+struct PythonGroup {
+    static int duplicate_descriptor(const Group& group) { return group.duplicate_descriptor(); }
+};
+}  // namespace quorate
+
 namespace quorate::python {
 
 namespace {
@@ -198,6 +206,11 @@ py::list children(py::handle registry, py::handle path) {
     return list_of(object_of<Registry>(registry, "registry")->find(parent).children());
 }
 
+int duplicate_descriptor(py::handle group) {
+    const Turn turn(Turn::not_needed, {group});
+    return PythonGroup::duplicate_descriptor(*object_of<Group>(group, "group"));
+}
+
 void close_object(py::handle object) {
     if (Handle* found = Handle::of(object)) found->close();
 }
@@ -269,6 +282,7 @@ PYBIND11_MODULE(_native_checked, module) {
     define<poll_outcome>(module, "poll_outcome");
     define<children>(module, "children");
     define<replicate>(module, "replicate");
+    define<duplicate_descriptor>(module, "duplicate_descriptor");
     define<has_ended>(module, "has_ended");
     define<is_in_handler>(module, "is_in_handler");
     define<close_object>(module, "close");

@@ -13,29 +13,38 @@ import quorate
 from ._dispatcher import Dispatcher
 
 _T = TypeVar("_T")
+# A wait uses duplicates: the Coordinator may be closed meanwhile, and another task may wait on the same descriptor.
+_Duplicates = contextlib.AbstractContextManager[list[int]]
 
 _tasks: set[asyncio.Task[None]] = set()  # an event loop keeps only weak references to its tasks
 
 
 @contextlib.contextmanager
-def _reading(loop: asyncio.AbstractEventLoop, descriptor: int, callback: Callable[[], object]) -> Iterator[None]:
-    # Use a duplicate: the Coordinator may be closed during the wait, and another task may wait on the same descriptor.
+def duplicate(descriptor: int) -> Iterator[list[int]]:
     own = os.dup(descriptor)
     try:
-        loop.add_reader(own, callback)
-        yield
+        yield [own]
     finally:
-        loop.remove_reader(own)
         os.close(own)
 
 
-async def readable(descriptor: int, longest: float, woken: asyncio.Event | None = None) -> None:
-    """Waits until `descriptor` is readable or `woken` is set, for at most `longest` seconds."""
+@contextlib.contextmanager
+def _reading(loop: asyncio.AbstractEventLoop, source: _Duplicates, callback: Callable[[], object]) -> Iterator[bool]:
+    """Calls `callback` whenever a descriptor of `source` is readable. Yields False if there is no descriptor."""
+    with source as descriptors, contextlib.ExitStack() as readers:
+        for descriptor in descriptors:
+            readers.callback(loop.remove_reader, descriptor)
+            loop.add_reader(descriptor, callback)
+        yield bool(descriptors)
+
+
+async def readable(source: _Duplicates, longest: float, woken: asyncio.Event | None = None) -> None:
+    """Waits until a descriptor of `source` is readable or `woken` is set, for at most `longest` seconds."""
     loop = asyncio.get_running_loop()
     woken = woken or asyncio.Event()
     timer = loop.call_later(longest, woken.set)
     try:
-        with _reading(loop, descriptor, woken.set):
+        with _reading(loop, source, woken.set):
             await woken.wait()
     finally:
         timer.cancel()
@@ -82,7 +91,8 @@ class Waiters:
     def __init__(self, dispatcher: Dispatcher, loop: asyncio.AbstractEventLoop) -> None:
         self.conditions: dict[asyncio.Future[Any], Callable[[], object]] = {}
         self._dispatcher, self._loop = dispatcher, loop
-        self._descriptors: list[int] = []
+        # The groups that have readers, each with its number of joins. None stands for the whole Coordinator.
+        self._watched: list[tuple[object, int]] | None = []
         self._readers = contextlib.ExitStack()
         self._check_is_due = False
         # The first step runs at once, because a dispatch on another thread may have preceded the listener.
@@ -103,7 +113,6 @@ class Waiters:
         self._check_is_due = True
         try:
             with dispatcher.logging_exceptions():
-                self._update_readers()
                 for group in list(dispatcher.pulled.values()):
                     group._events.buffer()
                 if not dispatcher.has_owner():
@@ -115,14 +124,22 @@ class Waiters:
 
     def _update_readers(self) -> None:
         dispatcher = self._dispatcher
-        wanted = [dispatcher.descriptor]
+        wanted = None
         if dispatcher.has_owner():
-            wanted = [group.descriptor() for group in list(dispatcher.pulled.values())]
-        if wanted != self._descriptors and not dispatcher.has_ended():
-            self._readers.close()
-            for descriptor in wanted:
-                self._readers.enter_context(_reading(self._loop, descriptor, self._step))
-            self._descriptors = wanted
+            pulled = (group._events for group in list(dispatcher.pulled.values()))
+            wanted = [(events, events.joins) for events in pulled if events.joins != events.joins_before_left]
+        if wanted == self._watched or dispatcher.has_ended():
+            return
+        self._readers.close()
+        self._watched = []
+        if wanted is None:
+            self._add_reader(duplicate(dispatcher.descriptor))
+            self._watched = None
+        else:
+            self._watched = [(events, joins) for events, joins in wanted if self._add_reader(events.descriptors())]
+
+    def _add_reader(self, source: _Duplicates) -> bool:
+        return self._readers.enter_context(_reading(self._loop, source, self._step))
 
     def _on_dispatch(self) -> None:
         """Schedules a check. Any thread may call it."""
@@ -133,6 +150,9 @@ class Waiters:
 
     def _check(self) -> None:
         self._check_is_due = False
+        if self.conditions:  # a scheduled check may run after close()
+            with self._dispatcher.logging_exceptions():
+                self._update_readers()
         has_ended = self._dispatcher.has_ended()
         for future, condition in list(self.conditions.items()):
             if future.done():

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import os
 from collections import deque
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterator
 from functools import partial
 
 import quorate
@@ -54,6 +55,8 @@ class Events:
     def __init__(self, group: quorate.Group, take: Callable[[], quorate.Event | None], capacity: int) -> None:
         self.votes = VoteResults()
         self.received_left = False
+        self.joins = 0  # the number of successful calls of join_group()
+        self.joins_before_left = -1  # equals `joins` from the Left event until the next join
         self._group, self._take_from_cpp = group, take
         self._dispatcher = group._coordinator._dispatcher
         self.capacity = capacity
@@ -68,8 +71,10 @@ class Events:
         dispatcher = self._dispatcher
         try:
             while True:
+                joins = self.joins  # another thread may join again as soon as C++ has returned Left
                 event = self._take_from_cpp()
                 if isinstance(event, quorate.Left):
+                    self.joins_before_left = joins
                     self._group._outcomes.departures += 1
                 if not isinstance(event, quorate.VoteResult) or self.votes.is_visible(event):
                     return event
@@ -92,6 +97,19 @@ class Events:
         for wake_up in list(self._wake_ups) if self._buffered else ():
             with contextlib.suppress(RuntimeError):  # the loop was closed while a task was waiting
                 wake_up()
+
+    @contextlib.contextmanager
+    def descriptors(self) -> Iterator[list[int]]:
+        """Yields a list with one descriptor that is readable while C++ holds events, until the member leaves.
+
+        The list is empty if the member has left or the process is out of descriptors, so a wait needs a short timeout.
+        """
+        descriptor = _native.duplicate_descriptor(self._group)
+        try:
+            yield [descriptor] if descriptor >= 0 else []
+        finally:
+            if descriptor >= 0:
+                os.close(descriptor)
 
     # This is not an async generator, because cancelling one wait (on a timeout, for example) would end a generator
     # permanently.
@@ -122,6 +140,6 @@ class Events:
         wake_up = partial(asyncio.get_running_loop().call_soon_threadsafe, woken.set)
         self._wake_ups.add(wake_up)
         try:
-            await readable(self._group.descriptor(), LONGEST_SLEEP, woken)
+            await readable(self.descriptors(), LONGEST_SLEEP, woken)
         finally:
             self._wake_ups.discard(wake_up)

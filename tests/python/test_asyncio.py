@@ -8,6 +8,7 @@ import pytest
 from members import PATIENCE, run_python
 
 import quorate
+from quorate import _asyncio
 
 
 @pytest.fixture(params=["awaiting", "dispatch_forever", "background", "pulled"])
@@ -63,7 +64,7 @@ def test_await_returns_the_outcome_or_raises_the_error(run):
     run(scenario)
 
 
-def test_gather_tells_requests_of_two_groups_with_the_same_id_apart(plant):
+def test_gather_distinguishes_equal_request_ids_of_two_groups(plant):
     anna, bert = plant.found(2)
 
     async def scenario():
@@ -105,7 +106,7 @@ def test_awaits_the_result_of_a_vote(run):
     run(scenario)
 
 
-def test_a_failed_vote_raises_and_is_no_event(plant):
+def test_a_failed_vote_request_raises_and_delivers_no_vote_result(plant):
     group = plant.join("anna", 2, kind="membership")
     results = []
     group.on_vote_result(results.append)
@@ -198,7 +199,7 @@ def test_a_wait_that_is_cancelled_in_flight_does_not_block_other_members(plant):
     asyncio.run(asyncio.wait_for(scenario(), PATIENCE))
 
 
-def test_a_blocking_with_raises_instead_of_freezing_the_loop():
+def test_a_synchronous_lock_wait_raises_instead_of_blocking_the_event_loop():
     ran = run_python("""
         import asyncio, quorate
         registry = quorate.Coordinator(beacon="").join_group("feeder", "A", size=1).registry()
@@ -215,7 +216,7 @@ def test_a_blocking_with_raises_instead_of_freezing_the_loop():
     assert ran.stdout.split() == ["None", "True", "None", "None", "None", "None", "True"]
 
 
-def test_async_for_reports_the_state_and_merges_changes(run):
+def test_iterating_a_watch_yields_the_current_state_and_coalesces_changes(run):
     async def scenario(anna, bert):
         registry = anna.registry()
         for name in ("kept", "removed"):
@@ -244,7 +245,7 @@ def test_async_for_reports_the_state_and_merges_changes(run):
     run(scenario)
 
 
-def test_events_wait_for_a_loop_whose_body_awaits(plant):
+def test_events_are_buffered_while_the_body_of_async_for_awaits(plant):
     (anna,) = plant.found(1)
 
     async def scenario():
@@ -324,3 +325,52 @@ def test_a_watch_ends_when_the_member_leaves(plant):
         await read(registry.watch("/a"))
 
     asyncio.run(asyncio.wait_for(leave(), PATIENCE))
+
+
+@pytest.fixture(params=["awaiting", "background"])
+def run_beside_a_waiting_task(request, monkeypatch):
+    """Returns a function that runs scenario(coordinator) while another task waits for the same Coordinator.
+
+    Periodic polling is disabled, so a lost wake-up fails the test."""
+    monkeypatch.setattr(quorate._events, "LONGEST_SLEEP", 2 * PATIENCE)
+
+    async def run(scenario):
+        with quorate.Coordinator(beacon="") as coordinator:
+            coordinator.join_group("permanent", "A", size=1)
+            coordinator._dispatcher.longest_sleep = 2 * PATIENCE
+            if request.param == "background":
+                coordinator.dispatch_in_background()
+            waiting = asyncio.create_task(_asyncio.until(coordinator._dispatcher, lambda: False))
+            await asyncio.wait_for(scenario(coordinator), PATIENCE)
+            waiting.cancel()
+
+    return lambda scenario: asyncio.run(run(scenario))
+
+
+def test_pulled_groups_keep_no_descriptor_after_they_are_left(run_beside_a_waiting_task):
+    async def visit(coordinator, instance):
+        group = coordinator.join_group("visited", str(instance), size=1)
+        async for event in group:
+            if isinstance(event, quorate.LeaderElected):
+                coordinator.leave_group(group)
+
+    async def scenario(coordinator):
+        await visit(coordinator, 0)
+        before = len(os.listdir("/proc/self/fd"))
+        await asyncio.gather(*(visit(coordinator, instance) for instance in range(20)))
+        await until(lambda: len(os.listdir("/proc/self/fd")) <= before)
+
+    run_beside_a_waiting_task(scenario)
+
+
+def test_awaited_request_completes_after_a_pulled_group_is_joined_again(run_beside_a_waiting_task):
+    async def scenario(coordinator):
+        group = coordinator.prepare_group("visited", "A")
+        group.pull_events()
+        for _ in range(3):
+            coordinator.join_group("visited", "A", size=1)
+            await group.registry().create("/a")
+            assert group.registry().find("/a")
+            await coordinator.leave_group(group)
+
+    run_beside_a_waiting_task(scenario)

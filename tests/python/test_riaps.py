@@ -450,6 +450,18 @@ def test_the_coordinator_manages_the_components_groups(plant):
     assert coord.getGroup("Feeder", "B") is None and list(coord.groupMembers) == ["Feeder.A"]
 
 
+def test_groups_keep_no_descriptor_after_they_are_left(plant):
+    component = plant.make(Component)
+
+    def count_after_visits(count):
+        for instance in range(count):
+            component.leaveGroup(component.joinGroup("Visited", str(instance)))
+        return len(os.listdir("/proc/self/fd"))
+
+    before = count_after_visits(2)
+    assert count_after_visits(40) < before + 10  # libzmq closes its sockets in the background
+
+
 def test_changed_group_parameters_are_the_default_timing(plant, monkeypatch):
     assert (Group.GROUP_PARAMETERS["heartbeat"], Group.GROUP_MSG) == (1000, b"msg")
     riaps.configure(beacon=plant.beacon, groups={"Own": GroupType(timing=CALM)})

@@ -12,6 +12,7 @@ from typing import Any
 
 import quorate
 from quorate import _green
+from quorate._dispatcher import LONGEST_SLEEP
 
 from .errors import BuildError
 
@@ -68,7 +69,8 @@ class Loop:
                 pass  # The member is already leaving, because the group refused to admit it.
             while not isinstance(event := group.next_event(), quorate.Left):
                 if event is None:
-                    _green.wait_readable([group.descriptor()], self._longest_sleep)
+                    with group._events.descriptors() as descriptors:
+                        _green.wait_readable(descriptors, min(self._longest_sleep, LONGEST_SLEEP))
 
     def call(self, handler: Callable[..., object], *arguments: object) -> None:
         """Calls `handler` and logs any exception. As in RIAPS, the component keeps running."""

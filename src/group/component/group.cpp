@@ -136,5 +136,8 @@ std::optional<Event> Group::next_event() {
 int Group::descriptor() const {
     return impl().descriptor();
 }
+int Group::duplicate_descriptor() const {
+    return impl().duplicate_descriptor();
+}
 
 }  // namespace quorate

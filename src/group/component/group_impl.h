@@ -197,6 +197,10 @@ public:
         platform_.check_descriptor();
         return events_wait_.get();
     }
+    int duplicate_descriptor() const {
+        platform_.check_descriptor();
+        return events_wait_.duplicate();
+    }
     group::WakeFlag& events_wait() { return events_wait_; }
 
 private:

@@ -1,5 +1,6 @@
 #include "group/thread/wake_up.h"
 
+#include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -83,6 +84,13 @@ int WakeFlag::get() const {
     }
     start_polling();
     return event_.get();
+}
+
+int WakeFlag::duplicate() const {
+    if (set_ == nullptr) return -1;
+    const std::lock_guard lock(set_->mutex_);
+    start_polling();
+    return ready() ? fcntl(event_.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1) : -1;
 }
 
 void WakeFlag::release_descriptor() {

@@ -76,6 +76,10 @@ public:
     /// Returns a descriptor that is readable while the flag is raised. Any thread may call it.
     /// The descriptor then stays open. Returns -1 if it was released and cannot be opened again.
     int get() const;
+    /// Like get() for a flag in a WakeSet, but returns a duplicate that the caller must close, and
+    /// does not keep the original open. Once the original is closed, the duplicate never becomes
+    /// readable. Returns -1 if the original is closed, or if the process is out of descriptors.
+    int duplicate() const;
     /// Closes the descriptor of a flag in a WakeSet as soon as the flag is lowered, unless get()
     /// has been called. The flag still wakes the set. Any thread may call it.
     void release_descriptor();

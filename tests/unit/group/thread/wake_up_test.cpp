@@ -25,7 +25,7 @@ base::Nanos generous_deadline() {
     return read_monotonic() + 20s;
 }
 
-/// Returns the calling thread's read and write system calls; 0 if the kernel does not count them.
+/// Returns how many read and write system calls this thread has made, or 0 if they are not counted.
 long reads_and_writes_of_this_thread() {
     std::ifstream io("/proc/thread-self/io");
     std::string name;
@@ -111,6 +111,20 @@ TEST(WakeSet, RequestedDescriptorIsReopenedAndThenStaysOpen) {
     flag.release_descriptor();
     EXPECT_TRUE(flag.ready());
     EXPECT_EQ(flag.get(), descriptor);
+}
+
+TEST(WakeSet, DuplicateFollowsTheFlagButDoesNotKeepItsDescriptorOpen) {
+    WakeSet set;
+    WakeFlag flag;
+    ASSERT_TRUE(set.add(flag));
+    flag.raise();
+    const Descriptor duplicate(flag.duplicate());
+    EXPECT_TRUE(is_readable_now(duplicate.get()));
+    flag.release_descriptor();
+    flag.lower();
+    EXPECT_FALSE(is_readable_now(duplicate.get()));
+    EXPECT_FALSE(flag.ready());
+    EXPECT_EQ(flag.duplicate(), -1);
 }
 
 TEST(WakeSet, LosesNoWakeUpWhileADescriptorIsClosedOrReopened) {
