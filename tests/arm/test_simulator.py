@@ -5,7 +5,7 @@ from machines import NATIVE_PROGRAMS, Machine, output_of
 
 
 @pytest.mark.parametrize("seed", range(1, 6))
-@pytest.mark.parametrize("world", ["groups", "default", "durable", "core"])
+@pytest.mark.parametrize("world", ["groups", "default", "durable", "packets", "core"])
 def test_trace_matches_the_native_build(target: Machine, world: str, seed: int) -> None:
     def story(*simulator: str) -> list[str]:
         # Drop the last line, which holds the run time. A violated invariant exits with status 1, which raises.

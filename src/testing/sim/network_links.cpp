@@ -127,6 +127,8 @@ void Network::close_others(Life from, const std::function<bool(const std::string
     for (const auto& [endpoint, link] : processes_[from].links) {
         if (link.connection != 0 && !keeps(endpoint)) unwanted.push_back(endpoint);
     }
+    // Closing consumes random numbers, and the hash order of `links` depends on the platform.
+    std::ranges::sort(unwanted);
     for (const std::string& endpoint : unwanted) close(from, endpoint);
 }
 
