@@ -272,10 +272,10 @@ public:
     Index needed_after(Moment now) const;
     /// Whether a leader is heard: it is one itself, or had an Append within election_max.
     bool hears_leader(Moment now) const;
-    /// Since when (CLOCK_MONOTONIC) the leader that it follows says only what contradicts entries
-    /// that it knows to be committed; never, if it doesn't. Unless a disk was set back, nobody but
-    /// a forger does that. A leader without a quorum steps down within election_max, so one that
-    /// goes on for longer has a quorum that agrees with it.
+    /// Returns when (CLOCK_MONOTONIC) the leader first contradicted a committed entry, or `never`.
+    /// A message that reaches the commit index without a conflict resets it. Only a restored disk
+    /// or a forged message causes a conflict. A leader without a quorum steps down within
+    /// election_max, so one that continues for longer has a quorum that agrees with it.
     Nanos contradicted_since() const {
         return role_ == Role::follower && leader_ ? following_.contradicted_since : base::never;
     }

@@ -21,11 +21,12 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     hear_of_group(now, append);
     const Taken taken = take_entries(now, from, append);
     if (taken == Taken::contradiction) return;
-    following_.contradicted_since = base::never;
+    const Index match = append.prev_index + append.entries.size();
+    // A heartbeat may refer to the common prefix of two histories, which disproves no conflict.
+    if (match >= commit_index_) following_.contradicted_since = base::never;
     answer.term = hard_state_.term;
     answer.accepted = taken == Taken::all;
     if (answer.accepted) {
-        const Index match = append.prev_index + append.entries.size();
         commit_index_ = std::max(commit_index_, std::min(append.commit, match));
         answer.match = std::max(match, commit_index_);
         if (commit_index_ >= following_.incoming.index() && following_.incoming.index() > 0)

@@ -155,7 +155,7 @@ void Raft::on_install_snapshot(Moment now, MemberId from, const InstallSnapshot&
     if (!follow(now, from, install.term)) return;
     const Snapshot& offered = *install.snapshot;
     if (!agrees_with_committed(now, from, offered.index, offered.term)) return;
-    following_.contradicted_since = base::never;
+    if (offered.index >= commit_index_) following_.contradicted_since = base::never;
     if (offered.index > commit_index_) {
         if (log_.term_at(offered.index) == offered.term) {
             // The log holds all that the state stands for (section 5.3).

@@ -72,5 +72,16 @@ TEST_F(ContradictedFollower, ReportsAConflictUntilTheLeaderAgreesOrIsLost) {
     EXPECT_EQ(solo.raft.contradicted_since(), base::never);
 }
 
+TEST_F(ContradictedFollower, AgreementOnAnEarlierEntryDoesNotEndAConflict) {
+    const Nanos since = solo.now.monotonic;
+    ASSERT_TRUE(is_by(append_of(5, 2, 5)));
+    solo.hear(3, append_of(5, 1, 3));
+    EXPECT_EQ(solo.raft.contradicted_since(), since);
+    solo.hear(3, state_at(5, 1, 3));
+    EXPECT_EQ(solo.raft.contradicted_since(), since);
+    solo.hear(3, state_at(5, 3, 3));
+    EXPECT_EQ(solo.raft.contradicted_since(), base::never);
+}
+
 }  // namespace
 }  // namespace quorate::raft::test
