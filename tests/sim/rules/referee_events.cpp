@@ -79,8 +79,13 @@ void Referee::told(Process& process, const MemberLeft& event) {
                     event.reason == Departure::lost ? MembershipOrder::Change::lost
                                                     : MembershipOrder::Change::left,
                     event.id);
+    // A Leave entry can commit after its proposer has restarted. It evicts the new process, and
+    // does not count that process's messages.
+    const Process* const sender = find_running(event.id);
+    const bool has_restarted =
+        sender != nullptr && sender->disk && sender->disk->run() > 1 && !sender->leaving;
     // taken() records no messages in a run with replayed frames.
-    if (event.reason == Departure::left && !profile_.replays)
+    if (event.reason == Departure::left && !has_restarted && !profile_.replays)
         losses_.left(process.loop->id(), event.id);
     losses_.parted(process.loop->id(), event.id);
 }
