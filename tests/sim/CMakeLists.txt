@@ -19,7 +19,3 @@ target_compile_definitions(sim_test PRIVATE
   QUORATE_SIM_SEEDS="${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt"
   QUORATE_SIM_DURABLE_SEEDS="${CMAKE_CURRENT_SOURCE_DIR}/durable_seeds.txt"
   QUORATE_SIM_CORE_SEEDS="${CMAKE_CURRENT_SOURCE_DIR}/core_seeds.txt")
-
-set(name PacketSeeds.heartbeats_do_not_hide_a_conflict_with_a_group_restored_from_backups)
-add_test(NAME ${name} COMMAND sim_driver --world packets --seed 9901288)
-set_tests_properties(${name} PROPERTIES LABELS sim PROCESSORS 3)

@@ -117,6 +117,11 @@ TEST(Seeds, ALeaderlessGroupSettlesAfterAMessageToAFormerAddressIsLost) {
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 
+TEST(Seeds, HeartbeatsDoNotHideAConflictWithAGroupRestoredFromBackups) {
+    const Verdict verdict = run_packet_seed(9901288, {});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});
