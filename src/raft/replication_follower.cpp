@@ -28,7 +28,9 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     answer.accepted = taken == Taken::all;
     if (answer.accepted) {
         commit_index_ = std::max(commit_index_, std::min(append.commit, match));
-        answer.match = std::max(match, commit_index_);
+        // Entries after `match` were not compared, and differ if the leader was restored from a
+        // backup. They must not count towards a new commit, or exceed the leader's log.
+        answer.match = std::max(match, std::min(commit_index_, append.commit));
         if (commit_index_ >= following_.incoming.index() && following_.incoming.index() > 0)
             following_.incoming.clear();
         if (append.commit_only) return;

@@ -174,7 +174,7 @@ void Raft::on_install_snapshot(Moment now, MemberId from, const InstallSnapshot&
     }
     answer.term = hard_state_.term;
     answer.accepted = true;
-    answer.match = commit_index_;
+    answer.match = offered.index;  // later committed entries were not compared with the leader's
     reply_to_leader(now, from, answer);
 }
 

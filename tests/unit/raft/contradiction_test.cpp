@@ -83,5 +83,16 @@ TEST_F(ContradictedFollower, AgreementOnAnEarlierEntryDoesNotEndAConflict) {
     EXPECT_EQ(solo.raft.contradicted_since(), base::never);
 }
 
+TEST_F(ContradictedFollower, AcknowledgesUncomparedEntriesOnlyUpToTheLeadersCommitIndex) {
+    solo.hear(3, append_of(5, 1, 3));
+    EXPECT_EQ(solo.last<AppendReply>(3)->match, 1u);
+    solo.hear(3, state_at(5, 1, 3));
+    EXPECT_EQ(solo.last<AppendReply>(3)->match, 1u);
+    solo.hear(3, append_of(5, 1, 3, {}, 2));
+    EXPECT_EQ(solo.last<AppendReply>(3)->match, 2u);
+    solo.hear(3, append_of(5, 1, 3, {}, 9));
+    EXPECT_EQ(solo.last<AppendReply>(3)->match, 3u);
+}
+
 }  // namespace
 }  // namespace quorate::raft::test

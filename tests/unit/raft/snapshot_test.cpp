@@ -101,7 +101,8 @@ TEST(Snapshot, AnOldOneChangesNothing) {
     Solo solo(timing(1), state_at(10, 3));
     solo.hear(2, InstallSnapshot{4, state_at(5, 2), 7s});
     EXPECT_EQ(solo.restored, nullptr);
-    EXPECT_EQ(solo.last<AppendReply>(2)->match, 10u);
+    EXPECT_EQ(solo.last<AppendReply>(2)->match, 5u);
+    EXPECT_EQ(solo.raft.commit_index(), 10u);
     solo.hear(2, InstallSnapshot{3, state_at(50, 3), 7s});
     EXPECT_FALSE(solo.last<AppendReply>(2)->accepted) << "a leader of an earlier term";
     EXPECT_EQ(solo.last<AppendReply>(2)->term, 4u);
@@ -111,7 +112,7 @@ TEST(Snapshot, ANodeStartsFromAReceivedState) {
     Solo solo(timing(1), state_at(10, 3));
     EXPECT_EQ(solo.raft.commit_index(), 10u);
     EXPECT_EQ(solo.raft.term(), 3u);
-    solo.hear(2, append_of(3, 4, 1, {command(5, 2), command(6, 2)}));
+    solo.hear(2, append_of(3, 4, 1, {command(5, 2), command(6, 2)}, 10));
     EXPECT_TRUE(solo.last<AppendReply>(2)->accepted) << "older entries are in the state";
     EXPECT_EQ(solo.last<AppendReply>(2)->match, 10u);
 }
