@@ -29,7 +29,8 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     if (answer.accepted) {
         commit_index_ = std::max(commit_index_, std::min(append.commit, match));
         // Entries after `match` were not compared, and differ if the leader was restored from a
-        // backup. They must not count towards a new commit, or exceed the leader's log.
+        // backup. They must not count towards a new commit, or exceed the leader's log. Those that
+        // the leader has committed are included, which keeps its probes on a conflicting entry.
         answer.match = std::max(match, std::min(commit_index_, append.commit));
         if (commit_index_ >= following_.incoming.index() && following_.incoming.index() > 0)
             following_.incoming.clear();
