@@ -113,10 +113,9 @@ void Joining::send_request() {
     }
     target_->asked_there = asked;
     if (inside) {
-        // If no request was sent, a member of a durable group sends a Hello instead. The leader may
-        // have been declared dead and then restarted elsewhere, and its HelloReply will revive it.
-        if (!asked && context_.options.spec.durable)
-            peers_.greet(target_->endpoint, context_.now());
+        // If no request was sent, send a Hello instead. The leader may have been declared dead
+        // because it moved or restarted elsewhere, and its HelloReply will revive it.
+        if (!asked) peers_.greet(target_->endpoint, context_.now());
         return;
     }
     for (const auto& [id, peer] : peers_.all()) {
