@@ -293,6 +293,7 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
     const std::uint64_t end = std::min(uploaded + window, checkpoint.chosen->total_bytes);
     while (progress.upload_end < end && !context_.copy_budget.is_spent()) {
         const Payload chunk = chunk_of(replica.snapshot, progress.upload_end, chunk_bytes);
+        const CopyBudget budget = context_.copy_budget;
         if (!propose_(consensus::ControlMachine{context_.self,
                                                 replica.name,
                                                 Step::upload,
@@ -300,6 +301,9 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
                                                 {},
                                                 progress.upload_end,
                                                 chunk})) {
+            // Refund the rejected chunk. A spent budget starts the next iteration at once, so the
+            // loop would spin until the leadership transfer ends or the log has room.
+            context_.copy_budget = budget;
             return;
         }
         progress.upload_end += chunk.size();
