@@ -131,7 +131,10 @@ void MemberSession::take_events(GroupSession& group) {
         if (groups_.gone()) answer_what_waits();
         manager_.notice(group.group(), *event);
         group.report(*event);
-        if (output_.events().full()) output_.flush();
+        if (!output_.events().full()) continue;
+        output_.flush();
+        // End the batch, so that a flood of events delays neither signals nor other groups.
+        if (!group.leaving()) return;
     }
 }
 
@@ -144,7 +147,8 @@ void MemberSession::take_lines() {
 }
 
 std::size_t MemberSession::read_input() {
-    char bytes[64 * 1024];
+    // Signals wait until the commands of one read have run, so the buffer is small.
+    char bytes[4096];
     const ssize_t size = read(STDIN_FILENO, bytes, sizeof bytes);
     if (size < 0 && (errno == EINTR || errno == EAGAIN || in_background())) return 0;
     if (size > 0) {
