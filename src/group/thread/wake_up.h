@@ -39,7 +39,8 @@ public:
     /// Woken::ready spuriously.
     template <class Condition>
     Woken wait(base::Nanos deadline, Condition is_ready) {
-        asleep_ = true;
+        // A store would do on real hardware, but QEMU 7.2 on x86 lets an arm64 load overtake it.
+        asleep_.exchange(true);
         const Woken woken = is_ready() ? Woken::ready : sleep(deadline);
         asleep_ = false;
         return woken;
