@@ -25,6 +25,7 @@ void Referee::started(Process& process) {
     watches_[process.life]->process = &process;
     watches_[process.life]->started_at = scheduler_.now();
     watches_[process.life]->clock = &process.clock;
+    if (process.disk) watches_[process.life]->run = process.disk->run();
     notice_id(process);
 }
 

@@ -88,6 +88,7 @@ private:
     struct Watch {
         Nanos started_at{};  ///< simulated time
         MemberId id;
+        std::uint64_t run = 0;  ///< of its data directory; 0 if it has none
         MemberId former_id;
         IncarnationId incarnation;
         std::uint64_t highest_epoch = 0;
@@ -149,6 +150,8 @@ private:
     void look_at_group_time(Process& process);
     /// By the clock that this world's actions are timed by, if it had no error.
     Nanos true_action_time(const Process& process) const;
+    /// Returns true if `process` is applying a Leave that an earlier run of its member proposed.
+    bool applies_leave_of_former_run(const Process& process) const;
     void note_commit(Watch& seen, raft::Index commit) const;
     void look_at_lease(Process& process);
     void look_at_registry(Process& process);

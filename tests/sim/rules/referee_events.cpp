@@ -74,6 +74,14 @@ void Referee::told(Process& process, const MemberJoined& event) {
     tell_membership(process, MembershipOrder::Change::joined, event.id);
 }
 
+bool Referee::applies_leave_of_former_run(const Process& process) const {
+    if (!profile_.spec.durable) return false;
+    const raft::Entry& entry = process.loop->raft()->log().at(commands_.applied_by(process.life));
+    const auto command = consensus::decode(entry.data);
+    const auto* leave = command ? std::get_if<consensus::Leave>(&*command) : nullptr;
+    return leave != nullptr && leave->run != watches_[lives_.at(leave->member)]->run;
+}
+
 void Referee::told(Process& process, const MemberLeft& event) {
     tell_membership(process,
                     event.reason == Departure::lost ? MembershipOrder::Change::lost
@@ -81,12 +89,10 @@ void Referee::told(Process& process, const MemberLeft& event) {
                     event.id);
     // A Leave entry can commit after its proposer has restarted. It evicts the new process, and
     // does not count that process's messages.
-    const Process* const sender = find_running(event.id);
-    const bool has_restarted =
-        sender != nullptr && sender->disk && sender->disk->run() > 1 && !sender->leaving;
+    const bool counts_messages =
+        event.reason == Departure::left && !applies_leave_of_former_run(process);
     // taken() records no messages in a run with replayed frames.
-    if (event.reason == Departure::left && !has_restarted && !profile_.replays)
-        losses_.left(process.loop->id(), event.id);
+    if (counts_messages && !profile_.replays) losses_.left(process.loop->id(), event.id);
     losses_.parted(process.loop->id(), event.id);
 }
 
