@@ -194,8 +194,14 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const auto names = folder.names();
     if (!names) return names.error();
 
+    // The metadata file moves first and the manifest last. The files that an interrupted repair has
+    // already moved must stay.
+    const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
-    std::filesystem::remove_all(path + '/' + automatic_aside, refused);
+    const bool resumes = !is_among(metadata_name, *names) &&
+                         (!is_among(manifest_name, *names) ||
+                          !std::filesystem::exists(aside / manifest_name, refused));
+    if (!resumes) std::filesystem::remove_all(aside, refused);
     if (refused) return unusable_directory(path, refused.message());
     for (const std::string& name : *names) {
         if (is_spare(name)) (void)folder.remove(name);

@@ -171,11 +171,11 @@ protected:
         fs::temp_directory_path() / ("quorate-replaced-" + std::to_string(getpid()));
     const MemberId old_owner_{1, 1};
     const MemberId new_owner_{2, 2};
-    const Listing old_files_{{"log-00000000000000000001", "a log"},
-                             {"log-00000000000000000003", "the next"},
-                             {"state-00000000000000000002", "a state"},
-                             {"spare-0", "zeros"},
-                             {"new-log", "more zeros"}};
+    Listing old_files_{{"log-00000000000000000001", "a log"},
+                       {"log-00000000000000000003", "the next"},
+                       {"state-00000000000000000002", "a state"},
+                       {"spare-0", "zeros"},
+                       {"new-log", "more zeros"}};
     const Listing others_files_{
         {"notes", "of the user"}, {"new-plan", "of the user"}, {"log-2026", "of another program"}};
     std::unique_ptr<RealFolder> folder_;
@@ -213,6 +213,12 @@ TEST_F(ReplacedData, MovingFilesToABackupCanBeCompletedAfterACrashAtAnyStep) {
                            const auto label = read_metadata(*folder_, path_);
                            EXPECT_TRUE(label && !*label) << "it doesn't start as a new one";
                        });
+}
+
+TEST_F(ReplacedData, AutomaticRepairKeepsAllOldFilesAfterACrashAtAnyStep) {
+    old_files_.erase("spare-0");  // a spare holds no data, so the repair deletes it
+    crash_at_each_step([&](Folder& folder) { return set_aside_automatically(folder, path_); },
+                       [&] { expect_old_files_in(set_aside_automatically(*folder_, path_)); });
 }
 
 TEST_F(ReplacedData, ReplacingFilesCanBeCompletedAfterACrashAtAnyStep) {
