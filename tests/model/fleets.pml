@@ -68,9 +68,9 @@ inline found(hosts, count) {
 /* This host of the incarnation j stops, and keeps its files, because it has met the incarnation i. */
 #define MEET(i, j) \
     :: d_step { (members[j] & ME) && ((SUPERSEDES(i, j) && (members[i] & SIDE)) || \
-                (LED_ON(i, SIDE) && (PREVAILS(i, j) || (!LED_ON(j, SIDE) && j != recovered)))) -> \
+                (LED_ON(i, SIDE) && (PREVAILS(i, j) || (!LED_ON(j, SIDE) && !SUPERSEDES(j, i))))) -> \
         RAISE(i, j); leave(j); \
-        tokens_grow = epoch[i] > epoch[j]; recovery_survives = j != recovered; \
+        tokens_grow = epoch[i] > epoch[j]; recovery_survives = j != recovered || i > j; \
         assert(tokens_grow); assert(recovery_survives) }
 
 active [N] proctype member() {

@@ -234,9 +234,14 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
+    // A copy lacks the later data of its id, and a witness cannot recognize data in its log.
+    const bool had_no_data =
+        watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
+    const MemberId former = context_.self;
     leave_incarnation();
     group_.shows_last_registry = survives;
     reset_identity();
+    if (had_no_data) context_.self = derive_id(context_.self, former);
     joining_.stop();
     founding_.restart_wait();
     // A volatile member already knows its fellow founders. They cannot accept its proposal until

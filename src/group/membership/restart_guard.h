@@ -1,4 +1,4 @@
-// Tells the restart of a durable peer from the start of a copy of its data directory
+// Distinguishes the restart of a durable peer from the start of a copy of its data directory
 // (docs/internals/members.md, Restarts of a durable member).
 //
 // Invariant: for each id, this member handles the frames of one start, the *accepted* start

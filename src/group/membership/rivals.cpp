@@ -1,5 +1,6 @@
 #include "group/membership/rivals.h"
 #include "group/membership/outsiders.h"
+#include "raft/quorum.h"
 
 namespace quorate::group {
 
@@ -14,6 +15,11 @@ bool prevails(const wire::Standing& one, const wire::Standing& other) {
     return is_older != newer_survives;
 }
 
+MemberId derive_id(MemberId fresh, MemberId former) {
+    constexpr std::uint64_t kept_bits = 0xffff'ffff;
+    return {fresh.high, (fresh.low & ~kept_bits) | (former.low & kept_bits)};
+}
+
 bool Rivals::yields_to(const wire::Standing& theirs) const {
     const consensus::Founding& founding = group_.machine->founding();
     wire::Standing ours;
@@ -25,13 +31,23 @@ bool Rivals::yields_to(const wire::Standing& theirs) const {
     return prevails(theirs, ours);
 }
 
+/// Returns false if so many voters have moved to `rival` without data that the rest are no quorum.
+bool Rivals::may_have_committed_data(IncarnationId rival) const {
+    return raft::is_quorum(group_.raft->configuration(), [&](MemberId voter) {
+        return std::ranges::none_of(peers_.all(), [&](const auto& peer) {
+            return peer.second.standing.incarnation == rival &&
+                   derive_id(peer.first, voter) == peer.first;
+        });
+    });
+}
+
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // This member never stops for an older rival. If uncommitted entries counted, a founder whose
-    // fellows had to found again would wait for ever.
-    return rival.intro.level < consensus::level_of_fleets
-               ? watch_.was_used(group_.raft->commit_index())
-               : !watch_.is_empty();
+    // This member never stops for an older rival. If uncommitted entries counted, it would wait for
+    // ever after the other founders had to found again.
+    const bool counts_uncommitted = rival.intro.level >= consensus::level_of_fleets &&
+                                    may_have_committed_data(rival.standing.incarnation);
+    return counts_uncommitted ? !watch_.is_empty() : watch_.was_used(group_.raft->commit_index());
 }
 
 /// Returns whether this member still hears its own leader 2 * election_max after it first saw the
@@ -88,8 +104,9 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +
                                        3 * context_.timing().peer_timeout <
                                    now;
-        has_lost |=
-            has_no_leader && !theirs.empty && (yields || !group_.machine->founding().is_recovery());
+        const consensus::Founding& founding = group_.machine->founding();
+        const bool supersedes_rival = founding.is_recovery() && theirs.epoch < founding.epoch;
+        has_lost |= has_no_leader && !theirs.empty && !supersedes_rival;
     } else {
         has_lost |=
             !watch_.has_quorum() || (context_.run == 0 && !watch_.is_led() && watch_.why_overdue());

@@ -16,6 +16,11 @@ namespace quorate::group {
 /// the newer one is a recovery or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
+/// Returns `fresh` with the last 32 bits of `former`. A durable member takes such an id when it
+/// abandons an incarnation of which it has stored no data. The members that it leaves behind can
+/// then distinguish it from a blank replacement, whose predecessor may have acknowledged a write.
+MemberId derive_id(MemberId fresh, MemberId former);
+
 class Rivals {
 public:
     Rivals(Context& context, const GroupState& group, Peers& peers, const QuorumWatch& watch)
@@ -35,6 +40,7 @@ public:
 
 private:
     bool yields_to(const wire::Standing& theirs) const;
+    bool may_have_committed_data(IncarnationId rival) const;
     bool has_coexisted_with(const wire::Standing& theirs);
     void report_split(IncarnationId rival);
 
