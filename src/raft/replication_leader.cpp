@@ -141,10 +141,12 @@ bool Raft::flush_follower(Moment now, MemberId id, Progress& progress) {
 /// A witness must not be ahead of everyone who could lead: it gets what is on the disk of one. A
 /// leader that has no seat any more soon can't.
 Index Raft::end_for_witnesses() const {
-    if (is_voter()) return std::min(persisted_, log_.last_index());
-    Index end = 0;
+    Index end = is_voter() ? std::min(persisted_, log_.last_index()) : 0;
+    // If this leader's disk hangs, a commit may need the witness and a follower.
+    if (is_voter() && !disk_stalled_) return end;
     for (const MemberId& id : configuration().voters) {
-        if (!configuration().is_witness(id)) end = std::max(end, match_index(id));
+        if (id != options_.self && !configuration().is_witness(id))
+            end = std::max(end, match_index(id));
     }
     return end;
 }
