@@ -92,9 +92,11 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
     if (sender.behind_since == base::never || messages.before != sender.behind_next) {
         sender.behind_since = now;
         sender.behind_from = messages.before;
+        sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    return sender.behind_since + believed_after <= now;
+    // Two stray copies can be consecutive by chance. One real message already causes three frames.
+    return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 
 std::optional<MessageOrder::Held> MessageOrder::next_held(MemberId id) {

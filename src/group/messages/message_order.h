@@ -92,10 +92,11 @@ private:
         Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
         // These fields describe the current series of consecutive frames whose message numbers are
-        // below `next`: its first message number, its next expected number, and its start time. See
-        // is_persistently_behind().
+        // below `next`: its first message number, its next expected number, its length, and its
+        // start time. See is_persistently_behind().
         std::uint64_t behind_from = 0;
         std::uint64_t behind_next = 0;
+        std::uint64_t behind_frames = 0;
         Nanos behind_since = base::never;
     };
 
