@@ -223,6 +223,9 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (has_usable_quorum() != had) {
         context_.status_changed();
         context_.log_info(had ? "quorum lost" : "quorum regained");
+        // Voters that restart from old images may not know this observer, which can expose them.
+        if (had && context_.run > 0 && context_.options.member.role == Role::observer)
+            peers_.greet_all_again(context_.now());
     }
     report_quorum();
     if (context_.leaving || (seen_.has_quorum && is_led())) {
