@@ -397,11 +397,24 @@ void Introductions::mark_predecessors_dead(MemberId now_there, const std::string
     }
 }
 
+/// Postpones the next Hello to a peer whose replies all arrive too late. Its link is congested,
+/// possibly by the Hellos themselves.
+void Introductions::back_off(MemberId id, const std::string& endpoint) {
+    const Peer* peer = peers_.find(id);
+    const auto found = peers_.greetings().find(endpoint);
+    if (found == peers_.greetings().end() || (peer != nullptr && answers(context_, peers_, *peer)))
+        return;
+    if (in_a_crowd(context_, peers_)) return;  // Hellos are already rare
+    HelloTarget& target = found->second;
+    target.next_at = std::max(target.next_at, target.sent_at + 4 * context_.timing().heartbeat);
+}
+
 const Peer* Introductions::answered(const wire::Header& from, const wire::HelloReply& reply) {
     std::string endpoint;
     HelloTarget* greeting = find_greeting_of(reply.nonce, endpoint);
     if (greeting == nullptr) {
         ++context_.drops.stale;
+        back_off(from.sender, reply.self.endpoint);
         return nullptr;
     }
     if (!greeting->answered && context_.logs(LogModule::discovery, LogLevel::debug)) {

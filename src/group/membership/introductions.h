@@ -85,6 +85,7 @@ private:
     std::vector<wire::Contact> some_of(const std::vector<MemberRecord>& members, std::size_t most);
     void learn_contacts(const std::vector<wire::Contact>& contacts);
     HelloTarget* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
+    void back_off(MemberId id, const std::string& endpoint);
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
     Nanos leaderless_beat() const;
     Nanos announcement_interval() const;
