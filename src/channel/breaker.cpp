@@ -8,7 +8,6 @@ namespace {
 /// At a random loss of 50%, one packet in about 10^8 begins a run that reaches this excess.
 constexpr int max_excess_losses = 40;
 constexpr int trials_to_close = 3;
-constexpr base::Nanos standing_queue_time = std::chrono::milliseconds(300);
 constexpr base::Nanos first_hold_off = std::chrono::seconds(2);
 constexpr base::Nanos longest_hold_off = std::chrono::seconds(64);
 }  // namespace
@@ -19,21 +18,14 @@ void Breaker::note_delivery() {
 
 void Breaker::note_losses(int count, base::Nanos now) {
     excess_losses_ += count;
-    if (excess_losses_ >= max_excess_losses) trip(State::lossy, now);
+    if (excess_losses_ >= max_excess_losses) trip(now);
 }
 
-void Breaker::note_queue(bool is_long, base::Nanos now) {
-    queue_since_ = is_long ? std::min(queue_since_, now) : base::never;
-    if (!is_long) return;
-    successful_trials_ = 0;
-    if (now >= queue_since_ + standing_queue_time) trip(State::overloaded, now);
-}
-
-void Breaker::trip(State cause, base::Nanos now) {
+void Breaker::trip(base::Nanos now) {
     if (is_closed())
         hold_off_ = now < closed_at_ + longest_hold_off ? std::min(2 * hold_off_, longest_hold_off)
                                                         : first_hold_off;
-    state_ = std::max(state_, cause);
+    is_closed_ = false;
     trial_at_ = now + hold_off_;
     excess_losses_ = successful_trials_ = 0;
 }
@@ -43,7 +35,7 @@ void Breaker::note_trial(bool has_arrived, base::Nanos now) {
     successful_trials_ = has_arrived ? successful_trials_ + 1 : 0;
     if (!has_arrived) trial_at_ = now + first_hold_off / 2;
     if (successful_trials_ < trials_to_close) return;
-    state_ = State::closed;
+    is_closed_ = true;
     closed_at_ = now;
 }
 

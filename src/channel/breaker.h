@@ -1,6 +1,6 @@
 // The circuit breaker of a channel (RFC 8085, section 3.1.10). It trips if datagrams deliver too
-// little, or fill a queue of the network. The channel then leaves its data to TCP, until a hold-off
-// has passed and full-size probes arrive.
+// little. The channel then leaves its data to TCP, until a hold-off has passed and full-size probes
+// arrive.
 #pragma once
 
 #include "base/time.h"
@@ -9,24 +9,14 @@ namespace quorate::channel {
 
 class Breaker {
 public:
-    enum class State : std::uint8_t {
-        closed,
-        overloaded,  ///< The link is too slow.
-        lossy,       ///< Datagrams are throttled, or long ones vanish.
-    };
-
-    State state() const { return state_; }
-    bool is_closed() const { return state_ == State::closed; }
+    bool is_closed() const { return is_closed_; }
 
     /// Reports that a packet with data has arrived.
     void note_delivery();
     /// Reports `count` lost packets with data. Trips if over two thirds keep being lost, which is
     /// more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
-    /// Reports whether the latest round trip shows a queue. Trips if the queue does not drain, as
-    /// CoDel detects it (RFC 8289).
-    void note_queue(bool is_long, base::Nanos now);
-    void trip(State cause, base::Nanos now);
+    void trip(base::Nanos now);
 
     /// Returns whether the hold-off is over, so that the next probe must have the full size.
     bool wants_trial(base::Nanos now) const { return !is_closed() && now >= trial_at_; }
@@ -34,10 +24,9 @@ public:
     void note_trial(bool has_arrived, base::Nanos now);
 
 private:
-    State state_ = State::closed;
+    bool is_closed_ = true;
     int excess_losses_ = 0;
     int successful_trials_ = 0;
-    base::Nanos queue_since_ = base::never;
     base::Nanos hold_off_{};
     base::Nanos trial_at_{};
     base::Nanos closed_at_ = base::long_ago;

@@ -12,10 +12,6 @@ constexpr std::size_t largest_backlog = 32 << 10;
 /// Leaves most of a bucket's tokens for the repair after an outage.
 constexpr std::size_t most_in_flight = 12 << 10;
 constexpr std::size_t max_sent_packets = 512;
-/// A round trip shows a queue if it exceeds twice the minimum by this much.
-constexpr Nanos long_queue = std::chrono::milliseconds(25);
-constexpr Nanos congested_delay = std::chrono::milliseconds(10);
-constexpr Nanos tcp_retransmission_time = std::chrono::milliseconds(200);
 /// The most losses that the breaker counts at once. A stalled frame that TCP delivers first counts
 /// as much.
 constexpr int max_losses_per_event = 8;
@@ -23,8 +19,6 @@ constexpr int max_losses_per_event = 8;
 constexpr std::size_t segments_per_batch = 2;
 /// The number of packets that one acknowledgement describes.
 constexpr std::uint64_t replay_window = 64;
-/// A frame from send_ahead() is dropped after this many losses, because its sender repeats it.
-constexpr int heartbeat_attempts = 6;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
 /// For this long after a loss, every packet is acknowledged immediately.
@@ -37,21 +31,12 @@ Nanos age_of(Nanos since, Nanos now) {
     return since < now ? now - since : Nanos{};
 }
 
-bool shows_queue(const Path& path) {
-    return std::min(path.latest_round_trip, path.round_trip) >
-           2 * path.least_round_trip + long_queue;
-}
-
 }  // namespace
 
 void Channel::set_heartbeat(Nanos heartbeat) {
     heartbeat_ = heartbeat;
     ack_delay_ = std::clamp<Nanos>(heartbeat / 5, std::chrono::milliseconds(1),
                                    std::chrono::milliseconds(5));
-}
-
-void Channel::set_packet_limit(std::size_t bytes) {
-    segment_bytes_ = std::clamp(bytes, 2 * max_header_bytes, max_packet_bytes) - max_header_bytes;
 }
 
 void Channel::start(std::size_t path_count, Nanos now) {
@@ -62,7 +47,8 @@ void Channel::start(std::size_t path_count, Nanos now) {
     sent_packets_.clear();
     reported_delivered_ = 0;
     stream_failures_ = 0;
-    peer_streams_ = false;
+    peer_route_ = Route::datagrams;
+    speed_ = {};
     newest_ = received_ = 0;
     confirmed_ = sent_;
     silent_since_ = probe_at_ = ack_at_ = base::never;
@@ -87,7 +73,7 @@ void Channel::connected(std::span<base::OutgoingFrame> unsent, Nanos now) {
 }
 
 void Channel::suspend(Nanos now) {
-    deadline_ = next_batch_at_ = now;
+    deadline_ = now;
     transmit(now);
     is_suspended_ = true;
     stop_keeping(now);
@@ -98,7 +84,7 @@ void Channel::stream_failed(Nanos now) {
     if (!is_up() || age_of(silent_since_, now) >= keepalive_interval) return;
     // The third failure drops the frames, as the end of a connection without a channel does.
     if (++stream_failures_ > 2) {
-        breaker_.trip(Breaker::State::lossy, now);
+        breaker_.trip(now);
         follow_breaker(now);
     }
 }
@@ -109,23 +95,19 @@ bool Channel::waits_for_stream() const {
 
 bool Channel::is_held_up(Nanos now) const {
     if (!keeps_frames_ || kept_bytes() == 0) return false;
-    // The minimum bounds the allowance, because the backlog itself lengthens the round trip.
-    const Path& path = paths_.fastest();
-    const Nanos round_trip = std::min(path.timeout(), 3 * path.least_round_trip);
-    return next_ < routed_ || batching_pause() > Nanos{} ||
-           age_of(queue_.streaming_since(), now) > 2 * ack_delay_ + round_trip;
+    return next_ < routed_ ||
+           age_of(queue_.streaming_since(), now) > paths_.timeout() + 2 * ack_delay_for(route(now));
+}
+
+bool Channel::may_be_held_up(Nanos now) const {
+    const bool has_burst = route(now) == Route::datagrams || kept_bytes() > max_repaired_frame;
+    return is_held_up(now) || (is_up() && waits_for_stream() && has_burst);
 }
 
 // ---- sending ----
 
 void Channel::send(base::OutgoingFrame frame, Nanos now) {
     const bool is_bulk = frame.size() > max_repaired_frame;
-    if (is_bulk) bulk_at_ = now;
-    // Heartbeats need datagrams to overtake bulk data (see suits_tcp()).
-    if (is_bulk && breaker_.state() == Breaker::State::overloaded) {
-        breaker_ = {};
-        keeps_frames_ = !is_suspended_;
-    }
     // On a slow link, bulk data fills the queues at once, and the next heartbeat is late or lost.
     // Repeating the last one first gives the peer's election timer its full length.
     const Nanos heartbeat_age = now - heartbeat_at_;
@@ -137,12 +119,13 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
     ++queued_frames_;
     deadline_ = base::long_ago;
     if (!keeps_frames_ && !is_suspended_ && now >= sent_at_ + keepalive_interval) probe_at_ = now;
-    if (is_bulk || waits_for_stream() || kept_bytes() > largest_backlog || !is_up())
+    if (is_bulk || waits_for_stream() || kept_bytes() > largest_backlog || !is_up() ||
+        route(now) != Route::datagrams)
         stream_all(now);
 }
 
 bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
-    if (!is_up() || frame.size() == 0 || frame.size() > segment_bytes_ || is_blocked() ||
+    if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
     if (!is_held_up(now)) {
@@ -155,22 +138,16 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     send_segment({.size = frame.size(), .ahead = frame.whole()}, now);
     deadline_ = base::long_ago;
     // If datagrams go unanswered, UDP may just have been blocked.
-    return age_of(silent_since_, now) < stall_time();
+    return age_of(silent_since_, now) < stall_time(now);
 }
 
 void Channel::transmit(Nanos now) {
     if (now < deadline_) return;
-    if (now < next_batch_at_) {
-        deadline_ = next_batch_at_;
-        return;
-    }
-    const std::uint64_t sent_before = sent_;
     paths_.refill(heartbeat_, now);
     if (now >= loss_at_) detect_losses(now);
     if (keeps_frames_) choose_route(now);
     send_segments(now);
     if (now >= std::min(probe_at_, ack_at_)) send_probe_or_ack(now);
-    if (sent_ != sent_before) next_batch_at_ = now + batching_pause();
     const bool awaits_delivery =
         keeps_frames_ && queue_.acknowledged() < queue_.end() &&
         (confirmed_ < awaited_ || in_flight_segments_ == 0 || queue_.is_all_streamed());
@@ -191,12 +168,12 @@ void Channel::choose_route(Nanos now) {
     }
     if (std::exchange(queued_frames_, 0) > 0) {
         const Position batch = queue_.end() - next_;
-        const bool is_burst = batch > segments_per_batch * segment_bytes_ ||
+        const bool is_burst = batch > segments_per_batch * size_.data_bytes(now) ||
                               in_flight_bytes_ + batch > most_in_flight;
-        if (is_burst && !is_lossy(now)) return stream_all(now);
+        if (is_burst && !is_lossy(now) && !size_.has_black_hole(now)) return stream_all(now);
         routed_ = queue_.end();
     }
-    if (stalled_since_ < now && now - stalled_since_ >= stall_time()) stream_all(now);
+    if (stalled_since_ < now && now - stalled_since_ >= stall_time(now)) stream_all(now);
 }
 
 void Channel::stream_all(Nanos now) {
@@ -221,27 +198,24 @@ void Channel::follow_breaker(Nanos now) {
 }
 
 bool Channel::may_send_data() const {
-    const std::size_t limit = batching_pause() > Nanos{} ? 2 * max_packet_bytes : most_in_flight;
-    return in_flight_bytes_ < limit && paths_.has_tokens(&Path::bucket);
+    return in_flight_bytes_ < most_in_flight && paths_.has_tokens(&Path::bucket);
 }
 
-/// Returns whether the group loses nothing if TCP takes over a congested link. Otherwise a lease
-/// would not survive a retransmission timeout, the wait behind bulk data, or the failure of a
-/// network.
-bool Channel::suits_tcp(Nanos now) const {
-    return heartbeat_ >= tcp_retransmission_time && now > bulk_at_ + loss_memory &&
-           paths().size() == 1;
+Route Channel::route(Nanos now) const {
+    if (!breaker_.is_closed()) return Route::tcp_only;
+    return speed_.is_slow(now) && !is_lossy(now) && !size_.has_black_hole(now) ? Route::tcp_first
+                                                                               : Route::datagrams;
 }
 
-/// Returns how long to collect frames and acknowledgements, so that a congested link carries fewer
-/// and fuller packets. It is zero unless queues take most of the round trip, which jitter does not
-/// cause.
-Nanos Channel::batching_pause() const {
-    const Path& path = paths_.fastest();
-    const Nanos delay = path.round_trip - 3 * path.least_round_trip;
-    return path.state != PathState::up || delay < congested_delay
-               ? Nanos{}
-               : std::min(delay / 3, 3 * ack_delay_);
+/// Returns whether packets are acknowledged at once, to speed up repairs. On a long link, that
+/// would only cost bytes.
+bool Channel::is_hurried(Nanos now) const {
+    return is_lossy(now) && paths_.fastest().round_trip < 4 * ack_delay_;
+}
+
+/// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
+Nanos Channel::ack_delay_for(Route route) const {
+    return route == Route::tcp_first ? std::max(heartbeat_ / 2, ack_delay_) : ack_delay_;
 }
 
 void Channel::send_segments(Nanos now) {
@@ -254,12 +228,16 @@ void Channel::send_segments(Nanos now) {
             const Position end = segment.position + segment.size;
             if (end <= queue_.begin()) continue;
             segment.position = std::max(segment.position, queue_.begin());
-            segment.size = static_cast<std::size_t>(end - segment.position);
+            const auto rest = static_cast<std::size_t>(end - segment.position);
+            segment.size = std::min(rest, size_.data_bytes(now));
+            if (segment.size < rest)
+                lost_.push_front({segment.position + segment.size, rest - segment.size});
         }
         send_segment(std::move(segment), now);
     }
     while (next_ < routed_ && may_send_data()) {
-        const auto size = std::min(static_cast<std::size_t>(routed_ - next_), segment_bytes_);
+        const auto size =
+            std::min(static_cast<std::size_t>(routed_ - next_), size_.data_bytes(now));
         send_segment({std::exchange(next_, next_ + size), size}, now);
     }
 }
@@ -273,6 +251,8 @@ void Channel::send_segment(Segment segment, Nanos now) {
     packet.data =
         packet.is_ahead ? segment.ahead.view() : std::string_view(bytes.data(), segment.size);
     in_flight_bytes_ += max_header_bytes + segment.size;
+    segment.first_sent_at = std::min(segment.first_sent_at, now);
+    last_data_ = sent_ + 1;
     send_packet(packet, now).segment = std::move(segment);
     ++in_flight_segments_;
 }
@@ -286,13 +266,13 @@ void Channel::send_probe_or_ack(Nanos now) {
         // If it has just started over, it reads a length that never completes.
         padding.fill('\xff');
         packet.data = {padding.data(), static_cast<std::size_t>(std::min<Position>(
-                                           segment_bytes_, reported_delivered_))};
+                                           size_.data_bytes(now), reported_delivered_))};
     }
     send_packet(packet, now).is_trial = is_trial;
 }
 
 Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
-    if (packet.is_ahead || packet.data.empty()) packet.position = breaker_.is_closed() ? 0 : 1;
+    if (packet.is_ahead || packet.data.empty()) packet.position = static_cast<Position>(route(now));
     packet.number = ++sent_;
     packet.newest = newest_;
     packet.received = received_;
@@ -301,12 +281,16 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     // A lone response needs no acknowledgement: if it is lost, the peer probes, and the reply to
     // that probe requests one. An idle heartbeat therefore takes only two datagrams.
     const bool is_response = peer_waits_ && !is_lossy(now);
-    const bool needs_ack =
-        is_probe || in_flight_segments_ > 0 || (!packet.data.empty() && !is_response) ||
-        sent_ - std::max(confirmed_, awaited_) >= Paths::doubtful_after || !paths_.any_is_up();
+    // Acknowledgements must not keep eliciting each other, so each segment causes only one request.
+    const bool asks_for_data = awaited_ < last_data_ &&
+                               (in_flight_segments_ > 0 || (!packet.data.empty() && !is_response));
+    const bool needs_ack = is_probe || asks_for_data ||
+                           sent_ - std::max(confirmed_, awaited_) >= Paths::doubtful_after ||
+                           !paths_.any_is_up();
     if (needs_ack) {
-        const bool is_urgent = is_probe || is_lossy(now) || in_flight_bytes_ > most_in_flight / 2 ||
-                               in_flight_segments_ > replay_window / 2;
+        const bool is_pressing = is_hurried(now) || in_flight_bytes_ > most_in_flight / 2 ||
+                                 in_flight_segments_ > replay_window / 2;
+        const bool is_urgent = is_probe || (asks_for_data && is_pressing);
         packet.ack = is_urgent ? Packet::Ack::immediately : Packet::Ack::soon;
         awaited_ = sent_;
         silent_since_ = std::min(silent_since_, now);
@@ -333,15 +317,15 @@ Nanos Channel::probe_interval(Nanos now) const {
     if (!breaker_.is_closed()) return keepalive_interval;
     if (!keeps_frames_) return std::max({paths_.timeout(), ack_delay_, silence / 2});
     // The peer responds, and TCP is merely slow.
-    if (silent_since_ == base::never && stall_probe_ != 0) return stall_time();
-    const Nanos timeout =
-        paths_.timeout() + batching_pause() + (is_lossy(now) ? Nanos{} : ack_delay_);
+    if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
+    const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
+    const Nanos timeout = paths_.timeout() + (is_hurried(now) ? Nanos{} : delay);
     return std::max({timeout, std::min(silence / 4, heartbeat_ / 5), silence / 64});
 }
 
 /// Returns how long datagrams may fail to deliver a frame before TCP repeats it.
-Nanos Channel::stall_time() const {
-    return 2 * paths_.timeout() + 4 * ack_delay_;
+Nanos Channel::stall_time(Nanos now) const {
+    return 2 * paths_.timeout() + 3 * ack_delay_ + ack_delay_for(route(now));
 }
 
 // ---- receiving ----
@@ -349,15 +333,21 @@ Nanos Channel::stall_time() const {
 void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     const Position begin = std::exchange(position, position + length_bytes + frame.size());
     reassembly_.add_frame(begin, std::move(frame), carrier_);
-    if (ack_at_ != base::never || !paths_.any_is_up() || peer_streams_) return;
-    ack_at_ = is_lossy(now) ? now : now + ack_delay_;
+    // TCP works while datagrams go unanswered, so UDP is blocked or throttled.
+    if (keeps_frames_ && silent_since_ < now && now - silent_since_ >= stall_time(now) &&
+        std::exchange(outrun_, sent_) != sent_) {
+        breaker_.note_losses(max_losses_per_event / 2, now);
+        follow_breaker(now);
+    }
+    if (ack_at_ != base::never || !paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
+    ack_at_ = is_hurried(now) ? now : now + ack_delay_for(peer_route_);
     deadline_ = std::min(deadline_, ack_at_);
 }
 
 bool Channel::receive_packet(std::string_view bytes, Nanos now) {
     const std::optional<Packet> packet = decode(bytes);
     if (!packet || packet->newest > sent_ || packet->delivered > queue_.end()) return false;
-    paths_.receive(*packet, now);
+    if (paths_.receive(*packet, now)) note_reordering(now);
     if (!is_new(packet->number)) return true;
     if (packet->is_ahead) {
         carrier_.deliver(copy_of(packet->data));
@@ -387,16 +377,20 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         newest_ = packet.number;
         peer_waits_ |= packet.ack != Packet::Ack::not_needed;
         if (packet.is_ahead || packet.data.empty()) {
-            peer_streams_ = packet.position == 1;
+            peer_route_ = static_cast<Route>(packet.position);
         } else if (packet.position > 0) {
-            peer_streams_ = false;
+            peer_route_ = Route::datagrams;
         }
     }
-    // With several paths, a late packet is usually the slower copy of a lost one.
-    if (packet.number < newest_ && paths().size() == 1) reorders_until_ = now + reordering_memory;
     received_ |= std::uint64_t{1} << (newest_ - packet.number);
     if (packet.ack == Packet::Ack::soon) ack_at_ = std::min(ack_at_, now + ack_delay_);
     if (packet.ack == Packet::Ack::immediately) ack_at_ = now;
+}
+
+void Channel::note_reordering(Nanos now) {
+    // Until now, each gap in the packet numbers has counted as a loss.
+    if (now >= reorders_until_) lossy_until_ = base::long_ago;
+    reorders_until_ = now + reordering_memory;
 }
 
 void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
@@ -418,21 +412,22 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     if (packet.newest <= confirmed_) return follow_breaker(now);
     confirmed_ = packet.newest;
     const Nanos silence = age_of(silent_since_, now);
-    const bool was_silent = silence >= stall_time() && breaker_.is_closed();
+    const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
     if (was_silent) outage_ended_at_ = now;
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
     // While TCP is stalled, other traffic must not postpone the probe that starts the repair.
     if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames_) probe_at_ = base::never;
     if (breaker_.is_closed()) keeps_frames_ = !is_suspended_;
 
-    const bool has_queue = shows_queue(paths_.fastest());
-    breaker_.note_queue(has_queue && suits_tcp(now), now);
+    speed_.measure(paths_.fastest(), now);
     detect_losses(now);
     // A probe has overtaken frames that were sent long before it, so TCP has lost them.
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
-    if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed())
+    if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
         routed_ = std::max(routed_, queue_.repairable_end());
-    if (breaker_.wants_trial(now) && confirmed_ >= awaited_ && !has_queue) probe_at_ = now;
+        if (next_ < routed_ && route(now) == Route::tcp_first) lossy_until_ = now + loss_memory;
+    }
+    if (breaker_.wants_trial(now) && confirmed_ >= awaited_) probe_at_ = now;
     if (was_silent) carrier_.restored(silence);
 }
 
@@ -449,11 +444,12 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
                                            segment.position + segment.size <= packet.delivered;
         if (!has_arrived) continue;
         if (std::exchange(sent.state, Sent::State::arrived) == Sent::State::lost)
-            reorders_until_ = now + reordering_memory;
+            note_reordering(now);
         paths_.credit(segment.size);
         if (sent.is_trial) breaker_.note_trial(true, now);
+        if (segment.size > 0 || route(now) == Route::tcp_first) breaker_.note_delivery();
         if (segment.size == 0) continue;
-        breaker_.note_delivery();
+        size_.note_arrival(segment.size);
         in_flight_bytes_ -= max_header_bytes + std::exchange(sent.segment, {}).size;
         --in_flight_segments_;
     }
@@ -483,11 +479,12 @@ void Channel::detect_losses(Nanos now) {
         in_flight_bytes_ -= max_header_bytes + segment.size;
         --in_flight_segments_;
         lossy_until_ = now + loss_memory;
-        // A packet that is lost again and again among others that arrive is probably too long.
-        (sent.at < outage_ended_at_ ? losses_in_outage : losses) += 1 + segment.losses / 8;
-        if ((++segment.losses < heartbeat_attempts && lost_.size() < replay_window) ||
-            segment.ahead.size() == 0)
-            lost_.push_back(std::move(segment));
+        ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
+        if (sent.at >= outage_ended_at_) size_.note_loss(segment.size, now);
+        // The caller of send_ahead() replaces its frame with every heartbeat.
+        const bool is_current =
+            now < segment.first_sent_at + heartbeat_ && lost_.size() < replay_window;
+        if (is_current || segment.ahead.size() == 0) lost_.push_back(std::move(segment));
     }
     // A lost packet stays for as long as an acknowledgement can prove the loss spurious.
     const auto is_settled = [&](const Sent& sent) {

@@ -16,6 +16,8 @@
 #pragma once
 
 #include "channel/breaker.h"
+#include "channel/link_speed.h"
+#include "channel/packet_size.h"
 #include "channel/paths.h"
 #include "channel/reassembly.h"
 #include "channel/send_queue.h"
@@ -33,7 +35,7 @@ public:
     /// Scales the timers to the interval at which heartbeats must arrive: a third of a lease.
     void set_heartbeat(Nanos heartbeat);
     /// Lowers the size of packets for a path with a small MTU.
-    void set_packet_limit(std::size_t bytes);
+    void set_packet_limit(std::size_t bytes) { size_.set_limit(bytes); }
     /// Starts over with a new process at the peer's endpoint, which has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
     /// Requests an acknowledgement, and repeats the request until it arrives or times out.
@@ -82,6 +84,8 @@ public:
     bool is_up() const { return keeps_frames_ && paths_.any_is_up(); }
     /// Returns whether a new frame would wait noticeably behind earlier ones.
     bool is_held_up(Nanos now) const;
+    /// Like is_held_up(), but also returns true if TCP has only just taken a burst or a long frame.
+    bool may_be_held_up(Nanos now) const;
     /// Returns whether a new connection could repeat every unacknowledged frame.
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
     /// Returns whether TCP has frames that are unacknowledged, and that no datagram repeats.
@@ -101,7 +105,7 @@ private:
         Position position = 0;
         std::size_t size = 0;
         Payload ahead = {};
-        int losses = 0;
+        Nanos first_sent_at = base::never;
     };
     /// A packet that an acknowledgement may still describe.
     struct Sent {
@@ -123,20 +127,23 @@ private:
     void apply_acknowledgement(const Packet& packet, Nanos now);
     void settle_arrivals(const Packet& packet, Nanos now);
     void detect_losses(Nanos now);
+    void note_reordering(Nanos now);
     void follow_breaker(Nanos now);
     bool may_send_data() const;
     Nanos probe_interval(Nanos now) const;
-    Nanos stall_time() const;
-    Nanos batching_pause() const;
-    bool suits_tcp(Nanos now) const;
-    bool is_lossy(Nanos now) const { return now < lossy_until_; }
+    Nanos stall_time(Nanos now) const;
+    Route route(Nanos now) const;
+    Nanos ack_delay_for(Route route) const;
+    bool is_hurried(Nanos now) const;
+    bool is_lossy(Nanos now) const { return now < lossy_until_ && !speed_.is_congested(now); }
 
     Carrier& carrier_;
     Paths paths_;
     Breaker breaker_;
+    LinkSpeed speed_;
     Nanos heartbeat_ = std::chrono::milliseconds(50);
     Nanos ack_delay_ = std::chrono::milliseconds(5);
-    std::size_t segment_bytes_ = max_packet_bytes - max_header_bytes;
+    PacketSize size_;
     Nanos deadline_ = base::never;
     Nanos lossy_until_ = base::long_ago;
 
@@ -157,27 +164,26 @@ private:
     Nanos loss_at_ = base::never;            ///< when the next overtaken packet counts as lost
     Nanos reorders_until_ = base::long_ago;  ///< extended by each loss that proves spurious
     Nanos outage_ended_at_ = base::long_ago;
-    Nanos bulk_at_ = base::long_ago;   ///< when the last frame for TCP alone was queued
     Position reported_delivered_ = 0;  ///< by the peer's current process
     int stream_failures_ = 0;          ///< since the last delivery
 
-    std::uint64_t sent_ = 0;             ///< the last packet number; start() never resets it
-    std::uint64_t awaited_ = 0;          ///< the last packet that requested an acknowledgement
-    std::uint64_t confirmed_ = 0;        ///< the newest packet that the peer has received
+    std::uint64_t sent_ = 0;       ///< the last packet number; start() never resets it
+    std::uint64_t last_data_ = 0;  ///< the last packet with a segment
+    std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
+    std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
+    std::uint64_t outrun_ = 0;  ///< the last unanswered packet that a frame from TCP has followed
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
     Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
     Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
     Nanos probe_at_ = base::never;
     Nanos sent_at_ = base::long_ago;
-    Nanos next_batch_at_ = base::long_ago;
 
     Reassembly reassembly_;
     std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)
     std::uint64_t received_ = 0;
     Nanos ack_at_ = base::never;
     bool peer_waits_ = false;  ///< true if the peer probes unless it receives the next packet
-    bool peer_streams_ =
-        false;  ///< true if the peer uses TCP alone, and so needs no acknowledgements
+    Route peer_route_ = Route::datagrams;
 };
 
 }  // namespace quorate::channel

@@ -32,6 +32,13 @@ struct PathReport {
     std::uint16_t loss = 0;      ///< in 65,535ths
 };
 
+/// How a sender carries short frames. It decides when the peer acknowledges frames from TCP.
+enum class Route : std::uint8_t {
+    datagrams,  ///< promptly
+    tcp_only,   ///< never, because the sender keeps no frames
+    tcp_first,  ///< just often enough for the sender to notice a stall in time
+};
+
 struct Packet {
     enum class Ack : std::uint8_t { not_needed, soon, immediately };
 
@@ -49,8 +56,7 @@ struct Packet {
 
     /// If true, `data` is one whole frame that may overtake others, and has no position.
     bool is_ahead = false;
-    /// In a packet without ordered data, 1 means that the sender's breaker has tripped, so its
-    /// frames need no acknowledgement.
+    /// In a packet without ordered data, this is the sender's Route.
     Position position = 0;
     std::string_view data = {};
 };

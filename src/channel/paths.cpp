@@ -152,16 +152,15 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now) {
     }
 }
 
-void Paths::receive(const Packet& packet, Nanos now) {
+bool Paths::receive(const Packet& packet, Nanos now) {
     Arrivals& from = incoming_[packet.path];
     if (packet.number <= from.number) {
         // A packet that was overtaken is not lost after all.
         const std::uint32_t age = from.sequence - packet.sequence;
-        if (age < 64 && (from.missing >> age & 1) != 0) {
-            from.missing ^= std::uint64_t{1} << age;
-            from.missed = std::max(from.missed - 1, 0.0);
-        }
-        return;
+        if (age >= 64 || (from.missing >> age & 1) == 0) return false;
+        from.missing ^= std::uint64_t{1} << age;
+        from.missed = std::max(from.missed - 1, 0.0);
+        return true;
     }
     if (now >= from.decay_at) {
         from.decay_at = now + loss_half_life;
@@ -180,6 +179,7 @@ void Paths::receive(const Packet& packet, Nanos now) {
     from.clock_offset_us = packet.sent_us - wrapped_us(now);
     for (std::size_t i = 0; i < std::min<std::size_t>(packet.report_count, count_); ++i)
         apply_report(outgoing_[i], packet.reports[i], now);
+    return false;
 }
 
 }  // namespace quorate::channel

@@ -62,8 +62,9 @@ public:
     /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
     /// that is down gets only an occasional copy. A path without tokens gets none.
     void send(Packet& packet, Carrier& carrier, Nanos now);
-    /// Records the arrival of a packet, which may be a copy, and applies its reports.
-    void receive(const Packet& packet, Nanos now);
+    /// Records the arrival of a packet, which may be a copy, and applies its reports. Returns true
+    /// if a later packet had overtaken it on its own path.
+    bool receive(const Packet& packet, Nanos now);
 
 private:
     struct Arrivals {

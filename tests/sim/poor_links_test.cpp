@@ -28,15 +28,13 @@ void expect_no_worse_than_tcp(const Timing& timing, Nanos delay, Nanos jitter,
     }
 }
 
-TEST(NarrowLink, WithADeepQueueFailsNoRequestAndCarriesLessThanTwiceTheBytesOfTcp) {
-    Profile profile;
-    profile.lans = 1;
-    profile.spec.timing = Timing::wan();
-    profile.weather.delay_min = profile.weather.delay_max = 20ms;
-    profile.links = {.bits_per_second = 160'000, .queue = 500ms};
-    const LinkPerformance udp = measure_links(profile, 1, true, Story(false));
-    EXPECT_EQ(udp.failed, 0U);
-    EXPECT_LT(udp.bytes, 2 * measure_links(profile, 1, false, Story(false)).bytes);
+TEST(NoWorseThanTcp, OnANarrowLinkWithADeepQueue) {
+    expect_no_worse_than_tcp(Timing::wan(), 20ms, 0ms,
+                             {.bits_per_second = 160'000, .queue = 500ms});
+}
+
+TEST(NoWorseThanTcp, IfTheLeadersLongPacketsVanish) {
+    expect_no_worse_than_tcp(Timing::wan(), 50ms, 0ms, {.mtu_hole = 0});
 }
 
 TEST(NoWorseThanTcp, BehindAPolicer) {

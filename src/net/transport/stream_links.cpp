@@ -102,7 +102,7 @@ bool StreamLinks::may_be_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
     PeerChannel* const peer = found == links_.end() ? nullptr : found->second.peer;
     return is_held_up(endpoint) ||
-           (peer != nullptr && peer->channel().is_up() && peer->channel().waits_for_stream());
+           (peer != nullptr && peer->channel().may_be_held_up(channels_->now()));
 }
 
 bool StreamLinks::is_backlogged(const Link& link) const {

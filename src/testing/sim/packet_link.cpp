@@ -35,10 +35,6 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
     return true;
 }
 
-bool PacketLink::may_be_held_up() const {
-    return is_held_up() || (channel_.is_up() && channel_.waits_for_stream());
-}
-
 void PacketLink::monitor() {
     wants_dial_ = !connection_;
     if (peer_has_our_offer_) channel_.monitor(now());

@@ -17,7 +17,7 @@ public:
 
     bool send(const Payload& frame, Network::Order order);
     bool is_held_up() const { return channel_.is_held_up(now()); }
-    bool may_be_held_up() const;
+    bool may_be_held_up() const { return channel_.may_be_held_up(now()); }
     void monitor();
     /// Leaves the queued frames to TCP. The next send() or monitor() reopens the link.
     void close();

@@ -1,0 +1,50 @@
+// Chooses how much data a packet carries, and detects a path that silently drops long packets (RFC
+// 8899, section 4.3).
+#pragma once
+
+#include <algorithm>
+
+#include "base/time.h"
+#include "channel/packet.h"
+
+namespace quorate::channel {
+
+class PacketSize {
+public:
+    /// With all headers, this much data fits into the 576 bytes that every IPv4 host accepts.
+    static constexpr std::size_t base_data = 576 - 28 - 24 - max_header_bytes;
+
+    void set_limit(std::size_t packet_bytes) {
+        full_data_ =
+            std::clamp(packet_bytes, 2 * max_header_bytes, max_packet_bytes) - max_header_bytes;
+    }
+    /// Returns the most data that a packet may carry now.
+    std::size_t data_bytes(base::Nanos now) const {
+        return has_black_hole(now) ? std::min(base_data, full_data_) : full_data_;
+    }
+    bool has_black_hole(base::Nanos now) const { return now < reduced_until_; }
+
+    /// Reports that a packet with this much data was lost, although a later packet has arrived.
+    void note_loss(std::size_t data, base::Nanos now) {
+        if (data <= base_data) return;
+        longest_lost_ = std::max(longest_lost_, data);
+        if (++losses_ < max_losses) return;
+        reduced_until_ = now + std::chrono::seconds(15);
+    }
+    void note_arrival(std::size_t data) {
+        if (data < longest_lost_) return;
+        longest_lost_ = losses_ = 0;
+        reduced_until_ = base::long_ago;
+    }
+
+private:
+    static constexpr std::size_t max_losses = 3;  ///< the RFC's MAX_PROBES
+
+    std::size_t full_data_ = max_packet_bytes - max_header_bytes;
+    /// The long packets that were lost since one of at least their size arrived.
+    std::size_t losses_ = 0;
+    std::size_t longest_lost_ = 0;
+    base::Nanos reduced_until_ = base::long_ago;
+};
+
+}  // namespace quorate::channel
