@@ -165,6 +165,7 @@ private:
 
     // ---- referee_seats.cpp ----
     void look_at_newly_seated(const Watch& seen, const raft::Raft& raft) const;
+    Nanos longest_round() const;
     void look_at_unseated(const Process& process) const;
     void look_at_more_seats(const Process& process, std::uint32_t before) const;
     void look_at_size(const Process& process);

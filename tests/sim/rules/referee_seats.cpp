@@ -10,10 +10,17 @@ namespace quorate::sim {
 
 using namespace std::chrono_literals;
 
+/// Returns how long a learner may take for a round of catching up. On worn disks, that includes two
+/// writes.
+Nanos Referee::longest_round() const {
+    return profile_.slowest_timing().election_min +
+           (profile_.dimensions.disks ? 2 * raft::max_write_time : 0s);
+}
+
 /// A new voter that lags would hold up every decision (section 4.2.1). Its last round took less
 /// than an election timeout, and the one under way as well: what was committed two ago it holds.
 void Referee::look_at_newly_seated(const Watch& seen, const raft::Raft& raft) const {
-    const Nanos past = seen.clock->now().monotonic - 2 * profile_.slowest_timing().election_min;
+    const Nanos past = seen.clock->now().monotonic - 2 * longest_round();
     if (seen.commits.empty() || seen.commits.front().first > past) return;
     const raft::Index due = seen.commits.front().second;
     const raft::Configuration& configuration = raft.configuration();

@@ -261,7 +261,7 @@ void Referee::note_commit(Watch& seen, raft::Index commit) const {
     if (seen.commits.empty() || seen.commits.back().second < commit) {
         seen.commits.emplace_back(now, commit);
     }
-    const Nanos past = now - 2 * profile_.slowest_timing().election_min;
+    const Nanos past = now - 2 * longest_round();
     while (seen.commits.size() > 1 && seen.commits[1].first <= past) seen.commits.pop_front();
 }
 

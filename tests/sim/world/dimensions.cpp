@@ -105,6 +105,10 @@ void draw_packet_conditions(base::Random& random, Profile& profile) {
     links.route_changes = random.one_in(5);
     if (profile.lans > 1 && random.one_in(3))
         links.first_lan_loss_one_in = one_of(random, {5U, 20U});
+    // Without UDP, the manual supports loss only if election_min exceeds TCP's retransmission
+    // timeout.
+    if (links.first_lan_loss_one_in > 0 && profile.spec.timing.election_min < 200ms)
+        profile.weather.passes_datagrams = true;
     if (random.one_in(8)) links.mtu_hole = static_cast<Node>(random.below(profile.machines));
     if (random.one_in(2)) return;
     // The narrowest link has room for several times the traffic of an idle group.

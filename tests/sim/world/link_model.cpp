@@ -51,7 +51,7 @@ std::optional<Nanos> LinkModel::limit_rate(const Packet& packet, std::uint64_t b
 
 std::optional<Nanos> LinkModel::route(const Packet& packet) {
     const std::uint64_t bytes = packet.bytes + packet_overhead;
-    bytes_sent_ += bytes;
+    bytes_sent_.at(packet.lan) += bytes;
     if (packet.from == conditions_.mtu_hole && bytes > hole_mtu) return std::nullopt;
     if (packet.lan == 0 && random_.one_in(conditions_.first_lan_loss_one_in)) return std::nullopt;
     const std::optional<Nanos> queued = limit_rate(packet, bytes);

@@ -2,6 +2,8 @@
 // loss.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <map>
 #include <tuple>
 
@@ -31,8 +33,9 @@ public:
     LinkModel(const LinkModel&) = delete;
     ~LinkModel() { network_.route = nullptr; }
 
-    /// Returns the bytes that all machines have sent, including headers and dropped packets.
-    std::uint64_t bytes_sent() const { return bytes_sent_; }
+    /// Returns the bytes that all machines have sent on the busiest network, including headers and
+    /// dropped packets. Each network has its own rate limit.
+    std::uint64_t bytes_sent() const { return std::ranges::max(bytes_sent_); }
 
 private:
     using Link = std::tuple<Node, Node, std::size_t>;
@@ -47,7 +50,7 @@ private:
     base::Random random_;
     std::map<Link, Nanos> busy_until_;
     std::map<Link, Nanos> last_arrival_;
-    std::uint64_t bytes_sent_ = 0;
+    std::array<std::uint64_t, 2> bytes_sent_ = {};
 };
 
 }  // namespace quorate::sim

@@ -26,7 +26,8 @@ Nanos liveness_bound(const Profile& profile, bool is_cold_start) {
                   4 * profile.machines * timing.heartbeat;
     if (!is_cold_start) bound += 2 * *profile.spec.refound_after + 12 * timing.peer_timeout;
     // Lost or late frames can spoil several elections in a row.
-    return weather.loss_one_in > 0 || weather.spike_one_in > 0 ? 4 * bound : bound;
+    const bool is_lossy = weather.loss_one_in > 0 || profile.links.first_lan_loss_one_in > 0;
+    return is_lossy || weather.spike_one_in > 0 ? 4 * bound : bound;
 }
 
 bool Liveness::is_healthy(Node node) const {
@@ -67,6 +68,19 @@ bool Liveness::connect_survivors(const Nodes& core) {
     return found;
 }
 
+/// Returns whether a witness's log is newer than that of every voter that could lead. A standby
+/// with that log does not help, because it cannot be elected.
+bool Liveness::has_witness_ahead_of_voters(const Nodes& nodes,
+                                           const raft::Configuration& seats) const {
+    const auto rank = [&](Node node) {
+        const Process& process = *world_.process(node);
+        const bool votes = process.incarnation() && seats.is_voter(process.loop->id());
+        return std::pair(votes ? std::optional(log_recency(process)) : std::nullopt,
+                         world_.profile().role_of(node) != Role::witness);
+    };
+    return world_.profile().role_of(std::ranges::max(nodes, {}, rank)) == Role::witness;
+}
+
 bool Liveness::is_core(const Nodes& nodes) const {
     const Profile& profile = world_.profile();
     if (!std::ranges::all_of(nodes, [&](Node node) { return is_healthy(node); })) return false;
@@ -101,6 +115,7 @@ bool Liveness::is_core(const Nodes& nodes) const {
     // Only voters can vouch for a durable group's data. With default options, a member that the
     // group has left without a seat counts all the same.
     const raft::Configuration& seats = newest->loop->raft()->configuration();
+    if (has_witness_ahead_of_voters(nodes, seats)) return false;
     const bool lacks_seats = !profile.limits_voters() && seats.seats < profile.spec.size &&
                              seats.voters.size() >= seats.seats;
     return (lacks_seats && ids.size() >= profile.spec.founders()) ||

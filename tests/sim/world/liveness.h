@@ -28,6 +28,7 @@ private:
     bool is_healthy(Node node) const;
     bool are_connected(Node one, Node other) const;
     bool is_core(const Nodes& nodes) const;
+    bool has_witness_ahead_of_voters(const Nodes& nodes, const raft::Configuration& seats) const;
     void connect(Node node, const Nodes& others);
     bool connect_survivors(const Nodes& core);
     /// Returns a core without the machines in `lost_`, or no nodes if repairs cannot produce one.

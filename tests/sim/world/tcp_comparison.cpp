@@ -30,6 +30,8 @@ LinkPerformance measure_links(const Profile& profile, std::uint64_t seed, bool w
     plain.spec.timing = profile.spec.timing;
     plain.lans = profile.lans;
     plain.weather.passes_datagrams = with_udp;
+    plain.weather.delay_min = profile.weather.delay_min;
+    plain.weather.delay_max = profile.weather.delay_max;
     Counters counters;
     World world(plain, seed, story, counters);
     Scheduler& scheduler = world.scheduler();
@@ -48,10 +50,8 @@ LinkPerformance measure_links(const Profile& profile, std::uint64_t seed, bool w
         }
         return world.process(0)->holds_lease();
     });
-    if (!is_led) broken("a group forms on a perfect LAN", world.describe());
+    if (!is_led) broken("a group forms on sound links", world.describe());
     world.on_exit = [&](Node) { broken("links end no member", world.describe()); };
-    world.network().weather.delay_min = profile.weather.delay_min;
-    world.network().weather.delay_max = profile.weather.delay_max;
     world.run_for(2 * plain.spec.timing.election_max);
     const LinkModel links(world.network(), profile.links, seed);
 
@@ -99,7 +99,10 @@ void expect_no_worse(const LinkPerformance& udp, const LinkPerformance& tcp, boo
     expect(udp.failed <= (tcp.failed * 5 + 3) / 4, "fail no more requests than TCP");
     expect(udp.commit_p90 <= tcp.commit_p90 * 5 / 4 + 5ms, "commit as fast as TCP");
     expect(udp.mirror_age_p90 <= tcp.mirror_age_p90 * 5 / 4 + 5ms, "keep mirrors as fresh as TCP");
-    expect(!is_rate_limited || udp.bytes <= 2 * tcp.bytes, "send at most twice the bytes of TCP");
+    // A run that commits few requests also sends few bytes, so compare the bytes for each commit.
+    expect(!is_rate_limited || udp.bytes * (tcp.requests - tcp.failed) <=
+                                   2 * tcp.bytes * (udp.requests - udp.failed),
+           "send at most twice the bytes of TCP");
 }
 
 }  // namespace quorate::sim
