@@ -376,6 +376,10 @@ struct ActionTerms {
   # For the group clock: the Stamp.strayedNs of the CloseAction that closed the action's poll with
   # the outcome yes. Until then, the requester's value at the time of the request, or 0 if unknown.
   strayedNs @4 :Int64;
+  # From level 6: the action was requested with a delay, so the members' clocks only have to agree.
+  isRelative @5 :Bool;
+  # Of a relative action on the group clock: the requester's wall clock minus group time.
+  originNs @6 :Int64;
 }
 
 # Proposed only by the leader, to close an action's poll once it has enough yes votes. The outcome

@@ -200,6 +200,7 @@ struct FoundingAck {
   accepted @4 :Bool;
   waiting @5 :Bool;
   self @6 :Introduction;
+  wallSeconds @7 :UInt32;       # the sender's CLOCK_REALTIME; 0 if not reported
 }
 
 struct FoundingDone {
@@ -305,7 +306,7 @@ struct Append {
   entries @6 :List(Entry);
   commitOnly @7 :Bool;
   owedNs @8 :Int64;             # remaining time of leases that former leaders may still hold
-  tick @9 :Tick;                # set only if actions use the group clock
+  tick @9 :Tick;                # with a wall clock, set about once per heartbeat
   votersHeard @10 :UInt8;       # voters that the leader has heard from recently, including itself; 0 if not reported
   mayFail @11 :UInt8;           # how many of those voters can fail before the group loses its quorum
   prevToken @12 :UInt32;        # TermSpan.token of prevTerm
@@ -320,6 +321,13 @@ struct Tick {
   askedNs @2 :Int64;
   heardNs @3 :Int64;
   takesReports @4 :Bool;        # the leader advances its clock to a later time in AppendReply.clock
+  # The median of the voters' wall clocks (base::ClockMedian). Older members ignore it.
+  hasMedian @5 :Bool;
+  isTai @6 :Bool;               # false for CLOCK_REALTIME
+  medianOffsetNs @7 :Int64;     # the median minus group time
+  medianErrorNs @8 :Int64;
+  medianSpreadNs @9 :Int64;
+  medianScatterNs @10 :Int64;
 }
 
 # A member's estimate of the group clock when it sent the frame. Added with protocol level 5; older
@@ -331,6 +339,15 @@ struct ClockReport {
   # The term of the leader whose clock the sender measured. If it is 0, the report shows only that
   # the time is at least timeNs - errorNs.
   term @3 :UInt64;
+}
+
+# The sender's wall clock, measured against the group clock.
+struct WallSample {
+  offsetNs @0 :Int64;           # the wall clock minus group time
+  errorNs @1 :Int64;
+  strayedNs @2 :Int64;          # Tick.strayedNs of that group clock
+  isTai @3 :Bool;
+  isTrusted @4 :Bool;           # false if the sender knows that it has no time service
 }
 
 struct AppendReply {
@@ -349,6 +366,7 @@ struct AppendReply {
   clock @12 :ClockReport;       # set while the leader's group clock is behind the sender's
   writeTimeUs @13 :UInt32;      # see VoteReply.writeTimeUs
   diskStalled @14 :Bool;        # a disk write of the sender has been pending for seconds
+  wall @15 :WallSample;         # set in the first reply after a Tick
 }
 
 struct InstallSnapshot {
@@ -613,6 +631,9 @@ struct Status {
   keysOmitted @19 :Bool;
   joinProblem @20 :Text;
   diskStalled @21 :Bool;
+  clockIsMeasured @22 :Bool;
+  clockOffsetNs @23 :Int64;     # the wall clock minus the majority time
+  clockOffsetErrorNs @24 :Int64;
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;

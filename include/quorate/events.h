@@ -333,6 +333,10 @@ struct GroupStatus {
     /// waits for other members to start.
     std::string join_problem = {};
     bool disk_stalled = false;  ///< DiskState::stalled
+    /// How far this member's wall clock is ahead of the majority's. Empty until it is measured, and with the clocks
+    /// `group` and `monotonic`.
+    std::optional<Duration> clock_offset = {};
+    Duration clock_offset_error{};  ///< bounds the error of that measurement
     bool operator==(const GroupStatus&) const = default;
 };
 

@@ -290,6 +290,8 @@ public:
 
     /// Requests an action that is due `delay` after this call, and is otherwise like request_action().
     /// `delay` must exceed the vote's timeout. VoteRequest::at has the scheduled time.
+    /// It needs no time service: if the wall clocks are unfit, the action runs on the group clock, and its
+    /// events show times on the requester's clock.
     ///
     ///   feeder.request_action_in("close breaker 7", 500ms, {.timeout = 300ms, .min_yes = 4});
     Request request_action_in(std::string topic, Duration delay, ActionOptions options = {},
@@ -428,7 +430,8 @@ public:
     /// 0 until a leader is heard, and does not go back while a running member knows it
     /// (docs/concepts/real_time.md).
     Duration action_time() const;
-    /// The bound on that clock's error now; nothing if it isn't known.
+    /// Returns the bound on that clock's error, or nullopt if it is unknown. If the time service reports no bound, this
+    /// is the measured distance from the majority's clocks.
     std::optional<Duration> action_time_error() const;
     /// All of the above at one moment, and more.
     GroupStatus status() const;

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include <optional>
 
 #include "quorate/elections.h"
 #include "quorate/events.h"
@@ -139,6 +140,8 @@ struct GroupMetrics {
     bool disk_stalled = false;           ///< DiskState::stalled
     std::uint64_t auto_repairs = 0;      ///< by MemberOptions::auto_repair, since this join
     std::uint64_t datagram_send_errors = 0;  ///< datagrams that the kernel refused, as with EMSGSIZE
+    std::optional<Duration> clock_offset = {};  ///< as in GroupStatus
+    Duration clock_offset_error{};              ///< as in GroupStatus
 };
 
 }  // namespace quorate

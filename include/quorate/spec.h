@@ -128,7 +128,8 @@ struct MemberOptions {
     std::uint8_t priority = 0;
     ActionClock clock = ActionClock::realtime;  ///< of timed actions; the same at all members
     /// The bound on that clock's error, in place of the kernel's (adjtimex(2)); at most 1 h. For
-    /// clocks whose error the kernel doesn't know; not for the group's own.
+    /// clocks whose error the kernel doesn't know; not for the group's own. A clock that provably differs from the
+    /// majority's by more than an action's tolerance does not act, whatever this bound is.
     std::optional<Duration> clock_error = {};
     /// Whether messages have times: sent_ns in those that this member sends, received_ns in those
     /// that it gets. Off: both are 0, and no clock is read for them.

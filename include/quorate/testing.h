@@ -88,6 +88,9 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
+/// A time service of real hosts. None reports a useful error bound: `chrony` starts 512 s after its last poll.
+enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
+
 /// Whether a restarted host keeps its data directories.
 enum class Disk : std::uint8_t { kept, erased };
 
@@ -219,8 +222,11 @@ public:
     /// Steps the host's wall clock, on which timed actions run by default.
     void step_clock(Coordinator& host, Duration by);
     /// Sets whether the host has a time service, as it initially does. Without one, its wall clock has
-    /// no error bound, so timed actions need ActionClock::group or MemberOptions::clock_error.
+    /// no error bound, so request_action() needs ActionClock::group or MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
+    /// Makes the host report its clock as `service` does, even after step_clock(). The initial time service
+    /// instead reports the clock's true error.
+    void install_time_service(Coordinator& host, TimeService service);
 
     /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws
     /// Failure if the host does not get the lease.

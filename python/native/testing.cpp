@@ -247,6 +247,13 @@ void on_sides(py::handle self, py::handle first, py::handle second) {
     (cluster->kit.*Function)(cluster->all_at(first), cluster->all_at(second));
 }
 
+void install_time_service(py::handle self, py::handle host, py::handle service) {
+    const auto cluster = of(self);
+    cluster->kit.install_time_service(
+        cluster->at(host),
+        static_cast<testing::TimeService>(read_as<std::size_t>(service, "service")));
+}
+
 void cut_network(py::handle self, py::handle network) {
     of(self)->kit.cut_network(read_as<std::size_t>(network, "network"));
 }
@@ -356,6 +363,7 @@ void add_testing(py::module_& module) {
     define<on_host_with<&Cluster::set_clock_drift, double>>(kit, "set_clock_drift");
     define<on_host_with<&Cluster::step_clock, Duration>>(kit, "step_clock");
     define<on_host_with<&Cluster::set_time_service, bool>>(kit, "set_time_service");
+    define<install_time_service>(kit, "install_time_service");
     define<on_host_with<&Cluster::elect, std::string>>(kit, "elect");
     define<cluster::leader>(kit, "leader");
     define<query<&Cluster::seed>>(kit, "seed");

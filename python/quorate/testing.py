@@ -26,7 +26,7 @@ import quorate
 from . import _exit, _native
 from ._dispatcher import LONGEST_SLEEP, Dispatcher
 
-__all__ = ["Abort", "Cluster", "Disk", "Failure", "FaultOptions", "NetworkConditions"]
+__all__ = ["Abort", "Cluster", "Disk", "Failure", "FaultOptions", "NetworkConditions", "TimeService"]
 __tracebackhide__ = True  # pytest omits this module's frames from tracebacks
 
 _T = TypeVar("_T")
@@ -80,6 +80,14 @@ class FaultOptions:
     interval: float = 1.0  # the mean time between two faults
     longest: float = 3.0  # the longest time that a fault lasts
     at_once: int = 2  # the maximum number of overlapping faults
+
+
+class TimeService(StrEnum):
+    """A time service of real hosts."""
+
+    chrony = "chrony"
+    timesyncd = "timesyncd"
+    phc2sys = "phc2sys"
 
 
 class Disk(StrEnum):
@@ -498,6 +506,10 @@ class Cluster:
     def set_time_service(self, host: quorate.Coordinator, running: bool) -> None:
         """Sets whether the host has a time service. Without one, its wall clock has no error bound."""
         self._call(_kit.set_time_service, self._of(host).number, "running", running)
+
+    def install_time_service(self, host: quorate.Coordinator, service: TimeService | str) -> None:
+        """Makes the host report its clock as that service does, even after step_clock()."""
+        self._call(_kit.install_time_service, self._of(host).number, list(TimeService).index(TimeService(service)))
 
     def elect(self, host: quorate.Coordinator, group: str = "") -> None:
         """Transfers the leadership of `group` to `host`, and runs until it holds the lease, or raises Failure."""

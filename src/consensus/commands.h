@@ -109,6 +109,12 @@ struct ActionTerms {
     base::Nanos margin{};
     ActionClock clock = ActionClock::realtime;
     base::Nanos strayed{};  ///< the requester's base::GroupTime::strayed, to which `at` refers
+    /// True if a member with a wall clock requested the action with a delay. The members' clocks
+    /// then only have to agree, and `clock` may be the group clock.
+    bool is_relative = false;
+    base::Nanos origin{};  ///< converts a time on `clock` to the requester's own clock
+    /// Returns the scheduled time as components see it.
+    base::Nanos shown_at() const { return at + origin; }
     /// Whether what is in the log at `stamp` is there in time, for certain.
     bool leaves_time(const Stamp& stamp) const { return stamp.latest < at - margin; }
     /// Whether, for certain, nobody will act any more who has not by now.

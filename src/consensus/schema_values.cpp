@@ -156,11 +156,14 @@ bool read_terms(schema_log::ActionTerms::Reader reader, ActionTerms& terms) {
     terms.tolerance = base::Nanos(reader.getToleranceNs());
     terms.margin = base::Nanos(reader.getMarginNs());
     terms.strayed = base::Nanos(reader.getStrayedNs());
+    terms.is_relative = reader.getIsRelative();
+    terms.origin = base::Nanos(reader.getOriginNs());
     return read_enum(reader.getClock(), ActionClock::group, terms.clock) &&
            terms.at >= base::Nanos::zero() && terms.at < base::never &&
            terms.tolerance > base::Nanos::zero() && terms.tolerance <= longest &&
            terms.margin >= base::Nanos::zero() && terms.margin <= longest &&
-           terms.strayed >= base::Nanos::zero() && terms.strayed < base::never;
+           terms.strayed >= base::Nanos::zero() && terms.strayed < base::never &&
+           terms.origin > -base::never && terms.origin < base::never;
 }
 
 void write_terms(schema_log::ActionTerms::Builder builder, const ActionTerms& terms) {
@@ -169,6 +172,8 @@ void write_terms(schema_log::ActionTerms::Builder builder, const ActionTerms& te
     builder.setMarginNs(terms.margin.count());
     builder.setClock(to_schema<schema_log::ActionClock>(terms.clock));
     builder.setStrayedNs(terms.strayed.count());
+    builder.setIsRelative(terms.is_relative);
+    builder.setOriginNs(terms.origin.count());
 }
 
 bool read_stamp(schema_log::Stamp::Reader reader, Stamp& stamp) {

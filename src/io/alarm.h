@@ -15,7 +15,9 @@ struct AlarmSetting {
     base::Nanos at{};  ///< on `clock`
     base::Nanos tolerance{};
     ActionClock clock = ActionClock::realtime;
-    base::Nanos strayed{};  ///< ActionTerms::strayed
+    base::Nanos strayed{};     ///< ActionTerms::strayed
+    bool is_relative = false;  ///< ActionTerms::is_relative
+    base::Nanos origin{};      ///< ActionTerms::origin
 };
 
 class Alarm {

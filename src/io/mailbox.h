@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/group_time.h"
+#include "base/majority_time.h"
 #include "base/time.h"
 #include "io/clients.h"
 #include "io/machine_exchange.h"
@@ -131,7 +132,7 @@ struct RequestAction {
     Duration margin{};
     bool wants_result = false;  ///< as in StartPoll
     std::uint32_t min_yes = 0;
-    /// The reading that `at` was computed from. Used only with the group clock.
+    /// The reading that `at` was computed from.
     std::optional<base::GroupTimeReading> based_on = {};
     bool is_relative = false;  ///< request_action_in(): `at` follows if the clock has moved since
 };
@@ -227,8 +228,9 @@ public:
     virtual void publish_revoked_locks(std::uint64_t /*up_to*/) {}
     /// Tells whoever serves clients what has led to that tree, and makes it visible to them.
     virtual void tell_clients(ClientNews, const registry::Tree&) {}
-    /// Makes visible what is known of the group's own time; only where actions are timed by it.
+    /// Makes visible what is known of the group's own time.
     virtual void publish_group_time(const base::GroupTime&) {}
+    virtual void publish_majority_time(const base::MajorityTime&) {}
     /// Publishes the user state machines (machine_exchange.h).
     virtual void publish_machines(const MachineView&) {}
     /// Return the component's replicas and mirrors. Each result stays valid until the next call of

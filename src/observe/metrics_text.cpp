@@ -160,6 +160,18 @@ void describe_worker(Describer& to) {
                "Number of timed actions that this member missed, for example because it woke up "
                "late or its clock was not synchronised.",
                [](const GroupMetrics& m) { return m.actions.missed; });
+    to.labelled("clock_offset_seconds",
+                "How far this member's wall clock is ahead of the majority's.", MetricType::Gauge,
+                [](FamilyBuilder& family, const NamedMetrics& of) {
+                    if (of.metrics.clock_offset)
+                        family.add(of, in_seconds(*of.metrics.clock_offset));
+                });
+    to.labelled("clock_offset_error_seconds",
+                "Bound on the error with which the clock's offset is measured.", MetricType::Gauge,
+                [](FamilyBuilder& family, const NamedMetrics& of) {
+                    if (of.metrics.clock_offset)
+                        family.add(of, in_seconds(of.metrics.clock_offset_error));
+                });
     to.gauge("mailbox_commands",
              "Number of requests from the component that are queued for the worker thread.",
              [](const GroupMetrics& m) { return m.commands_waiting; });

@@ -13,6 +13,7 @@
 #include "quorate/testing.h"
 #include "testing/faults.h"
 #include "testing/leaders.h"
+#include "testing/sim/time_service.h"
 #include "testing/simulation.h"
 #include "testing/worker.h"
 
@@ -363,6 +364,14 @@ void Cluster::set_time_service(Coordinator& host, bool running) {
     impl_->simulation().timeline().add(changed.name(),
                                        running ? "has a time service" : "has no time service");
     changed.clock->set_time_service(running);
+}
+
+void Cluster::install_time_service(Coordinator& host, TimeService service) {
+    using std::chrono::seconds;
+    set_time_service(host, true);
+    const seconds poll_interval(service == TimeService::phc2sys ? 1 : 1024);
+    sim::install_time_service(*impl_->host(host).clock,
+                              {service == TimeService::chrony, poll_interval, poll_interval / 2});
 }
 
 void Cluster::elect(Coordinator& host, const std::string& group) {

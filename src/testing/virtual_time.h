@@ -65,6 +65,9 @@ public:
     std::optional<base::Nanos> error_bound(ActionClock clock) override {
         return may_read() ? clock_.error_bound(clock) : std::nullopt;
     }
+    bool is_synchronised(ActionClock clock) override {
+        return may_read() && clock_.is_synchronised(clock);
+    }
 
 private:
     static Duration read_by_id(std::uint64_t id);

@@ -153,10 +153,13 @@ sim::SimAlarm::Hooks Worker::alarm_hooks() {
     return {.stopped = [this] { return process_.is_paused(); },
             .woke = [this](const io::AlarmSetting& setting,
                            const io::ActionWoke& woke) { run_action(setting, woke); },
-            .time = [this](ActionClock which) { return action_clock(which).read(); },
+            .time =
+                [this](const io::AlarmSetting& setting) {
+                    return action_clock(setting.clock).read_for(setting);
+                },
             .error =
                 [this](const io::AlarmSetting& setting) {
-                    return action_clock(setting.clock).error(setting.strayed);
+                    return action_clock(setting.clock).error_for(setting);
                 }};
 }
 
@@ -166,7 +169,8 @@ void Worker::run_action(const io::AlarmSetting& setting, const io::ActionWoke& w
     if (woke.found != io::ActionWoke::Found::in_time) return;
     const ScopedValue running(process_.running_actuators, process_.running_actuators + 1);
     const auto no_waiting = simulation_.forbid_waiting("an actuator");
-    component_.actuator.run({setting.poll, setting.topic, setting.at, woke.actual});
+    component_.actuator.run(
+        {setting.poll, setting.topic, setting.at + setting.origin, woke.actual + setting.origin});
 }
 
 // ---- loop iterations ----

@@ -215,6 +215,21 @@ void write(capn::Tick::Builder to, const Tick& tick) {
     to.setAskedNs(tick.asked.count());
     to.setHeardNs(tick.heard.count());
     to.setTakesReports(tick.takes_reports);
+    to.setHasMedian(tick.median.has_value());
+    if (!tick.median) return;
+    to.setIsTai(tick.wall_clock == ActionClock::tai);
+    to.setMedianOffsetNs(tick.median->offset.count());
+    to.setMedianErrorNs(tick.median->error.count());
+    to.setMedianSpreadNs(tick.median->spread.count());
+    to.setMedianScatterNs(tick.median->scatter.count());
+}
+
+void write(capn::WallSample::Builder to, const WallSample& sample) {
+    to.setOffsetNs(sample.offset.count());
+    to.setErrorNs(sample.error.count());
+    to.setStrayedNs(sample.strayed.count());
+    to.setIsTai(sample.clock == ActionClock::tai);
+    to.setIsTrusted(sample.is_trusted);
 }
 
 void write(capn::ClockReport::Builder to, const ClockReport& report) {
@@ -296,6 +311,7 @@ struct RaftWriter {
         to.setWriteTimeUs(in_microseconds(m.write_time));
         to.setDiskStalled(m.disk_stalled);
         to.setRawNs(frame.raw.count());
+        if (frame.wall) write(to.initWall(), *frame.wall);
         if (frame.clock) write(to.initClock(), *frame.clock);
         to.setSentNs(m.sent.count());
     }
@@ -343,6 +359,7 @@ struct Writer {
         write_id(to.getFounding(), m.founding);
         to.setSentNs(m.sent.count());
         to.setHighestEpoch(m.highest_epoch);
+        to.setWallSeconds(m.wall_seconds);
         to.setAccepted(m.accepted);
         to.setWaiting(m.waiting);
         write(to.initSelf(), m.self);

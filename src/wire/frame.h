@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/block_version.h"
+#include "base/majority_time.h"
 #include "base/public_key.h"
 #include "base/recycling.h"
 #include "consensus/state_machine.h"
@@ -144,6 +145,7 @@ struct FoundingAck {
     std::uint64_t highest_epoch = 0;
     Introduction self;
     base::Nanos sent{};
+    std::uint32_t wall_seconds = 0;  ///< the sender's CLOCK_REALTIME; 0 if not reported
 };
 /// It is founded: the state at index 0.
 struct FoundingDone {
@@ -177,6 +179,8 @@ struct Tick {
     base::Nanos asked{};         ///< the follower's raw clock when it sent its last answer
     base::Nanos heard{};         ///< group time when that came; 0: there is none
     bool takes_reports = false;  ///< the leader advances its clock to a later ClockReport
+    std::optional<base::ClockMedian> median = {};    ///< of the wall clocks, relative to group time
+    ActionClock wall_clock = ActionClock::realtime;  ///< the clock that `median` describes
     bool operator==(const Tick&) const = default;
 };
 /// A member's estimate of the group clock, for a candidate or leader that may not know it.
@@ -188,6 +192,15 @@ struct ClockReport {
     raft::Term term = 0;
     bool operator==(const ClockReport&) const = default;
 };
+/// One member's wall clock, measured against the group clock.
+struct WallSample {
+    base::Nanos offset{};  ///< the wall clock minus group time
+    base::Nanos error{};
+    base::Nanos strayed{};  ///< GroupTime::strayed, which identifies the group clock
+    ActionClock clock = ActionClock::realtime;
+    bool is_trusted = true;  ///< false if the member knows that it has no time service
+    bool operator==(const WallSample&) const = default;
+};
 /// A Raft message of the frame's incarnation, and what goes with it where actions are timed by the
 /// group's own clock.
 struct RaftFrame {
@@ -195,6 +208,7 @@ struct RaftFrame {
     std::optional<Tick> tick = {};  ///< of an Append
     base::Nanos raw{};              ///< of an AppendReply: the sender's Moment::raw; 0: not told
     std::optional<ClockReport> clock = {};  ///< of an ElectionReply or AppendReply
+    std::optional<WallSample> wall = {};    ///< of an AppendReply
 };
 
 /// A command for the leader to append, on behalf of the sender.

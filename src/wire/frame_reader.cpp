@@ -35,6 +35,7 @@ FoundingAck FrameReader::founding_ack(capn::FoundingAck::Reader source) const {
     read.accepted = source.getAccepted();
     read.waiting = source.getWaiting();
     read.highest_epoch = sound_epoch(source.getHighestEpoch());
+    read.wall_seconds = source.getWallSeconds();
     read.self = introduction(source.getSelf());
     read.sent = time(source.getSentNs());
     return read;

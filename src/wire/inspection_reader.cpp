@@ -119,6 +119,12 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.loop_lateness = {time(source.getLastLatenessNs()), time(source.getGreatestLatenessNs())};
     read.disk_full = source.getDiskFull();
     read.disk_stalled = source.getDiskStalled();
+    if (source.getClockIsMeasured()) {
+        read.clock_offset =
+            std::clamp(Duration(source.getClockOffsetNs()), -base::never, base::never);
+        read.clock_offset_error =
+            std::clamp(Duration(source.getClockOffsetErrorNs()), {}, base::never);
+    }
     read.keys_omitted = source.getKeysOmitted();
     read.join_problem = sentence(source.getJoinProblem());
     require(source.getMembers().size() <= limits_.members, "too many members in a status response");

@@ -13,6 +13,36 @@ bool is_sound_time(std::int64_t ns) {
     return ns > -most && ns < most;
 }
 
+/// Limits a wall clock's offset to the years up to 2100, so that differences cannot overflow.
+base::Nanos wall_offset(std::int64_t ns) {
+    return std::clamp<base::Nanos>(base::Nanos(ns), std::chrono::years(-10),
+                                   std::chrono::years(131));
+}
+
+/// Limits a distance between clocks, which beyond a year exceeds every tolerance anyway.
+base::Nanos clock_distance(std::int64_t ns) {
+    return std::clamp<base::Nanos>(base::Nanos(ns), {}, std::chrono::years(1));
+}
+
+ActionClock wall_clock_kind(bool is_tai) {
+    return is_tai ? ActionClock::tai : ActionClock::realtime;
+}
+
+std::optional<WallSample> wall_sample_in(capn::AppendReply::Reader reply) {
+    if (!reply.hasWall()) return std::nullopt;
+    const auto source = reply.getWall();
+    return WallSample{wall_offset(source.getOffsetNs()), clock_distance(source.getErrorNs()),
+                      base::Nanos(source.getStrayedNs()), wall_clock_kind(source.getIsTai()),
+                      source.getIsTrusted()};
+}
+
+std::optional<base::ClockMedian> median_in(capn::Tick::Reader tick) {
+    if (!tick.getHasMedian()) return std::nullopt;
+    return base::ClockMedian{
+        wall_offset(tick.getMedianOffsetNs()), clock_distance(tick.getMedianErrorNs()),
+        clock_distance(tick.getMedianSpreadNs()), clock_distance(tick.getMedianScatterNs())};
+}
+
 /// Returns nullopt if `reply` has no valid report. The reply itself is still usable.
 template <class Reply>
 std::optional<ClockReport> clock_report_in(Reply reply) {
@@ -126,9 +156,10 @@ std::optional<Tick> FrameReader::tick(capn::Tick::Reader source) {
     const bool sound = is_sound_time(source.getToldNs()) && is_sound_time(source.getStrayedNs()) &&
                        is_sound_time(source.getAskedNs()) && is_sound_time(source.getHeardNs());
     if (!sound) return std::nullopt;
-    return Tick{base::Nanos(source.getToldNs()), base::Nanos(source.getStrayedNs()),
-                base::Nanos(source.getAskedNs()), base::Nanos(source.getHeardNs()),
-                source.getTakesReports()};
+    return Tick{base::Nanos(source.getToldNs()),   base::Nanos(source.getStrayedNs()),
+                base::Nanos(source.getAskedNs()),  base::Nanos(source.getHeardNs()),
+                source.getTakesReports(),          median_in(source),
+                wall_clock_kind(source.getIsTai())};
 }
 
 bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame) const {
@@ -148,6 +179,7 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
         case capn::Frame::Body::APPEND_REPLY:
             message = append_reply(source.getAppendReply());
             frame.clock = clock_report_in(source.getAppendReply());
+            frame.wall = wall_sample_in(source.getAppendReply());
             if (is_sound_time(source.getAppendReply().getRawNs())) {
                 frame.raw = base::Nanos(source.getAppendReply().getRawNs());
             }

@@ -1,76 +1,9 @@
 // Across restarts and group resets, a timed action runs at the intended time, and each member
 // reports exactly one outcome for it.
-#include <array>
-
-#include "room.h"
+#include "feeder.h"
 
 namespace quorate::testing {
 namespace {
-
-using OutcomeList = std::vector<std::string>;
-
-/// A group of three that records each member's action outcomes, also across restarts.
-struct Feeder {
-    Feeder(ActionClock action_clock, bool is_durable, std::uint64_t seed = 1)
-        : clock(action_clock), durable(is_durable), cluster{{.seed = seed}} {
-        for (std::size_t i = 0; i < groups.size(); ++i) {
-            cluster.add({}, [this, i](Coordinator& started) { join(started, i); });
-        }
-        cluster.elect(host(1));
-        cluster.run_for(5s);
-    }
-    void join(Coordinator& coordinator, std::size_t i) {
-        MemberOptions options;
-        options.clock = clock;
-        if (durable) options.data_dir = "data";
-        Group& group =
-            coordinator.join_group("feeder", "A", {.size = 3, .durable = durable}, options);
-        groups[i] = &group;
-        group.on_vote_request([this, &group](const VoteRequest& request) {
-            if (votes) group.send_vote(request.poll, true);
-        });
-        group.set_actuator([this](const ActionDue&) { ran_at.push_back(cluster.now()); });
-        group.on_action_due([this, i](const auto& e) { outcomes[i].push_back("due " + e.topic); });
-        group.on_action_missed(
-            [this, i](const auto& e) { outcomes[i].push_back("missed " + e.topic); });
-        group.on_action_cancelled(
-            [this, i](const auto& e) { outcomes[i].push_back("cancelled " + e.topic); });
-    }
-    Coordinator& host(std::size_t i) const { return cluster.hosts()[i]; }
-    PollId agree(const char* topic, Duration delay, ActionOptions options = {}) {
-        const PollId poll =
-            groups[1]->await(groups[1]->request_action_in(topic, delay, options))->poll;
-        cluster.run_for(100ms);
-        return poll;
-    }
-    void restart_all_but_first() {
-        cluster.restart(host(1));
-        cluster.restart(host(2));
-    }
-    void forbid_going_back() {
-        cluster.add_invariant("the survivor's clock never goes back",
-                              [this, last = Duration{}]() mutable {
-                                  const Duration now = groups[0]->action_time();
-                                  return std::exchange(last, now) <= now;
-                              });
-    }
-    void cut_power_at_first_outcome() {
-        ASSERT_TRUE(cluster.run_until([&] { return !outcomes[0].empty(); }));
-        cluster.power_off(host(0));
-    }
-    void expect_all_ran_at(Duration meant) const {
-        EXPECT_EQ(ran_at.size(), 3U);
-        for (const Duration each : ran_at) EXPECT_LT(std::chrono::abs(each - meant), 5ms);
-    }
-
-    ActionClock clock;
-    bool durable;
-    bool votes = true;
-    std::array<Group*, 3> groups{};
-    std::array<OutcomeList, 3> outcomes;
-    std::vector<Duration> ran_at;
-    Cluster cluster;
-};
 
 TEST(GroupClockContinuity, ARestartedLeaderContinuesTheSurvivorsClock) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -188,7 +121,7 @@ TEST(ActionOutcome, StaysMissedAfterAPowerCutWhileAnEarlierActionStillRuns) {
     Feeder feeder(ActionClock::realtime, true);
     feeder.agree("first", 4s);
     feeder.cluster.set_time_service(feeder.host(0), false);
-    feeder.groups[1]->request_action_in("second", 5s);
+    feeder.groups[1]->request_action("second", feeder.groups[1]->action_time() + 5s);
     feeder.cut_power_at_first_outcome();
     feeder.cluster.set_time_service(feeder.host(0), true);
     feeder.cluster.restart(feeder.host(0));

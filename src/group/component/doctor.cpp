@@ -48,11 +48,6 @@ std::string kernels_own_clock(const std::filesystem::path& clocks) {
 }  // namespace
 
 Finding examine_clock(const MemberOptions& member, const KernelClock& kernel) {
-    const char* why =
-        "Timed actions on this clock fail with clock_unsynchronised. Everything else works.";
-    const char* instead =
-        " Alternatively, time actions with the group's own clock (ActionClock::group), which needs "
-        "no time service, or with ActionClock::monotonic if all members run on one host.";
     if (member.clock == ActionClock::group) {
         return {"clock", Verdict::ok,
                 "timed actions use the group's own clock, so no time service is needed", "", ""};
@@ -72,23 +67,17 @@ Finding examine_clock(const MemberOptions& member, const KernelClock& kernel) {
                 "", ""};
     }
     if (kernel.is_synchronised()) {
-        return {
-            "clock", Verdict::warning,
-            "the clock is synchronised, but the kernel has no valid bound on its error "
-            "(systemd-timesyncd and phc2sys set the bound to 0)",
-            why,
-            std::string(
-                "Specify your time service's maximum error (MemberOptions::clock_error), or run "
-                "chrony with \"rtcsync\" in chrony.conf. If chrony already runs that way, repeat "
-                "this check later: the check rejects about 1 in 500 of chrony's valid bounds, "
-                "because they look like a bound that was set to 0.") +
-                instead};
+        return {"clock", Verdict::ok,
+                "the clock is synchronised; the kernel reports no error bound, so timed actions "
+                "use the measured agreement between the members",
+                "", ""};
     }
-    return {"clock", Verdict::warning, "the kernel reports that the clock is unsynchronised", why,
-            std::string("Run chrony with \"rtcsync\" in chrony.conf, so that it reports its error "
-                        "bound to the kernel, or run ptp4l with phc2sys and set "
-                        "MemberOptions::clock_error.") +
-                instead};
+    return {"clock", Verdict::warning, "the kernel reports that the clock is unsynchronised",
+            "Timed actions at a time of day fail with clock_unsynchronised. Everything else works, "
+            "including request_action_in().",
+            "Run systemd-timesyncd, chrony with \"rtcsync\" in chrony.conf, or ptp4l with phc2sys. "
+            "Alternatively, time actions with the group's own clock (ActionClock::group), which "
+            "needs no time service."};
 }
 
 Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept) {

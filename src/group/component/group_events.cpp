@@ -48,6 +48,7 @@ Result<> Group::Impl::start_worker(group::LoopOptions options) {
     published_.set_commit(0);
     published_.set_silent_since(clock_.monotonic());
     published_.group_time().set({});
+    published_.group_time().majority_time.store({});
     const GroupSpec spec = options.spec;
     MemberOptions member = options.member;
     options.retained = retained_;

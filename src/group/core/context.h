@@ -15,6 +15,7 @@
 #include "group/core/event_outbox.h"
 #include "group/core/measurements.h"
 #include "group/core/options.h"
+#include "group/core/wall_clock.h"
 #include "io/clock.h"
 
 namespace quorate::group {
@@ -73,6 +74,14 @@ struct Context {
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;
+    struct {
+        base::MajorityTime majority_time;
+        /// Until this time, the first majority time from the current or next leader is expected.
+        Nanos pending_until = base::never;
+        /// Until the first action, the worker does not call adjtimex(), which a seccomp filter may
+        /// forbid.
+        bool has_seen_action = false;
+    } wall_clocks;
     /// The time when the loop last resumed after being stalled for election_min or longer. Failure
     /// detection ignores the silence of peers before this time.
     Nanos stall_ended_at = base::long_ago;
@@ -100,6 +109,14 @@ struct Context {
         self = random.id<MemberId>();
         admitted = false;
         status_changed();
+    }
+
+    bool uses_wall_clock() const {
+        return options.member.clock == ActionClock::realtime ||
+               options.member.clock == ActionClock::tai;
+    }
+    WallClock wall_clock() const {
+        return {clock, options.member.clock, options.member.clock_error, wall_clocks.majority_time};
     }
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }

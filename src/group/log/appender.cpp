@@ -143,8 +143,16 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         const raft::Index unapplied = group_.raft->log().last_index() - group_.raft->handed_out();
         registry::refuse_exhausted_sequences(change->parts, group_.machine->registry().tree(),
                                              unapplied * registry::max_parts);
+        change->now_ms = context_.realtime_ms();
+        bytes = {};
     }
-    if (put_time_on(command) || bytes.size() == 0) {
+    if (ActionClocks::needs_stamp(command)) {
+        if (!clocks_.put_stamp_on(command, *group_.machine))
+            return Error{ErrorCode::would_block,
+                         "the leader has not yet compared the members' clocks: retry shortly"};
+        bytes = {};
+    }
+    if (bytes.size() == 0) {
         bytes = context_.copy_budget.charged(consensus::encode(command));
     }
     auto error = put_in(command, bytes);
@@ -168,17 +176,6 @@ std::optional<Error> Appender::raise_level(std::uint16_t level, const Error& uns
     raised_in_ = group_.term();
     raised_to_ = level;
     return std::nullopt;
-}
-
-/// Adds the leader's timestamp to a command that needs one. Returns true if `command` changed.
-bool Appender::put_time_on(consensus::Command& command) const {
-    if (auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
-        change->now_ms = context_.realtime_ms();
-        return true;
-    }
-    if (!ActionClocks::needs_stamp(command)) return false;
-    clocks_.put_stamp_on(command, *group_.machine);
-    return true;
 }
 
 std::optional<Error> Appender::put_in(const consensus::Command& command, Payload bytes) {

@@ -54,7 +54,6 @@ private:
     bool is_too_early(const consensus::Command& command) const;
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
     std::optional<Error> raise_level(std::uint16_t level, const Error& unsupported);
-    bool put_time_on(consensus::Command& command) const;
     std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
 
     Context& context_;

@@ -259,7 +259,8 @@ void Proposer::refused(const wire::ProposalReply& reply) {
         inside_.refused_until = context_.now() + context_.timing().election_max;
     }
     refuse(reply.request, *ended, full ? ErrorCode::would_block : ErrorCode::no_leader,
-           full ? "the leader has too many uncommitted entries or open votes: retry shortly"
+           full ? "the leader has too many uncommitted entries or open votes, or has not yet "
+                  "compared the clocks: retry shortly"
                 : "the leader has stepped down or is transferring leadership: retry after the "
                   "leader_elected event");
 }

@@ -176,7 +176,8 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::RequestAction& command) const {
         const auto id = context.random.id<PollId>();
-        const auto terms = loop.action_clocks_.terms_for(command);
+        const auto terms = loop.action_clocks_.terms_for(
+            command, loop.group_.machine ? loop.group_.machine->level() : 0);
         if (!terms) return context.failed(command.request, terms.error());
         open_poll(command, id, *terms);
     }
@@ -365,7 +366,7 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
             "Kind::coordinated");
         return;
     }
-    const bool waits = !early_requests_.empty() || is_joining_first_group();
+    const bool waits = !early_requests_.empty() || must_queue(command);
     if (waits && waits_for_join(command)) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
@@ -389,14 +390,21 @@ bool GroupLoop::Impl::is_joining_first_group() const {
            });
 }
 
-/// Handles, in order, the requests that were queued while this member was joining the group for the
-/// first time. A request leaves the queue when its deadline passes or is_joining_first_group()
-/// becomes false. It is then handled like a new request, and so fails if this member has not
-/// joined.
+/// Returns whether a request must wait for the first join, or for the comparison of the clocks.
+bool GroupLoop::Impl::must_queue(const io::Command& command) const {
+    const auto* action = std::get_if<io::RequestAction>(&command);
+    return is_joining_first_group() || (action != nullptr && group_.leader() && !context_.leaving &&
+                                        action_clocks_.must_wait(*action));
+}
+
+/// Handles the queued requests in order. A request leaves the queue when its deadline passes or
+/// must_queue() becomes false. It is then handled like a new request, and so fails if this member
+/// has not joined.
 void GroupLoop::Impl::go_on_with_requests() {
     if (!came_in_) came_in_ = !proposer_.check_can_commit();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
-        if (is_joining_first_group() && now() < early_requests_.front().deadline) return;
+        if (must_queue(early_requests_.front().command) && now() < early_requests_.front().deadline)
+            return;
         // Dequeue the request first: it is not queued again, even if it fails.
         EarlyRequest next = std::move(early_requests_.front());
         early_requests_.pop_front();

@@ -301,6 +301,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
 void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
+    bool built_with_tick = false;
     for (const raft::Outgoing& outgoing : messages) {
         if (!links_.reaches(outgoing.to)) continue;
         observation_.sent(outgoing.to, outgoing.message);
@@ -312,9 +313,11 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         const std::string& endpoint = sender_.endpoint_of(outgoing.to);
         if (endpoint.empty()) continue;
         const std::optional<wire::Tick> tick = timekeeper_.tick_for(outgoing.to);
-        if (built == nullptr || !raft::differ_in_receiver_alone(*built, *append)) {
+        if (built == nullptr || built_with_tick != tick.has_value() ||
+            !raft::differ_in_receiver_alone(*built, *append)) {
             shared.emplace(sender_.frame_to(outgoing.to, wire::RaftFrame{outgoing.message, tick}));
             built = append;
+            built_with_tick = tick.has_value();
         }
         sender_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }

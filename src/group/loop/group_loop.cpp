@@ -332,6 +332,7 @@ void GroupLoop::Impl::on_heartbeat() {
     context_.housekeeping_at = now() + std::min<Nanos>(context_.timing().heartbeat, request_grain);
     context_.status_changed();
     proposer_.on_heartbeat();
+    timekeeper_.on_heartbeat();
     disk_.check_progress(group_.raft.get());
     if (group_.leads()) {
         group_.raft->show_life(context_.time, [this](MemberId id) {

@@ -40,6 +40,7 @@
 #include "group/status/status_publisher.h"
 #include "group/voting/armed_actions.h"
 #include "group/voting/group_clock.h"
+#include "group/voting/timekeeper.h"
 
 namespace quorate::group {
 
@@ -90,6 +91,7 @@ private:
     void on_command(io::Command& command, std::unique_ptr<StagedCopy> staged);
     struct Commands;
     bool is_joining_first_group() const;
+    bool must_queue(const io::Command& command) const;
     void go_on_with_requests();
     void fail_early_requests(ErrorCode code, const char* why);
 

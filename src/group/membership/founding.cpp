@@ -11,6 +11,17 @@
 
 namespace quorate::group {
 
+namespace {
+/// Returns the median of the founders' wall clocks, or of two medians the one nearer to `own`. An
+/// epoch from a single wrong clock would outrank those of later foundings for years.
+Nanos median_time(Nanos own, const std::map<MemberId, Nanos>& others) {
+    std::vector<Nanos> all{own};
+    for (const auto& [id, time] : others) all.push_back(time);
+    std::ranges::sort(all);
+    return std::clamp(own, all[(all.size() - 1) / 2], all[all.size() / 2]);
+}
+}  // namespace
+
 Nanos Founding::age_limit() const {
     return base::shorter_than(context_.timing().election_min, context_.options.member.clock_drift);
 }
@@ -169,6 +180,8 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
     answer.self = sender_.introduction();
     answer.sent = proposal.sent;
     answer.highest_epoch = promises_.highest_epoch();
+    answer.wall_seconds = static_cast<std::uint32_t>(
+        std::clamp<std::int64_t>(context_.realtime_ms() / 1000, 1, UINT32_MAX));
     const bool promised =
         promises_.keeps_from(proposal.founding, context_.time) || may_have_kept_lease();
     const bool loses_data =
@@ -193,6 +206,8 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
     }
     own_->answered.insert(from.sender);
     own_->highest_epoch = std::max(own_->highest_epoch, answer.highest_epoch);
+    if (answer.wall_seconds != 0)
+        own_->wall_clocks[from.sender] = std::chrono::seconds(answer.wall_seconds);
     // After accepting, the sender supports no other founding for election_min. So count the
     // acceptance only until election_min, less clock drift, has passed since the proposal was sent.
     if (answer.accepted && context_.time.elapsed - own_->sent < age_limit()) {
@@ -230,7 +245,8 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     wire::FoundingDone done;
     done.by_all = by_all;
     done.founding.incarnation = own_->id;
-    done.founding.epoch = consensus::epoch_after(own_->highest_epoch, context_.clock.realtime());
+    done.founding.epoch = consensus::epoch_after(
+        own_->highest_epoch, median_time(context_.clock.realtime(), own_->wall_clocks));
     done.founding.spec = context_.options.spec;
     done.founding.roster = std::move(roster);
     const std::uint16_t level =

@@ -48,6 +48,13 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.lease = context_.time.elapsed < leadership_.lease_until();
     status.disk_full = disk_.is_full();
     status.disk_stalled = disk_.is_stalled();
+    const std::optional<Deviation> deviation = context_.wall_clock().deviation();
+    status.clock_offset = deviation ? std::optional(deviation->offset) : std::nullopt;
+    // A tie between two medians must not hide the offset, so the bound covers only the measurement.
+    status.clock_offset_error =
+        deviation ? deviation->error - context_.wall_clocks.majority_time.median.spread : Nanos{};
+    context_.measurements.values().clock_offset = status.clock_offset;
+    context_.measurements.values().clock_offset_error = status.clock_offset_error;
     status.keys_omitted = context_.options.keys_omitted;
     status.join_problem = context_.join_problem;
     status.may_fail = seats_.may_fail();

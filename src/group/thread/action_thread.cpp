@@ -29,16 +29,18 @@ constexpr Nanos longest_wait = 100ms;
 
 /// Until `moment`, which is no further than `approach`; returns what the clock shows then. Nothing
 /// if it was set back meanwhile: other actions must not wait for that, nor whoever leaves.
-std::optional<Nanos> sleep_until(const ActionTime& clock, Nanos moment) {
+std::optional<Nanos> sleep_until(const ActionTime& clock, const io::AlarmSetting& setting) {
+    const Nanos moment = setting.at;
     const Nanos began = read_monotonic();
-    const Nanos left = moment - clock.read();
+    const Nanos left = moment - clock.read_for(setting);
+    if (left > 2 * approach) return std::nullopt;
     const timespec time = io::to_timespec(began + left - spin);
     while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, nullptr) == EINTR) {
     }
-    Nanos actual = clock.read();
+    Nanos actual = clock.read_for(setting);
     while (actual < moment) {
         if (read_monotonic() > began + 2 * approach) return std::nullopt;
-        actual = clock.read();
+        actual = clock.read_for(setting);
     }
     return actual;
 }
@@ -108,7 +110,7 @@ void ActionThread::set(io::AlarmSetting setting) {
     }
     cancel(setting.poll);
     Actions added(1);
-    added.front().due = {setting.poll, std::move(setting.topic), setting.at, {}};
+    added.front().due = {setting.poll, std::move(setting.topic), setting.at + setting.origin, {}};
     added.front().setting = std::move(setting);
     {
         std::lock_guard lock(mutex_);
@@ -133,14 +135,16 @@ bool ActionThread::cancel(PollId poll) {
 
 /// Poll ids break a tie, so that all members run simultaneous actions in the same order.
 ActionThread::Actions::iterator ActionThread::find_next() {
-    return std::min_element(waiting_.begin(), waiting_.end(),
-                            [this](const Action& one, const Action& other) {
-                                const io::AlarmSetting& a = one.setting;
-                                const io::AlarmSetting& b = other.setting;
-                                if (a.clock == b.clock)
-                                    return std::tie(a.at, a.poll) < std::tie(b.at, b.poll);
-                                return a.at - clock_of(a).read() < b.at - clock_of(b).read();
-                            });
+    return std::min_element(
+        waiting_.begin(), waiting_.end(), [this](const Action& one, const Action& other) {
+            const io::AlarmSetting& a = one.setting;
+            const io::AlarmSetting& b = other.setting;
+            if (a.clock == b.clock &&
+                (a.tolerance == b.tolerance ||
+                 clock_of(a).proven_error() <= std::min(a.tolerance, b.tolerance)))
+                return std::tie(a.at, a.poll) < std::tie(b.at, b.poll);
+            return a.at - clock_of(a).read_for(a) < b.at - clock_of(b).read_for(b);
+        });
 }
 
 void ActionThread::run() {
@@ -153,7 +157,7 @@ void ActionThread::run() {
         changed_.wait(lock, [this] { return ends_ || !waiting_.empty(); });
         if (ends_) break;
         const auto next = find_next();
-        const Nanos left = next->setting.at - clock_of(next->setting).read();
+        const Nanos left = next->setting.at - clock_of(next->setting).read_for(next->setting);
         if (left > approach) {
             const Nanos end = read_monotonic() + std::min(left - approach, longest_wait);
             added_ = false;
@@ -180,13 +184,15 @@ void ActionThread::run() {
 void ActionThread::wake_up_for(Action& action) {
     const io::AlarmSetting& setting = action.setting;
     // Before the moment, so that it costs none of it.
-    const std::optional<Nanos> error = clock_of(setting).error(setting.strayed);
-    const std::optional<Nanos> woke_at = sleep_until(clock_of(setting), setting.at);
+    std::optional<Nanos> error = clock_of(setting).error_for(setting);
+    const std::optional<Nanos> woke_at = sleep_until(clock_of(setting), setting);
     if (!woke_at) return;  // it is still set
     const Nanos actual = *woke_at;
+    // The clock may have been stepped during the sleep.
+    if (error) error = std::max(*error, clock_of(setting).proven_error());
     if (claimed_.exchange(true)) return;  // cancelled during the sleep
     const auto found = io::ActionWoke::judge(actual - setting.at, error, setting.tolerance);
-    action.due.actual = actual;
+    action.due.actual = actual + setting.origin;
     if (found == io::ActionWoke::Found::in_time) actuator_.run(action.due);
     action.report = {0, setting.poll, actual, found};
 }

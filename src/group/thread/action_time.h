@@ -8,8 +8,10 @@
 #include <optional>
 
 #include "base/group_time.h"
+#include "group/core/wall_clock.h"
 #include "group/thread/shared_value.h"
 #include "group/thread/system_clock.h"
+#include "io/alarm.h"
 
 namespace quorate::group {
 
@@ -66,6 +68,9 @@ public:
         return *error + std::max(stood_still, base::Nanos{0}) + strayed;
     }
 
+    /// The worker stores each new estimate here.
+    SharedValue<base::MajorityTime> majority_time;
+
 private:
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
 
@@ -106,7 +111,7 @@ public:
     }
     /// Returns the current time, and when it was read.
     base::GroupTimeReading reading() const {
-        if (clock_ != ActionClock::group) return {read()};
+        if (clock_ != ActionClock::group) return {read(), sources_.host.elapsed()};
         const base::Moment now = sources_.host.now();
         return {sources_.group_time.read(now.raw), now.elapsed};
     }
@@ -115,17 +120,35 @@ public:
         if (clock_ != ActionClock::group) return {read()};
         return sources_.group_time.last_reading(sources_.host.now());
     }
-    /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action on the
-    /// group clock, `strayed` is the clock's accumulated error (GroupTime::strayed) at the time of
-    /// the agreement.
-    std::optional<base::Nanos> error(std::optional<base::Nanos> strayed = {}) const {
-        if (clock_ == ActionClock::group) {
-            return sources_.group_time.error(sources_.host.now(), strayed);
-        }
-        return sources_.stated_error ? sources_.stated_error : sources_.host.error_bound(clock_);
+    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. A
+    /// reported
+    /// bound goes before the agreement with the majority, because it also covers the time of day.
+    std::optional<base::Nanos> error() const {
+        if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
+        const std::optional<base::Nanos> reported = wall().reported_error();
+        return reported ? std::max(*reported, proven_error()) : wall().error(false);
+    }
+
+    // ---- for an armed action ----
+    base::Nanos read_for(const io::AlarmSetting& action) const {
+        return clock_ == ActionClock::group ? read() : wall().time_for(action.tolerance);
+    }
+    std::optional<base::Nanos> error_for(const io::AlarmSetting& action) const {
+        if (clock_ != ActionClock::group) return wall().error(action.is_relative);
+        return sources_.group_time.error(sources_.host.now(), action.strayed);
+    }
+    /// Returns how far the clock is from the majority time at least. Makes no system call.
+    base::Nanos proven_error() const {
+        if (clock_ == ActionClock::group) return {};
+        return wall().deviation().value_or(Deviation{}).proven;
     }
 
 private:
+    WallClock wall() const {
+        return {sources_.host, clock_, sources_.stated_error,
+                sources_.group_time.majority_time.load()};
+    }
+
     ActionClock clock_;
     ClockSources sources_;
 };

@@ -73,6 +73,9 @@ public:
     void publish_commit(std::uint64_t commit_index) override {
         published_.set_commit(commit_index);
     }
+    void publish_majority_time(const base::MajorityTime& time) override {
+        published_.group_time().majority_time.store(time);
+    }
     void publish_group_time(const base::GroupTime& time) override {
         published_.group_time().set(time);
     }

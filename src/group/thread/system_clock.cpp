@@ -137,6 +137,11 @@ base::Moment SystemClock::now() {
     return {.monotonic = monotonic, .elapsed = elapsed, .raw = raw};
 }
 
+bool SystemClock::is_synchronised(ActionClock clock) {
+    const KernelClock kernel = ask_kernel();
+    return kernel.is_synchronised() && (clock != ActionClock::tai || kernel.told.tai != 0);
+}
+
 io::Clock& machine_clock() {
     static auto* const clock = new SystemClock;
     return *clock;

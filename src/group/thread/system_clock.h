@@ -79,6 +79,7 @@ public:
     std::optional<base::Nanos> error_bound(ActionClock clock) override {
         return action_clock_error(clock);
     }
+    bool is_synchronised(ActionClock clock) override;
 };
 
 /// Returns the machine's clocks. They are never destroyed, so threads may read them during exit.

@@ -9,6 +9,24 @@ Nanos ActionClocks::read(ActionClock clock) const {
     return group_clock_.known().read(context_.clock.now().raw);
 }
 
+Nanos ActionClocks::read_for(const consensus::ActionTerms& terms) const {
+    return is_own_wall_clock(terms.clock) ? context_.wall_clock().time_for(terms.tolerance)
+                                          : read(terms.clock);
+}
+
+bool ActionClocks::is_own_wall_clock(ActionClock clock) const {
+    return context_.uses_wall_clock() && clock == context_.options.member.clock;
+}
+
+bool ActionClocks::uses_clock_of(const consensus::ActionTerms& terms) const {
+    return terms.clock == context_.options.member.clock ||
+           (terms.is_relative && terms.clock == ActionClock::group && context_.uses_wall_clock());
+}
+
+bool ActionClocks::is_comparison_pending() const {
+    return context_.uses_wall_clock() && context_.now() < context_.wall_clocks.pending_until;
+}
+
 std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
     if (clock == ActionClock::group) return group_clock_.known().error_at(context_.clock.now());
     const MemberOptions& member = context_.options.member;
@@ -19,6 +37,7 @@ std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
 /// Returns the error bound of the action's clock, or nullopt if it is unknown. On the group clock,
 /// adds the error that leader changes have accumulated since the request.
 std::optional<Nanos> ActionClocks::error_for(const consensus::ActionTerms& terms) const {
+    if (is_own_wall_clock(terms.clock)) return context_.wall_clock().error(terms.is_relative);
     std::optional<Nanos> error = error_of(terms.clock);
     if (error && terms.clock == ActionClock::group && terms.strayed != Nanos{0}) {
         *error += group_clock_.known().error_accumulated_since(terms.strayed);
@@ -27,20 +46,54 @@ std::optional<Nanos> ActionClocks::error_for(const consensus::ActionTerms& terms
 }
 
 bool ActionClocks::good_enough_for(const consensus::ActionTerms& terms) const {
-    if (terms.clock != context_.options.member.clock) return false;
+    if (!uses_clock_of(terms)) return false;
     const std::optional<Nanos> error = error_for(terms);
     return error && *error <= terms.tolerance;
 }
 
 bool ActionClocks::waits_for_group_time(const consensus::ActionTerms& terms) const {
-    return terms.clock == ActionClock::group && context_.options.member.clock == terms.clock &&
-           !error_of(terms.clock);
+    return terms.clock == ActionClock::group && uses_clock_of(terms) && !error_of(terms.clock);
+}
+
+bool ActionClocks::waits_for_measurement(const consensus::ActionTerms& terms) const {
+    if (!is_own_wall_clock(terms.clock)) return waits_for_group_time(terms);
+    return is_comparison_pending() && context_.wall_clock().may_use_agreement(terms.is_relative) &&
+           !good_enough_for(terms);
+}
+
+bool ActionClocks::must_wait(const io::RequestAction& request) const {
+    if (!is_comparison_pending()) return false;
+    const consensus::ActionTerms terms{.tolerance = request.tolerance,
+                                       .clock = context_.options.member.clock,
+                                       .is_relative = request.is_relative};
+    if (!good_enough_for(terms)) return waits_for_measurement(terms);
+    // This member's clock or the leader's may be wrong, so use any spare time to find out.
+    return !context_.wall_clock().deviation() &&
+           request.at > read(terms.clock) + request.timeout + 2 * context_.timing().heartbeat;
+}
+
+bool ActionClocks::doubts_rejection(const consensus::ActionTerms& terms) const {
+    return is_own_wall_clock(terms.clock) && is_comparison_pending() &&
+           !context_.wall_clock().deviation() && !terms.leaves_time(stamp(terms.clock));
+}
+
+std::optional<std::string> ActionClocks::explain_deviation(
+    const consensus::ActionTerms& terms) const {
+    const auto measured =
+        is_own_wall_clock(terms.clock) ? context_.wall_clock().deviation() : std::nullopt;
+    if (!measured || measured->proven <= terms.tolerance) return std::nullopt;
+    return "this member's " + std::string(to_string(terms.clock)) +
+           " clock differs from the majority's by at least " +
+           base::in_milliseconds(std::chrono::ceil<std::chrono::microseconds>(measured->proven)) +
+           " ms, which exceeds the action's tolerance of " +
+           base::in_milliseconds(terms.tolerance) + " ms: check the hosts' time services";
 }
 
 std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms& terms) const {
     const std::string clock(to_string(terms.clock));
     const ActionClock ours = context_.options.member.clock;
-    if (terms.clock != ours) {
+    if (auto deviation = explain_deviation(terms)) return *deviation;
+    if (!uses_clock_of(terms)) {
         return "the action uses the " + clock + " clock, but this member uses the " +
                std::string(to_string(ours)) + " clock: configure the same clock on all members";
     }
@@ -51,8 +104,8 @@ std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms&
     }
     if (!error) {
         return "the kernel reports no error bound for the " + clock +
-               " clock: synchronise it (NTP, PTP), use the group clock, or set the bound with "
-               "MemberOptions::clock_error";
+               " clock: synchronise it (NTP, PTP), call request_action_in(), use the group clock, "
+               "or set the bound with MemberOptions::clock_error";
     }
     if (terms.clock == ActionClock::group && *error >= GroupClock::lost) {
         return "the group clock was reset after the action was requested: request it again";
@@ -65,8 +118,16 @@ std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms&
 
 consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
     const std::optional<Nanos> error = error_of(clock);
+    const auto measured =
+        is_own_wall_clock(clock) ? context_.wall_clock().deviation() : std::nullopt;
+    if (measured && (!error || measured->error < *error || measured->proven > *error))
+        return {measured->majority_time - measured->error,
+                measured->majority_time + measured->error};
     if (!error) return {};
     const Nanos reading = read(clock);
+    // A lower bound makes the group forget actions for good, so it waits for the comparison.
+    if (is_own_wall_clock(clock) && !measured && is_comparison_pending())
+        return {.latest = reading + *error};
     const Nanos strayed = clock == ActionClock::group ? group_clock_.known().strayed : Nanos{0};
     return {reading - *error, reading + *error, strayed};
 }
@@ -78,16 +139,43 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
     return {now.earliest - shift, now.latest + shift, terms.strayed};
 }
 
-Result<consensus::ActionTerms> ActionClocks::terms_for(const io::RequestAction& request) const {
+/// Returns the terms on this member's clock. A relative action moves to the group clock if the wall
+/// clocks are unfit for it. The wall clock goes first because it survives a restart of all members.
+consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
+                                                  std::uint16_t level) const {
+    const MemberOptions& member = context_.options.member;
     const Nanos margin = request.margin > Nanos{0} ? request.margin : context_.timing().heartbeat;
-    consensus::ActionTerms terms{request.at, request.tolerance, margin,
-                                 context_.options.member.clock};
+    consensus::ActionTerms terms{request.at, request.tolerance, margin, member.clock};
+    if (!request.is_relative || !request.based_on || !context_.uses_wall_clock() ||
+        level < consensus::level_of_fleets)
+        return terms;
+
+    const Moment now = context_.clock.now();
+    const Nanos left =
+        request.at - request.based_on->time - (now.elapsed - request.based_on->taken_at);
+    const bool was_stepped =
+        std::chrono::abs(read(member.clock) + left - request.at) > terms.tolerance;
+    const bool is_fit = good_enough_for(terms) && !was_stepped &&
+                        context_.wall_clocks.majority_time.median.scatter <= terms.tolerance;
+    terms.is_relative = true;
+    if (is_fit || member.clock_error > terms.tolerance) return terms;
+
+    consensus::ActionTerms moved = terms;
+    moved.clock = ActionClock::group;
+    moved.at = std::min(group_clock_.known().read(now.raw) + left, base::never - Nanos{1});
+    moved.origin = request.at - moved.at;
+    return good_enough_for(moved) ? moved : terms;
+}
+
+Result<consensus::ActionTerms> ActionClocks::terms_for(const io::RequestAction& request,
+                                                       std::uint16_t level) const {
+    consensus::ActionTerms terms = choose_clock(request, level);
     if (!good_enough_for(terms)) {
         return Error{ErrorCode::clock_unsynchronised, explain_unsuitable_clock(terms)};
     }
     const GroupTime& known = group_clock_.known();
     if (terms.clock == ActionClock::group) terms.strayed = known.strayed;
-    if (terms.clock == ActionClock::group && request.based_on) {
+    if (terms.clock == ActionClock::group && request.based_on && !terms.is_relative) {
         const Moment now = context_.clock.now();
         const Nanos age = now.elapsed - request.based_on->taken_at;
         const Nanos shift = known.read(now.raw) - age - request.based_on->time;
@@ -116,20 +204,25 @@ bool ActionClocks::needs_stamp(const consensus::Command& command) {
            std::holds_alternative<consensus::CancelAction>(command);
 }
 
-void ActionClocks::put_stamp_on(consensus::Command& command,
+bool ActionClocks::put_stamp_on(consensus::Command& command,
                                 const consensus::StateMachine& machine) const {
     if (auto* open = std::get_if<consensus::OpenPoll>(&command)) {
         open->stamp = stamp(open->action->clock);
         // A requester of version 0.1.0 does not state which clock it has read.
         if (open->action->strayed == Nanos{0}) open->action->strayed = open->stamp.strayed;
-        return;
+        return !doubts_rejection(*open->action);
     }
     auto& cancel = std::get<consensus::CancelAction>(command);
     const consensus::Poll* poll = machine.find_poll(cancel.poll);
     const auto armed = machine.actions().find(cancel.poll);
     cancel.stamp = {};
-    if (poll != nullptr && poll->action) cancel.stamp = stamp(poll->action->clock);
-    if (armed != machine.actions().end()) cancel.stamp = stamp_for(armed->second.terms);
+    if (poll != nullptr && poll->action) {
+        cancel.stamp = stamp(poll->action->clock);
+        return !doubts_rejection(*poll->action);
+    }
+    if (armed == machine.actions().end()) return true;
+    cancel.stamp = stamp_for(armed->second.terms);
+    return !doubts_rejection(armed->second.terms);
 }
 
 }  // namespace quorate::group

@@ -21,30 +21,50 @@ public:
         : context_(context), group_clock_(group_clock) {}
 
     Nanos read(ActionClock clock) const;
+    /// Returns the time by which the action comes due (WallClock::time_for()).
+    Nanos read_for(const consensus::ActionTerms& terms) const;
+    /// Returns false if the requester has configured another clock than this member.
+    bool uses_clock_of(const consensus::ActionTerms& terms) const;
     /// Returns true if this member uses the action's clock, and that clock's error bound is known
     /// and within the action's tolerance.
     bool good_enough_for(const consensus::ActionTerms& terms) const;
     /// Returns true if both the action and this member use the group clock, but this member has yet
     /// to synchronise with the leader.
     bool waits_for_group_time(const consensus::ActionTerms& terms) const;
+    /// Returns true if good_enough_for() is false, but an imminent measurement may change that.
+    bool waits_for_measurement(const consensus::ActionTerms& terms) const;
+    /// Returns true if the request should wait for the first majority time.
+    bool must_wait(const io::RequestAction& request) const;
+    /// Returns true if the leader must not reject the action as too late yet, because its own clock
+    /// may be the cause.
+    bool doubts_rejection(const consensus::ActionTerms& terms) const;
+    /// Returns an error message if the wall clock is provably too far from the majority time.
+    std::optional<std::string> explain_deviation(const consensus::ActionTerms& terms) const;
     /// Returns an error message that explains why good_enough_for() is false and how to fix it.
     std::string explain_unsuitable_clock(const consensus::ActionTerms& terms) const;
-    /// Returns the current time as an interval: the clock's reading plus and minus its error bound.
-    /// If the bound is unknown, the interval is infinite, so it proves neither that an action's
-    /// scheduled time is still ahead nor that it has passed.
+    /// Returns the current time as an interval: the clock's reading plus and minus its error bound,
+    /// or the majority time if that is more exact or contradicts the clock. If the bound is
+    /// unknown, the interval is infinite, so it proves neither that an action's scheduled time is
+    /// still ahead nor that it has passed.
     consensus::Stamp stamp(ActionClock clock) const;
     /// Returns the current time on the clock as the action's requester knew it. On the group clock,
     /// the interval includes the error that has accumulated since the request.
     consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
-    /// Returns the terms to propose for the component's request. Errors: clock_unsynchronised,
-    /// too_late.
-    Result<consensus::ActionTerms> terms_for(const io::RequestAction& request) const;
+    /// Returns the terms to propose for the component's request in a group of that `level`. Errors:
+    /// clock_unsynchronised, too_late.
+    Result<consensus::ActionTerms> terms_for(const io::RequestAction& request,
+                                             std::uint16_t level) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.
-    void put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
+    /// Returns false if doubts_rejection() holds, so that the command must be retried.
+    bool put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
 
 private:
+    bool is_own_wall_clock(ActionClock clock) const;
+    bool is_comparison_pending() const;
+    consensus::ActionTerms choose_clock(const io::RequestAction& request,
+                                        std::uint16_t level) const;
     std::optional<Nanos> error_of(ActionClock clock) const;
     std::optional<Nanos> error_for(const consensus::ActionTerms& terms) const;
 

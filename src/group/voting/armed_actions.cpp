@@ -19,6 +19,15 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
+/// Returns true if the stored time of the last action suggests that an unsettled action has run. A
+/// time on a clock that was far ahead must not discard all pending actions, so with a list of
+/// settled actions it counts only for the action that it belongs to.
+bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
+    const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
+    return terms.at <= acted_before_ &&
+           (covers_earlier || acted_before_ <= terms.at + terms.tolerance);
+}
+
 void ArmedActions::agreed(const consensus::Action& action, const consensus::StateMachine& machine) {
     arm(request_clocks_.as_requested(action, machine));
 }
@@ -37,17 +46,18 @@ void ArmedActions::arm(const consensus::Action& action) {
         armed_.emplace(action.poll, Armed{action, true});
         return;
     }
-    if (!clocks_.good_enough_for(terms))
+    // The alarm checks the clock again, so a measurement that is still pending does no harm.
+    if (!clocks_.good_enough_for(terms) && !clocks_.waits_for_measurement(terms))
         return miss(action, clocks_.explain_unsuitable_clock(terms));
-    if (clocks_.read(terms.clock) >= terms.at || terms.at <= acted_before_) {
+    if (clocks_.read(terms.clock) >= terms.at || may_have_run(terms)) {
         return miss(action,
                     "the scheduled time had already passed when this member learned that the "
                     "action was agreed on");
     }
     armed_.emplace(action.poll, Armed{action});
     if (settled_.is_durable()) next_check_ = context_.now();
-    alarm_.set(
-        {action.poll, action.topic.str(), terms.at, terms.tolerance, terms.clock, terms.strayed});
+    alarm_.set({action.poll, action.topic.str(), terms.at, terms.tolerance, terms.clock,
+                terms.strayed, terms.is_relative, terms.origin});
 }
 
 bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
@@ -60,7 +70,7 @@ void ArmedActions::miss(const consensus::Action& action, const std::string& why,
     recorder_.record_outcome(action, ActionFate::missed, lateness, why);
     PollLog(context_).missed(action, why);
     ++context_.measurements.values().actions.missed;
-    settled_.report(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
+    settled_.report(ActionMissed{action.poll, action.topic.str(), action.terms.shown_at(), why});
 }
 
 void ArmedActions::report_cancelled(PollId poll, const Payload& topic, Nanos at) {
@@ -80,8 +90,8 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
             recorder_.record_outcome(action, ActionFate::done, lateness);
             PollLog(context_).performed(action, lateness);
             if (!armed.mapped().is_imminent) settled_.changed();
-            context_.outbox.post(
-                ActionDue{action.poll, action.topic.str(), action.terms.at, woke.actual});
+            context_.outbox.post(ActionDue{action.poll, action.topic.str(), action.terms.shown_at(),
+                                           woke.actual + action.terms.origin});
             return;
         case Found::late:
             return miss(action,
@@ -89,9 +99,12 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
                             " us late, which with its clock error exceeds the action's tolerance",
                         lateness);
         case Found::clock_lost:
-            return miss(action,
+            return miss(
+                action,
+                clocks_.explain_deviation(action.terms)
+                    .value_or(
                         "the clock's error bound exceeded the action's tolerance, or was unknown, "
-                        "at the scheduled time");
+                        "at the scheduled time"));
         case Found::no_thread:
             return miss(action, std::string("cannot start the thread that runs timed actions: ") +
                                     io::how_to_get_threads);
@@ -110,7 +123,7 @@ void ArmedActions::cancel(PollId poll) {
     if (armed == armed_.end() || !cancel_alarm(armed)) return;
     const consensus::Action action = std::move(armed->second.action);
     armed_.erase(armed);
-    report_cancelled(action.poll, action.topic, action.terms.at);
+    report_cancelled(action.poll, action.topic, action.terms.shown_at());
 }
 
 void ArmedActions::disarm_all(const std::string& why) {
@@ -143,7 +156,7 @@ void ArmedActions::find_imminent() {
     for (auto& [poll, armed] : armed_) {
         if (armed.waits_for_time || armed.is_imminent) continue;
         const consensus::ActionTerms& terms = armed.action.terms;
-        const Nanos left = terms.at - write_ahead - clocks_.read(terms.clock);
+        const Nanos left = terms.at - write_ahead - clocks_.read_for(terms);
         set_imminent(armed, left < shortest_wait);
         if (armed.is_imminent) continue;
         next_check_ = std::min(next_check_, context_.now() + std::min(left, recheck_after));
@@ -204,7 +217,7 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
         if (result != nullptr && result->cancelled) {
             cancel(id);
         } else if (result == nullptr && !machine.actions().contains(id) &&
-                   clocks_.read(action.terms.clock) < action.terms.at && cancel_alarm(armed)) {
+                   clocks_.read_for(action.terms) < action.terms.at && cancel_alarm(armed)) {
             // The action is not due yet, but the snapshot contains neither it nor its result, so it
             // may have been cancelled.
             miss(
@@ -220,7 +233,7 @@ void ArmedActions::report_missed(const consensus::PollClosed& closed, const Payl
     if (was_settled(closed.poll, *closed.action)) return;
     if (closed.cancelled) {
         recorder_.record_cancellation(closed.poll);
-        report_cancelled(closed.poll, topic, closed.action->at);
+        report_cancelled(closed.poll, topic, closed.action->shown_at());
     } else {
         miss({closed.poll, topic, *closed.action, closed.voters},
              "the scheduled time had already passed when this member learned that the action was "

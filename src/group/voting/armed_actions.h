@@ -45,6 +45,7 @@ public:
     /// Calls arm() for an action of `machine`, on the clock that its requester has read.
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
+        context_.wall_clocks.has_seen_action |= poll.action.has_value();
         request_clocks_.opened(poll, machine, context_.time);
     }
     void woke(const io::ActionWoke& woke);
@@ -59,7 +60,7 @@ public:
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
     /// Sets what this member stored before its restart. The actions in `settled` are ignored from
-    /// now on. Until end_recovery(), no action scheduled up to `acted` is armed either.
+    /// now on. Until end_recovery(), `acted` also prevents a repetition (may_have_run()).
     void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
         acted_before_ = acted;
         settled_before_ = std::move(settled);
@@ -109,6 +110,7 @@ private:
     void set_imminent(Armed& armed, bool is_imminent);
     void find_imminent();
     bool was_settled(PollId poll, const consensus::ActionTerms& terms) const;
+    bool may_have_run(const consensus::ActionTerms& terms) const;
 
     Context& context_;
     const ActionClocks& clocks_;

@@ -29,14 +29,10 @@
 // nevertheless, a follower keeps its own and reports it, until the leader has jumped forward.
 #pragma once
 
-#include <functional>
 #include <optional>
 
 #include "base/group_time.h"
 #include "base/recycling.h"
-#include "group/core/context.h"
-#include "group/core/group_state.h"
-#include "io/mailbox.h"
 #include "raft/messages.h"
 #include "wire/frame.h"
 
@@ -74,6 +70,7 @@ public:
     /// Records an AppendReply that just arrived. `its_raw` is the follower's raw clock when it sent
     /// the reply.
     void hear(MemberId follower, Nanos its_raw, const Moment& now);
+    void forget(MemberId follower) { answers_.erase(follower); }
     /// Returns the timestamps for an Append that is about to be sent to `follower`.
     wire::Tick tick_for(MemberId follower, const Moment& now);
     /// Jumps forward to the reported time if this member leads and is clearly behind it.
@@ -117,47 +114,6 @@ private:
     };
     /// On the leader, the timestamps of each follower's last reply.
     base::RecyclingMap<MemberId, Answer> answers_;
-};
-
-/// Connects a GroupClock to the group's loop: adds timestamps to Raft's frames, reads them from
-/// incoming frames, and publishes the group time to other threads. Unless this member uses
-/// ActionClock::group, frames get no timestamps and the clock is not updated. Used only by the
-/// loop's thread.
-class Timekeeper {
-public:
-    /// The callback `news` runs when the group time becomes known or its accumulated error changes.
-    Timekeeper(Context& context, const GroupState& group, GroupClock& clock, io::Mailbox& mailbox,
-               std::function<void()> news)
-        : context_(context),
-          group_(group),
-          clock_(clock),
-          mailbox_(mailbox),
-          news_(std::move(news)) {}
-
-    /// Makes this member the time source exactly while it leads. Call after every Raft step that
-    /// changes state.
-    void on_raft_step();
-    std::optional<wire::Tick> tick_for(MemberId follower);
-    /// Wraps a Raft message in a frame. If this member uses the group clock, adds timestamps to an
-    /// Append, an AppendReply or an ElectionReply.
-    wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
-    /// Reads the timestamps of an incoming frame. Call after Raft has processed the frame, so that
-    /// the current leader is known.
-    void hear(MemberId from, const wire::RaftFrame& frame);
-
-private:
-    bool keeps() const { return context_.options.member.clock == ActionClock::group; }
-    void show();
-    void take_report(const wire::ClockReport& report, const raft::Message& reply);
-
-    Context& context_;
-    const GroupState& group_;
-    GroupClock& clock_;
-    io::Mailbox& mailbox_;
-    std::function<void()> news_;
-    base::GroupTime shown_;
-    /// The term of the last log entry, not counting the entry that Raft appends on being elected.
-    raft::Term last_term_ = 0;
 };
 
 }  // namespace quorate::group

@@ -43,7 +43,7 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
                         "cannot vote: this member left or was evicted while the poll was open");
         return;
     }
-    const bool knows_time = !poll->action || !clocks_.waits_for_group_time(*poll->action);
+    const bool knows_time = !poll->action || !clocks_.waits_for_measurement(*poll->action);
     if (vote.yes && !knows_time && context_.now() < wait_until) {
         early_votes_.push_back({vote, wait_until});
         return;
@@ -83,14 +83,15 @@ void OwnVotes::ask(const consensus::Poll& poll) {
                         Subject::value, poll.timeout,     poll.requester};
     if (poll.action) {
         request.subject = Subject::action;
-        request.at = poll.action->at;
-        request.clock = poll.action->clock;
+        request.at = poll.action->shown_at();
+        request.clock = clocks_.uses_clock_of(*poll.action) ? context_.options.member.clock
+                                                            : poll.action->clock;
     }
     context_.outbox.post(std::move(request));
     // Vote no automatically if the clock is unsuitable for the action. Make an exception while this
-    // member still waits for the group time, which it should learn before the component votes.
+    // member still waits for a measurement, which should arrive before the component votes.
     const bool may_be_good = !poll.action || clocks_.good_enough_for(*poll.action) ||
-                             clocks_.waits_for_group_time(*poll.action);
+                             clocks_.waits_for_measurement(*poll.action);
     if (!may_be_good) refuse_for_the_clock(poll);
 }
 

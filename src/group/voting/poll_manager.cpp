@@ -67,6 +67,10 @@ void PollManager::on_turn() {
         const consensus::Poll* poll = machine_.find_poll(id);
         QUORATE_CHECK(poll != nullptr && poll->action,
                       "an action that awaits CloseAction must still be an open poll");
+        if (clocks_.doubts_rejection(*poll->action)) {
+            again_at = now + context_.timing().heartbeat;
+            continue;
+        }
         again_at = now + context_.timing().election_max;
         append_(consensus::CloseAction{id, clocks_.stamp_for(*poll->action)});
     }

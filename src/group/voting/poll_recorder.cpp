@@ -68,8 +68,8 @@ PollRecorder::Kept& PollRecorder::begin(PollId poll, const Payload& topic,
     record.opened_ns = within_range(context_.clock.realtime()).count();
     if (action) {
         record.subject = Subject::action;
-        record.at = within_range(action->at);
-        record.clock = action->clock;
+        record.at = within_range(action->shown_at());
+        record.clock = action->is_relative ? context_.options.member.clock : action->clock;
         record.tolerance = within_range(action->tolerance);
     }
     return kept;

@@ -18,8 +18,9 @@ void SimAlarm::set(io::AlarmSetting setting) {
 
 /// Not later than its moment comes; the group's time may run faster than simulated time.
 Nanos SimAlarm::when(const io::AlarmSetting& setting) const {
-    if (setting.clock != ActionClock::group) return clock_.when_realtime(setting.at);
-    return scheduler_.now() + (setting.at - hooks_.time(setting.clock)) / 4 * 3;
+    const Nanos left = setting.at - hooks_.time(setting);
+    if (setting.clock != ActionClock::group) return clock_.when_realtime(clock_.realtime() + left);
+    return scheduler_.now() + left / 4 * 3;
 }
 
 void SimAlarm::look_later(PollId poll, Nanos when) {
@@ -33,7 +34,7 @@ void SimAlarm::look_later(PollId poll, Nanos when) {
 
 void SimAlarm::look(PollId poll) {
     const io::AlarmSetting setting = settings_->at(poll);
-    const Nanos actual = hooks_.time(setting.clock);
+    const Nanos actual = hooks_.time(setting);
     if (hooks_.stopped()) return look_later(poll, scheduler_.now() + 1ms);
     if (actual < setting.at) return look_later(poll, when(setting));
     settings_->erase(poll);

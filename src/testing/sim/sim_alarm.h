@@ -20,7 +20,7 @@ public:
     struct Hooks {
         std::function<bool()> stopped;  ///< the process does not run now
         std::function<void(const io::AlarmSetting&, const io::ActionWoke&)> woke;
-        std::function<Nanos(ActionClock)> time;  ///< what that clock shows
+        std::function<Nanos(const io::AlarmSetting&)> time;  ///< what that clock shows
         std::function<std::optional<Nanos>(const io::AlarmSetting&)> error;
     };
 

@@ -66,7 +66,7 @@ Nanos SimClock::realtime() {
 }
 
 std::optional<Nanos> SimClock::error_bound(ActionClock clock) {
-    if (reported_bound) return reported_bound();
+    if (reported_bound && clock != ActionClock::monotonic) return reported_bound();
     if (!has_time_service_ && clock != ActionClock::monotonic) return std::nullopt;
     const Nanos off = realtime() - true_realtime(scheduler_.now());
     const Nanos error = off < Nanos(0) ? -off : off;

@@ -1,11 +1,13 @@
 #include "tests/sim/rules/actions_agreed.h"
 
 #include "base/ids.h"
+#include "testing/sim/sim_clock.h"
 #include "tests/sim/rules/rule_broken.h"
 
 namespace quorate::sim {
 
-void ActionsAgreed::appended(raft::Index at, const consensus::Command& command, Nanos truth) const {
+void ActionsAgreed::appended(raft::Index at, const consensus::Command& command, Nanos truth,
+                             Nanos skew) const {
     std::optional<consensus::Stamp> stamp;
     if (const auto* open = std::get_if<consensus::OpenPoll>(&command); open && open->action) {
         stamp = open->stamp;
@@ -14,7 +16,9 @@ void ActionsAgreed::appended(raft::Index at, const consensus::Command& command, 
     } else if (const auto* cancel = std::get_if<consensus::CancelAction>(&command)) {
         stamp = cancel->stamp;
     }
-    if (stamp && (stamp->latest < truth || stamp->earliest > truth)) {
+    // ActionsOnTime checks the actions that have moved from a wall clock to the group clock.
+    if (stamp && stamp->strayed != Nanos{} && truth > SimClock::epoch) return;
+    if (stamp && (stamp->latest < truth - skew || stamp->earliest > truth + skew)) {
         broken("the truth lies within a leader's stamp",
                "the entry at " + std::to_string(at) + " is stamped " +
                    std::to_string((truth - stamp->latest).count()) + " ns too early or " +
@@ -47,7 +51,7 @@ void ActionsAgreed::remembers(const consensus::StateMachine& machine, Nanos trut
 }
 
 void ActionsAgreed::woke(MemberId member, const io::AlarmSetting& setting,
-                         const io::ActionWoke& woke, Nanos truth) {
+                         const io::ActionWoke& woke, Nanos truth, Nanos skew) {
     const auto fail = [&](const std::string& why) {
         broken("actions are done as agreed",
                brief(member) + " wakes up for " + brief(setting.poll) + ": " + why);
@@ -63,7 +67,8 @@ void ActionsAgreed::woke(MemberId member, const io::AlarmSetting& setting,
     const consensus::ActionTerms& terms = *known.terms;
     if (woke.actual < terms.at) fail("before the moment, by its own clock");
     // As far off as its clock, and as late by it.
-    if (truth < terms.at - terms.tolerance || truth > terms.at + 2 * terms.tolerance) {
+    if (terms.origin == Nanos{} && (truth + skew < terms.at - terms.tolerance ||
+                                    truth - skew > terms.at + 2 * terms.tolerance)) {
         fail("off by " + std::to_string((truth - terms.at).count()) + " ns, of " +
              std::to_string(terms.tolerance.count()));
     }

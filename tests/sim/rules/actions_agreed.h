@@ -21,7 +21,8 @@ namespace quorate::sim {
 class ActionsAgreed {
 public:
     /// A leader has just appended it to its log, at this true time of day.
-    void appended(raft::Index at, const consensus::Command& command, Nanos truth) const;
+    void appended(raft::Index at, const consensus::Command& command, Nanos truth,
+                  Nanos skew = {}) const;
     /// `member` has this one armed, or could: its state says that it is agreed on.
     void agreed(MemberId member, const consensus::Action& action);
     /// The component of `member` was told that the poll ended with a yes.
@@ -30,7 +31,7 @@ public:
     void remembers(const consensus::StateMachine& machine, Nanos truth);
     /// What the alarm of `member` found.
     void woke(MemberId member, const io::AlarmSetting& setting, const io::ActionWoke& woke,
-              Nanos truth);
+              Nanos truth, Nanos skew = {});
     /// A durable member has restarted. Its outcomes stay final, unless it may have lost writes.
     void starts_again(MemberId member, bool power_was_cut, bool lost_writes);
     /// Expects no outcome for actions that the restored state lacks. A crash may also have lost

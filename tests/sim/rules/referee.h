@@ -14,6 +14,7 @@
 
 #include "tests/sim/rules/actions_agreed.h"
 #include "tests/sim/rules/actions_on_time.h"
+#include "tests/sim/rules/actions_together.h"
 #include "tests/sim/rules/answers_match.h"
 #include "tests/sim/rules/committed_entries.h"
 #include "tests/sim/rules/company_told.h"
@@ -152,6 +153,7 @@ private:
     void look_at_group_time(Process& process);
     /// By the clock that this world's actions are timed by, if it had no error.
     Nanos true_action_time(const Process& process) const;
+    Nanos hidden_clock_error(const Process& process) const;
     /// Returns true if `process` is applying a Leave that an earlier run of its member proposed.
     bool applies_leave_of_former_run(const Process& process) const;
     void note_commit(Watch& seen, raft::Index commit) const;
@@ -241,6 +243,10 @@ private:
     PollOutcomes polls_;
     ActionsAgreed actions_;
     ActionsOnTime on_time_;
+    ActionsTogether together_;
+    /// Without the dimension `clocks`, all wall clocks run freely. The majority time is then only
+    /// as true as the worst clock so far.
+    Nanos wall_skew_{};
     StampsGiven stamps_;
     GroupTimeHeld group_time_;
     VotesCountOnce votes_;

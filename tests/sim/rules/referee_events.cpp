@@ -294,9 +294,14 @@ void Referee::told(Process& process, const VoteResult& event) {
 
 void Referee::woke(Process& process, const io::AlarmSetting& setting, const io::ActionWoke& woke) {
     if (is_dismissed_) return;
-    actions_.woke(process.loop->id(), setting, woke, true_action_time(process));
+    const Nanos hidden =
+        setting.clock == ActionClock::group ? Nanos{} : hidden_clock_error(process);
+    actions_.woke(process.loop->id(), setting, woke, true_action_time(process),
+                  wall_skew_ + hidden);
     if (woke.found != io::ActionWoke::Found::in_time) return;
-    on_time_.performed(setting.poll, scheduler_.now(), profile_.rate_error());
+    if (profile_.dimensions.clocks) together_.performed(setting, scheduler_.now(), hidden);
+    if (setting.clock == ActionClock::group)
+        on_time_.performed(setting.poll, scheduler_.now(), profile_.rate_error());
 }
 
 void Referee::told(Process& process, const ActionDue& event) {

@@ -155,11 +155,8 @@ void Referee::look_at_log(Process& process) {
             const bool own = raft.role() == raft::Role::leader && entry.term == raft.term();
             if (first && own && entry.kind == raft::EntryKind::command) {
                 if (const auto command = consensus::decode(entry.data)) {
-                    // If only clock_error vouches for a clock, a timestamp may be wrong. Only a
-                    // wrong actuation counts.
-                    if (!profile_.dimensions.clocks ||
-                        process.clock.error_bound(profile_.member.clock))
-                        actions_.appended(entry.index, *command, true_action_time(process));
+                    actions_.appended(entry.index, *command, true_action_time(process),
+                                      wall_skew_ + hidden_clock_error(process));
                     stamps_.appended(process.life, entry.term, *command);
                 }
             }
@@ -242,7 +239,12 @@ void Referee::look_at_stamps(Process& process) {
 }
 
 void Referee::look_at_group_time(Process& process) {
-    if (profile_.member.clock != ActionClock::group) return;
+    if (profile_.member.clock != ActionClock::group) {
+        if (!profile_.dimensions.clocks)
+            wall_skew_ = std::max(
+                wall_skew_, std::chrono::abs(process.clock.realtime() - true_action_time(process)));
+        return;
+    }
     const raft::Raft& raft = *process.loop->raft();
     const base::GroupTime& known = process.mailbox.known_time();
     const bool leads = raft.role() == raft::Role::leader && known.term == raft.term();
@@ -254,6 +256,20 @@ Nanos Referee::true_action_time(const Process& process) const {
         return SimClock::true_realtime(scheduler_.now());
     }
     return group_time_.truth(process.mailbox.known_time()).value_or(Nanos{0});
+}
+
+/// Returns the part of a clock's error that its reported bound conceals, and that is below the
+/// resolution of the member's measurement.
+Nanos Referee::hidden_clock_error(const Process& process) const {
+    if (!profile_.dimensions.clocks) return {};
+    const group::WallClock wall{process.clock, profile_.member.clock, process.stated_clock_error,
+                                process.mailbox.group_time().majority_time.load()};
+    const Nanos error = std::chrono::abs(process.clock.realtime() - true_action_time(process));
+    // TimeServices corrects the sound clocks only every 100 ms.
+    const Nanos jitter = std::chrono::microseconds(200);
+    if (error <= wall.reported_error().value_or(error)) return jitter;
+    const auto measured = wall.deviation();
+    return jitter + (measured ? std::min(error, 2 * measured->error) : error);
 }
 
 void Referee::note_commit(Watch& seen, raft::Index commit) const {
@@ -383,7 +399,7 @@ void Referee::look_at_state(Process& process) {
     for (const auto& [id, action] : machine.actions()) actions_.agreed(watch(process).id, action);
     const bool by_group = profile_.member.clock == ActionClock::group;
     actions_.remembers(machine, by_group ? group_time_.latest(machine.founding().incarnation)
-                                         : true_action_time(process));
+                                         : true_action_time(process) + wall_skew_);
     const bool whole = profile_.role_of(process.node) != Role::witness;
     if (whole && machine.applied() == index && worth_a_look(index)) {
         commands_.state_is(process.life, index, fingerprint_of(machine.serialize()));

@@ -67,10 +67,8 @@ struct Process {
         if (which != ActionClock::group) return clock.realtime();
         return mailbox.group_time().read(clock.now().raw);
     }
-    std::optional<Nanos> action_error(const io::AlarmSetting& setting) const {
-        if (stated_clock_error) return stated_clock_error;
-        if (setting.clock != ActionClock::group) return clock.error_bound(setting.clock);
-        return mailbox.group_time().error(clock.now(), setting.strayed);
+    group::ActionTime clock_of(const io::AlarmSetting& setting) const {
+        return {setting.clock, {stated_clock_error, mailbox.group_time(), clock}};
     }
 
     /// "n2.5": machine 2, life 5.

@@ -42,6 +42,9 @@ public:
         session_until_ = until;
     }
     void publish_revoked_locks(std::uint64_t up_to) override { revoked_locks_ = up_to; }
+    void publish_majority_time(const base::MajorityTime& time) override {
+        group_time_.majority_time.store(time);
+    }
     void publish_group_time(const base::GroupTime& time) override {
         known_time_ = time;
         group_time_.set(time);

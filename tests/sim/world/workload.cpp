@@ -139,9 +139,10 @@ io::Command Workload::action(Process& process) {
     asked.margin = random_.one_in(2) ? Nanos(0) : random_.between(1us, 300ms);
     asked.wants_result = asked_ % 3 != 0;
     asked.min_yes = min_yes();
-    if (world_.profile().member.clock == ActionClock::group) {
-        asked.based_on = base::GroupTimeReading{process.action_time(ActionClock::group),
-                                                process.clock.elapsed()};
+    if (const ActionClock clock = world_.profile().member.clock;
+        clock == ActionClock::group || world_.profile().dimensions.clocks) {
+        asked.based_on =
+            base::GroupTimeReading{process.action_time(clock), process.clock.elapsed()};
         asked.is_relative = asked_ % 2 == 0;
     }
     return asked;

@@ -120,10 +120,13 @@ SimAlarm::Hooks World::alarm_hooks(Node node, Life life) {
                     process->inputs.commands.push_back(woke);
                     plan_turn(*process, scheduler_.now() + random_.between(5us, 50us));
                 },
-            .time = [this, life](ActionClock clock) { return find(life)->action_time(clock); },
+            .time =
+                [this, life](const io::AlarmSetting& setting) {
+                    return find(life)->clock_of(setting).read_for(setting);
+                },
             .error =
                 [this, life](const io::AlarmSetting& setting) {
-                    return find(life)->action_error(setting);
+                    return find(life)->clock_of(setting).error_for(setting);
                 }};
 }
 

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "group/voting/timekeeper.h"
 #include "tests/unit/group/among_others.h"
 
 namespace quorate::group {

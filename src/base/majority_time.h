@@ -1,0 +1,36 @@
+// The *majority time* is the median of the voters' wall clocks (docs/internals/polls.md, Wall
+// clocks). MajorityTime is one member's estimate of it, as a plain value that any thread can use.
+#pragma once
+
+#include "base/time.h"
+
+namespace quorate::base {
+
+/// The result of comparing the voters' wall clocks.
+struct ClockMedian {
+    Nanos offset{};       ///< the majority time minus a steady clock, which the context names
+    Nanos error = never;  ///< bounds the error of the measurement; `never` if there is none
+    /// With an even number of voters, or absent ones, the possible medians extend this far on
+    /// either side of `offset`.
+    Nanos spread{};
+    /// No majority of the clocks is closer to `offset` than this.
+    Nanos scatter{};
+    bool operator==(const ClockMedian&) const = default;
+};
+
+struct MajorityTime {
+    ClockMedian median;  ///< relative to Moment::raw
+    /// The error grows by `drift_ppm` from this Moment::raw on.
+    Nanos since{};
+    std::int64_t drift_ppm = 0;
+    Nanos slept{};       ///< as in GroupTime: a suspend invalidates the estimate
+    Nanos own_offset{};  ///< this member's wall clock minus Moment::raw, at `since`
+    /// The distance between that clock and the majority time that the measurement has proven.
+    Nanos own_distance{};
+
+    bool is_valid_at(const Moment& now) const {
+        return median.error != never && now.elapsed - now.raw == slept;
+    }
+};
+
+}  // namespace quorate::base

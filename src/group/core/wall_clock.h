@@ -1,0 +1,55 @@
+// Reads a host's wall clock, and bounds its error by the kernel's report,
+// MemberOptions::clock_error and the majority time. The worker and the action thread share these
+// rules. No call blocks.
+//
+//   const WallClock wall{host, ActionClock::realtime, options.clock_error, majority_time};
+//   if (const auto error = wall.error(false); error && *error <= tolerance) act();
+#pragma once
+
+#include <optional>
+
+#include "base/majority_time.h"
+#include "io/clock.h"
+
+namespace quorate::group {
+
+/// A wall clock and the steady clocks, read at about one instant.
+struct WallReading {
+    base::Moment now;
+    base::Nanos offset{};  ///< the wall clock minus Moment::raw
+    base::Nanos error{};   ///< large if the thread was preempted between the readings
+};
+
+/// A comparison of a wall clock with the majority time.
+struct Deviation {
+    base::Nanos majority_time{};
+    base::Nanos offset{};  ///< the wall clock minus `majority_time`
+    base::Nanos error{};   ///< bounds the error of both
+    base::Nanos proven{};  ///< the clock is at least this far off
+
+    base::Nanos bound() const { return std::chrono::abs(offset) + error; }
+};
+
+struct WallClock {
+    io::Clock& host;
+    ActionClock clock;
+    std::optional<base::Nanos> stated_error;
+    base::MajorityTime majority;
+
+    WallReading read() const;
+    /// Returns nullopt if the majority time is unknown. Makes no system call.
+    std::optional<Deviation> deviation() const;
+    /// Returns the time by which an action with this tolerance comes due: the clock's reading, or
+    /// the majority time while the clock is too far off. A step that is corrected in time then has
+    /// no effect.
+    base::Nanos time_for(base::Nanos tolerance) const;
+    /// Returns the bound that the options or else the kernel report, or nullopt.
+    std::optional<base::Nanos> reported_error() const;
+    /// Returns whether agreement with the majority time can serve as the error bound. An action
+    /// that `is_relative` has no time of day, and so needs no time service.
+    bool may_use_agreement(bool is_relative) const;
+    /// Returns the error bound for an action, or nullopt. It is at least Deviation::proven.
+    std::optional<base::Nanos> error(bool is_relative) const;
+};
+
+}  // namespace quorate::group

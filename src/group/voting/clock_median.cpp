@@ -1,0 +1,58 @@
+#include "group/voting/clock_median.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+
+namespace {
+
+/// Returns the key that has the index `rank` in ascending order.
+template <class Key>
+base::Nanos key_of_rank(std::span<wire::WallSample> samples, std::size_t rank, const Key& key) {
+    std::nth_element(samples.begin(), samples.begin() + static_cast<std::ptrdiff_t>(rank),
+                     samples.end(),
+                     [&](const auto& one, const auto& other) { return key(one) < key(other); });
+    return key(samples[rank]);
+}
+
+/// Each clock lies between the bounds of its sample. So the clock of a given rank lies between the
+/// lower bound and the upper bound of that rank, and one imprecise sample does little harm.
+base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t rank) {
+    const base::Nanos low =
+        key_of_rank(samples, rank, [](const auto& each) { return each.offset - each.error; });
+    const base::Nanos high =
+        key_of_rank(samples, rank, [](const auto& each) { return each.offset + each.error; });
+    const base::Nanos middle = low + (high - low) / 2;
+    return {middle, high - middle};
+}
+
+}  // namespace
+
+base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
+                              const std::optional<base::ClockMedian>& previous) {
+    using std::chrono::abs;
+    const auto untrusted = std::partition(samples.begin(), samples.end(),
+                                          [](const auto& each) { return each.is_trusted; });
+    const auto counted =
+        untrusted == samples.begin() ? samples : std::span(samples.begin(), untrusted);
+    const std::size_t last = counted.size() - 1;
+    const std::size_t highest_rank = std::min((counted.size() + missing) / 2, last);
+    const base::ClockMedian lower = clock_of_rank(counted, last - highest_rank);
+    const base::ClockMedian upper = clock_of_rank(counted, highest_rank);
+    const base::Nanos middle = lower.offset + (upper.offset - lower.offset) / 2;
+    const base::Nanos spread = upper.offset - middle;
+    base::ClockMedian median{middle, std::max(lower.error, upper.error), spread};
+    for (const base::ClockMedian& candidate : {lower, upper}) {
+        if (previous && abs(candidate.offset - previous->offset) + previous->spread +
+                                previous->error + candidate.error <
+                            spread / 2)
+            median = candidate;
+    }
+    median.scatter = key_of_rank(samples, samples.size() / 2, [&](const auto& each) {
+        return std::max(abs(each.offset - median.offset) - each.error - median.error,
+                        base::Nanos{});
+    });
+    return median;
+}
+
+}  // namespace quorate::group

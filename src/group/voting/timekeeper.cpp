@@ -1,0 +1,118 @@
+#include "group/voting/timekeeper.h"
+
+namespace quorate::group {
+
+namespace {
+constexpr Nanos shortest_tick_interval = std::chrono::milliseconds(20);
+/// After this many replies, a follower has measured the group clock and reported its wall clock.
+/// Until then, each reply makes the next tick due.
+constexpr std::uint64_t replies_to_measure = 3;
+}  // namespace
+
+void Timekeeper::on_raft_step() {
+    if (!keeps() || !group_.raft) return;
+    if (group_.leads()) {
+        clock_.lead(context_.time, group_.term());
+    } else {
+        last_term_ = group_.raft->log().last_term();
+        // A leader that has lost its majority may take 2 * election_max to step down, so a
+        // successor may have been setting the group time for that long.
+        clock_.rest(context_.time, 2 * context_.timing().election_max);
+        followers_.clear();
+    }
+    wall_clocks_.on_raft_step();
+    show();
+}
+
+void Timekeeper::on_heartbeat() {
+    if (!keeps() || !group_.leads()) return;
+    on_raft_step();
+    wall_clocks_.update_median();
+    std::erase_if(followers_, [this](const auto& each) {
+        const bool is_gone =
+            each.second.tick_at + context_.timing().peer_timeout < context_.now() &&
+            !group_.raft->configuration().contains(each.first);
+        if (is_gone) clock_.forget(each.first);
+        return is_gone;
+    });
+}
+
+void Timekeeper::show() {
+    const base::GroupTime& known = clock_.known();
+    if (known == shown_) return;
+    const bool news = known.strayed != shown_.strayed ||
+                      (shown_.error == base::never && known.error != base::never);
+    mailbox_.publish_group_time(shown_ = known);
+    if (news) news_();
+}
+
+/// Call as late as possible, because any delay before the frame is sent increases the error bound
+/// of the follower's estimate.
+std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower) {
+    if (!keeps()) return std::nullopt;
+    Follower& schedule = followers_[follower];
+    const std::optional<base::ClockMedian> median = wall_clocks_.median();
+    const bool is_due = context_.now() >= schedule.tick_at || (median && !schedule.has_median);
+    if (!is_due && context_.uses_wall_clock()) return std::nullopt;
+    schedule.tick_at = context_.now() +
+                       std::max<Nanos>(context_.timing().heartbeat * 3 / 4, shortest_tick_interval);
+    schedule.has_median = median.has_value();
+    wire::Tick tick = clock_.tick_for(follower, context_.clock.now());
+    tick.median = median;
+    if (median) tick.wall_clock = context_.options.member.clock;
+    return tick;
+}
+
+wire::RaftFrame Timekeeper::frame_for(const raft::Outgoing& outgoing) {
+    wire::RaftFrame frame{outgoing.message};
+    if (std::holds_alternative<raft::Append>(frame.message)) {
+        frame.tick = tick_for(outgoing.to);
+    } else if (keeps() && std::holds_alternative<raft::AppendReply>(frame.message)) {
+        if (!std::exchange(owes_reply_, false) && context_.uses_wall_clock()) return frame;
+        frame.wall = wall_clocks_.sample();
+        const Moment now = context_.clock.now();
+        frame.raw = now.raw;
+        if (clock_.is_ahead()) frame.clock = clock_.report(now);
+    } else if (keeps() && std::holds_alternative<raft::ElectionReply>(frame.message)) {
+        frame.clock = clock_.report(context_.clock.now());
+    }
+    return frame;
+}
+
+void Timekeeper::take_report(const wire::ClockReport& report, const raft::Message& reply) {
+    if (const auto* vote = std::get_if<raft::ElectionReply>(&reply)) {
+        clock_.consider(report, vote->sent, last_term_, context_.time);
+    }
+    on_raft_step();
+    clock_.catch_up(report, context_.time);
+    show();
+}
+
+void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
+    if (!keeps() || !group_.raft) return;
+    if (frame.clock && group_.raft->configuration().contains(from))
+        take_report(*frame.clock, frame.message);
+    const auto* append = std::get_if<raft::Append>(&frame.message);
+    const bool answer = frame.raw > Nanos{0};
+    if (!answer && (append == nullptr || !frame.tick)) return;
+    // Update the role first: a deposed leader must stop leading before it can learn the time from
+    // its successor.
+    on_raft_step();
+    // The sender's id may be forged. Record replies only from members of the Raft configuration, so
+    // that the clock's table of replies stays bounded.
+    const bool follows = group_.leads() && group_.raft->configuration().contains(from);
+    if (answer && follows) {
+        clock_.hear(from, frame.raw, context_.time);
+        if (frame.wall) wall_clocks_.record(from, *frame.wall);
+        if (Follower& schedule = followers_[from]; ++schedule.replies <= replies_to_measure)
+            schedule.tick_at = context_.now();
+    }
+    if (append == nullptr || !frame.tick) return;
+    if (append->term != group_.term() || group_.leader() != from) return;
+    clock_.learn(append->term, *frame.tick, context_.time);
+    wall_clocks_.learn(*frame.tick);
+    owes_reply_ = true;
+    show();
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,64 @@
+// Connects a GroupClock and a WallClockMonitor to the group's loop: adds timestamps to Raft's
+// frames, reads them from incoming frames, and publishes the group time to other threads.
+//
+// With ActionClock::group, every Append and AppendReply has timestamps. With a wall clock, about
+// one in each heartbeat interval has them. With ActionClock::monotonic, none has.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "group/voting/wall_clock_monitor.h"
+
+namespace quorate::group {
+
+class Timekeeper {
+public:
+    /// The callback `news` runs when the group time becomes known or its accumulated error changes.
+    Timekeeper(Context& context, const GroupState& group, GroupClock& clock, io::Mailbox& mailbox,
+               std::function<void()> news)
+        : context_(context),
+          group_(group),
+          clock_(clock),
+          mailbox_(mailbox),
+          news_(std::move(news)) {}
+
+    /// Makes this member the time source exactly while it leads. Call after every Raft step that
+    /// changes state.
+    void on_raft_step();
+    void on_heartbeat();
+    /// Returns the timestamps for an Append to `follower`, or nullopt if none are due.
+    std::optional<wire::Tick> tick_for(MemberId follower);
+    /// Wraps a Raft message in a frame. Adds the timestamps that are due to an
+    /// Append, an AppendReply or an ElectionReply.
+    wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
+    /// Reads the timestamps of an incoming frame. Call after Raft has processed the frame, so that
+    /// the current leader is known.
+    void hear(MemberId from, const wire::RaftFrame& frame);
+
+private:
+    /// The leader's schedule of ticks for one follower.
+    struct Follower {
+        Nanos tick_at = base::long_ago;
+        std::uint64_t replies = 0;
+        bool has_median = false;
+    };
+
+    bool keeps() const { return context_.options.member.clock != ActionClock::monotonic; }
+    void show();
+    void take_report(const wire::ClockReport& report, const raft::Message& reply);
+
+    Context& context_;
+    const GroupState& group_;
+    GroupClock& clock_;
+    io::Mailbox& mailbox_;
+    std::function<void()> news_;
+    base::GroupTime shown_;
+    WallClockMonitor wall_clocks_{context_, group_, clock_, mailbox_};
+    base::RecyclingMap<MemberId, Follower> followers_;
+    bool owes_reply_ = false;  ///< True from a tick until the next AppendReply.
+    /// The term of the last log entry, not counting the entry that Raft appends on being elected.
+    raft::Term last_term_ = 0;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,131 @@
+#include "group/voting/wall_clock_monitor.h"
+
+#include "group/voting/clock_median.h"
+#include "raft/quorum.h"
+
+namespace quorate::group {
+
+namespace {
+/// Returns the time within which every responsive follower has reported to a new leader.
+Nanos reporting_time(const Timing& timing) {
+    return 2 * timing.heartbeat +
+           std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));
+}
+}  // namespace
+
+void WallClockMonitor::on_raft_step() {
+    const std::pair leader(group_.leader(), group_.term());
+    if (std::exchange(leader_, leader) == leader) return;
+    led_since_ = context_.now();
+    reports_.clear();
+    // An older leader measures nothing.
+    const MemberRecord* record = group_.find(leader.first);
+    const bool is_older = record != nullptr && record->level < consensus::level_of_fleets;
+    context_.wall_clocks.pending_until = !leader.first ? base::never
+                                         : is_older
+                                             ? base::long_ago
+                                             : led_since_ + 2 * reporting_time(context_.timing());
+    update_median();
+}
+
+std::optional<wire::WallSample> WallClockMonitor::sample() const {
+    if (!context_.uses_wall_clock()) return std::nullopt;
+    const WallClock wall = context_.wall_clock();
+    const WallReading reading = wall.read();
+    const GroupTime& known = clock_.known();
+    const std::optional<Nanos> error = known.error_at(reading.now);
+    if (!error) return std::nullopt;
+    const bool is_trusted = wall.stated_error || !context_.wall_clocks.has_seen_action ||
+                            wall.host.is_synchronised(wall.clock);
+    return wire::WallSample{reading.offset - known.offset, *error + reading.error, known.strayed,
+                            wall.clock, is_trusted};
+}
+
+void WallClockMonitor::record(MemberId follower, const wire::WallSample& sample) {
+    if (sample.clock != context_.options.member.clock || sample.strayed != clock_.known().strayed)
+        return;
+    const bool is_new =
+        reports_.insert_or_assign(follower, Report{sample, context_.time.raw}).second;
+    if (is_new && !median() &&
+        reports_.size() + 1 >= group_.raft->configuration().voters.size() / 2 + 1)
+        update_median();
+}
+
+/// Fills samples_ with the current samples of the voters. Returns false if they are no quorum.
+bool WallClockMonitor::collect_samples() {
+    const std::optional<wire::WallSample> own = sample();
+    if (!own) return false;
+    const Nanos now = context_.time.raw;
+    const raft::Configuration& configuration = group_.raft->configuration();
+    reports_[context_.self] = {*own, now};
+    std::erase_if(reports_, [&](const auto& each) {
+        return each.second.sample.strayed != own->strayed ||
+               each.second.received_at + reporting_time(context_.timing()) < now;
+    });
+    samples_.clear();
+    for (const MemberId voter : configuration.voters) {
+        const auto report = reports_.find(voter);
+        if (report == reports_.end()) continue;
+        samples_.emplace_back(report->second.sample).error +=
+            GroupTime::grown(now - report->second.received_at, context_.options.raw_drift_ppm);
+    }
+    return raft::is_quorum(configuration, [this](MemberId id) { return reports_.contains(id); });
+}
+
+void WallClockMonitor::update_median() {
+    measured_on_ = {};
+    if (!clock_.leads() || !collect_samples()) return;
+    const std::size_t missing = group_.raft->configuration().voters.size() - samples_.size();
+    const base::ClockMedian median = find_median(samples_, missing, known_median());
+    // If the first clocks to report disagree, the others decide.
+    if (missing > 0 && median.spread > median.error &&
+        context_.now() < led_since_ + reporting_time(context_.timing()))
+        return;
+    measured_on_ = clock_.known().strayed;
+    adopt(median);
+}
+
+/// Returns this member's estimate relative to the group clock, as of now.
+std::optional<base::ClockMedian> WallClockMonitor::known_median() const {
+    const base::MajorityTime& known = context_.wall_clocks.majority_time;
+    if (!known.is_valid_at(context_.time)) return std::nullopt;
+    base::ClockMedian median = known.median;
+    median.offset -= clock_.known().offset;
+    median.error += GroupTime::grown(context_.time.raw - known.since, known.drift_ppm);
+    return median;
+}
+
+std::optional<base::ClockMedian> WallClockMonitor::median() const {
+    return measured_on_ == clock_.known().strayed ? known_median() : std::nullopt;
+}
+
+void WallClockMonitor::learn(const wire::Tick& tick) {
+    const GroupTime& known = clock_.known();
+    const std::optional<Nanos> error = known.error_at(context_.time);
+    if (!tick.median || !error || tick.strayed != known.strayed || !context_.uses_wall_clock() ||
+        tick.wall_clock != context_.options.member.clock)
+        return;
+    base::ClockMedian median = *tick.median;
+    const Nanos age = known.read(context_.time.raw) + *error - tick.told;
+    median.error += *error + GroupTime::grown(age, context_.options.raw_drift_ppm);
+    adopt(median);
+}
+
+/// Publishes `median`, which is relative to the group clock.
+void WallClockMonitor::adopt(base::ClockMedian median) {
+    median.offset += clock_.known().offset;
+    const WallReading own = context_.wall_clock().read();
+    const Nanos offset = own.offset - median.offset;
+    const Nanos error = median.error + own.error;
+    base::MajorityTime& known = context_.wall_clocks.majority_time;
+    known = {median,
+             context_.time.raw,
+             context_.options.raw_drift_ppm,
+             clock_.known().slept,
+             own.offset,
+             std::chrono::abs(offset) + median.spread - error - own.error};
+    context_.wall_clocks.pending_until = base::long_ago;
+    mailbox_.publish_majority_time(known);
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,64 @@
+// Measures the members' wall clocks against each other, and maintains Context::wall_clocks
+// (docs/internals/polls.md, Wall clocks). Timekeeper drives it.
+//
+// Each follower reports the offset of its wall clock from the group clock in an AppendReply. The
+// leader returns the median of the voters' offsets in an Append. Each member stores the result
+// relative to its raw clock, so it stays valid without a leader and reveals a later step.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/voting/group_clock.h"
+#include "io/mailbox.h"
+
+namespace quorate::group {
+
+class WallClockMonitor {
+public:
+    WallClockMonitor(Context& context, const GroupState& group, const GroupClock& clock,
+                     io::Mailbox& mailbox)
+        : context_(context), group_(group), clock_(clock), mailbox_(mailbox) {}
+
+    /// Call after each Raft step, once the group clock has its role.
+    void on_raft_step();
+    /// Returns this member's sample, or nullopt if it uses no wall clock or lacks the group time.
+    std::optional<wire::WallSample> sample() const;
+
+    // ---- leader ----
+    void record(MemberId follower, const wire::WallSample& sample);
+    /// Computes the median again. Call it once per heartbeat.
+    void update_median();
+    /// Returns the median relative to the group clock, or nullopt while too few voters have
+    /// reported.
+    std::optional<base::ClockMedian> median() const;
+
+    // ---- follower ----
+    /// Adopts the median of a tick that the group clock has just processed.
+    void learn(const wire::Tick& tick);
+
+private:
+    struct Report {
+        wire::WallSample sample;
+        Nanos received_at{};  ///< Moment::raw
+    };
+
+    bool collect_samples();
+    std::optional<base::ClockMedian> known_median() const;
+    void adopt(base::ClockMedian median);
+
+    Context& context_;
+    const GroupState& group_;
+    const GroupClock& clock_;
+    io::Mailbox& mailbox_;
+    std::pair<MemberId, raft::Term> leader_;
+    Nanos led_since_{};
+    /// On the leader, GroupTime::strayed when it last computed a median; 0 if that failed.
+    Nanos measured_on_{};
+    base::RecyclingMap<MemberId, Report> reports_;
+    base::RecyclingVector<wire::WallSample> samples_;
+};
+
+}  // namespace quorate::group

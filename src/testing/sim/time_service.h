@@ -1,0 +1,35 @@
+// Models what the common time services report to the kernel, and passes that through the library's
+// own evaluation. chrony sets `maxerror` to its estimate at each poll. systemd-timesyncd and
+// phc2sys set it to 0. The kernel then adds 500 us per second.
+#pragma once
+
+#include <memory>
+
+#include "group/thread/system_clock.h"
+#include "testing/sim/sim_clock.h"
+
+namespace quorate::sim {
+
+struct ServiceReports {
+    bool estimates_error = false;  ///< true for chrony
+    Nanos poll_interval{};
+    Nanos since_poll{};  ///< when the service is installed
+};
+
+/// Makes `clock` report as such a service does, whatever its true error.
+inline void install_time_service(SimClock& clock, const ServiceReports& service) {
+    clock.set_time_service(true);
+    clock.reported_bound = [&clock, service, polled_at = clock.elapsed() - service.since_poll,
+                            bound = std::make_shared<group::KeptBound>()] {
+        group::KernelClock kernel;
+        kernel.read_at = clock.elapsed();
+        kernel.state = clock.is_synchronised(ActionClock::realtime) ? TIME_OK : TIME_ERROR;
+        const auto seconds =
+            (kernel.read_at - polled_at) % service.poll_interval / std::chrono::seconds(1);
+        kernel.told.maxerror =
+            (service.estimates_error ? 234 : 0) + 500 * static_cast<int>(seconds);
+        return bound->of(kernel);
+    };
+}
+
+}  // namespace quorate::sim
