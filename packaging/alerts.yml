@@ -110,6 +110,18 @@ groups:
         annotations:
           summary: "{{ $labels.group }} loses its quorum if one more voter fails."
 
+      # The threshold is half the default tolerance of a timed action. Lower it if yours is smaller.
+      - alert: QuorateClockOffset
+        expr: |
+          max without (exported_group) (label_replace(
+            abs(quorate_clock_offset_seconds) - quorate_clock_offset_error_seconds,
+            "group", "$1", "exported_group", "(.+)")) > 0.05
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the majority's: check its time service."
+
       - alert: QuorateDiskStalled
         expr: |
           max without (exported_group) (label_replace(

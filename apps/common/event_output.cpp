@@ -374,6 +374,9 @@ void add_status(Json& reply, const GroupStatus& status) {
                        {"peer_timeout_ms", in_ms(status.timing->peer_timeout)}};
     reply["disk_full"] = status.disk_full;
     reply["disk_stalled"] = status.disk_stalled;
+    reply["clock_offset_ns"] = status.clock_offset ? Json(status.clock_offset->count()) : Json();
+    reply["clock_offset_error_ns"] =
+        status.clock_offset ? Json(status.clock_offset_error.count()) : Json();
 }
 
 std::string short_id(const std::string& digits) {

@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "apps/common/clock_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/page/findings.h"
 #include "apps/page/programs.h"
@@ -140,6 +141,7 @@ void find_member_problems(const View& view, Findings& findings) {
     std::vector<std::string> outside;
     std::vector<std::string> full;
     std::vector<std::string> stalled;
+    std::vector<std::string> wrong_clocks;
     std::map<std::string, std::vector<std::string>> beacons;
     std::map<std::string, std::vector<std::string>> waiting;
     for (const InspectedStatus* each : view.responses()) {
@@ -149,6 +151,7 @@ void find_member_problems(const View& view, Findings& findings) {
         }
         if (its.disk_full) full.push_back(as_text(each->name));
         if (its.disk_stalled) stalled.push_back(as_text(each->name));
+        if (is_clock_off(its)) wrong_clocks.push_back(as_text(each->name));
         if (!its.join_problem.empty()) waiting[its.join_problem].push_back(as_text(each->name));
         if (!its.beacon_problem.empty()) {
             beacons[its.beacon_problem].push_back(as_text(each->name));
@@ -165,6 +168,11 @@ void find_member_problems(const View& view, Findings& findings) {
     if (!stalled.empty()) {
         findings.warning(with_verb(stalled, "has a stalled disk", "have stalled disks") +
                          " and cannot vote or store entries.");
+    }
+    if (!wrong_clocks.empty()) {
+        findings.warning(
+            with_verb(wrong_clocks, "has a clock that differs", "have clocks that differ") +
+            " from the majority's, and may miss timed actions.");
     }
     for (const auto& [problem, names] : waiting) {
         findings.warning(with_verb(names, "is", "are") +
@@ -301,6 +309,9 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             const char* formed = each.alive ? heard : "silent";
             members.push_back(describe_member(each, view.is_formed() ? formed : "waiting", leads));
             add_program_of(each, status, members.back());
+            if (const StatusSample* own = view.answer_of(each.id);
+                own != nullptr && own->response->status.clock_offset)
+                members.back()["clock"] = readable_clock_offset(own->response->status);
             if (!leads) continue;
             now["leader"] = {
                 {"id", each.id.hex()}, {"name", as_text(each.name)}, {"may_act", view.may_act()}};

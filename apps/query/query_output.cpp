@@ -5,6 +5,7 @@
 #include <ctime>
 #include <sstream>
 
+#include "apps/common/clock_output.h"
 #include "apps/common/encoding.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/path_output.h"
@@ -244,6 +245,11 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
                 "             (if a durable group has lost them, see `quorate recover --help`)\n";
     }
 
+    if (status.clock_offset) {
+        const bool is_off = is_clock_off(status);
+        text << "clock        " << judged(!is_off, readable_clock_offset(status))
+             << " from the majority's" << (is_off ? ": check this host's time service\n" : "\n");
+    }
     if (status.disk_full) text << "disk         full: this member takes no part in decisions\n";
     if (status.disk_stalled)
         text << "disk         "

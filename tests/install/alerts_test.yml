@@ -210,3 +210,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, group: A, instance: anna}
             exp_annotations: {summary: "anna cannot write its log: check its disk before you stop another member."}
+
+  - name: A wrong clock is reported, but an imprecise measurement is not
+    interval: 15s
+    input_series:
+      - {series: 'quorate_clock_offset_seconds{group="A", instance="anna"}', values: -37x4}
+      - {series: 'quorate_clock_offset_error_seconds{group="A", instance="anna"}', values: 0.001x4}
+      - {series: 'quorate_clock_offset_seconds{group="A", instance="bert"}', values: 0.08x4}
+      - {series: 'quorate_clock_offset_error_seconds{group="A", instance="bert"}', values: 0.1x4}
+    alert_rule_test:
+      - alertname: QuorateClockOffset
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, instance: anna}
+            exp_annotations: {summary: "The clock of anna differs from the majority's: check its time service."}

@@ -68,13 +68,15 @@ export function members(all, leader, coordinated, isStandby) {
     const [tone, shape, words] = standing(member, leader, coordinated, isStandby);
     const properties = member.properties.filter((property) => !isProgramStatus(property))
       .map(({name, value}) => `${name}: ${value}`).join(" · ");
-    const title = [member.name, words, member.endpoint, properties].filter(Boolean).join("\n");
+    const title = [member.name, words, member.endpoint, properties, member.clock && `clock ${member.clock}`]
+      .filter(Boolean).join("\n");
     return el(isStandby && !runsProgram(member) ? `li.${tone}.minor` : `li.${tone}`, {"data-key": member.id, title},
               el("span.sign", icon(shape)),
               el("bdi.name", member.name),
               el(crowd && rank(member) === 3 && !member.program ? "span.unseen" : "span.words", words),
               member.program && !crowd && el("span.restarts", restarts(member)),
-              !crowd && el("span.where", member.endpoint.replace("tcp://", ""), properties && ` · ${properties}`));
+              !crowd && el("span.where", member.endpoint.replace("tcp://", ""), properties && ` · ${properties}`,
+                           member.clock && el("span.clock", `clock ${member.clock}`)));
   }));
 }
 

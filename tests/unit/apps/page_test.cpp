@@ -64,6 +64,18 @@ TEST(PagePresent, ranks_a_split_brain_as_more_severe_than_a_full_disk) {
               "bob has a full disk and cannot take part in decisions.");
 }
 
+TEST(PagePresent, shows_a_clock_offset_and_warns_if_it_is_large) {
+    InspectedStatus late = status_of(bob, ada, 2);
+    late.status.clock_offset = -37s;
+    late.status.clock_offset_error = 250us;
+    const Json page = page_of({sighting_of(status_of(ada, ada, 2)), sighting_of(late),
+                               sighting_of(status_of(cleo, ada, 2))});
+    ASSERT_EQ(page["problems"].size(), 1U);
+    EXPECT_EQ(page["problems"][0]["text"],
+              "bob has a clock that differs from the majority's, and may miss timed actions.");
+    EXPECT_EQ(page["members"][bob]["clock"], "-37000.00 ± 0.25 ms");
+}
+
 TEST(PagePresent, warns_of_a_stalled_disk) {
     InspectedStatus hung = status_of(bob, ada, 2);
     hung.status.disk_stalled = true;

@@ -1,0 +1,30 @@
+// Describes a member's clock offset for `quorate status` and the page.
+#pragma once
+
+#include <iomanip>
+#include <sstream>
+#include <string>
+
+#include "quorate/group.h"
+
+namespace quorate::apps {
+
+/// Returns whether the clock is provably off by half the default tolerance of an action. The alert
+/// QuorateClockOffset has the same threshold.
+inline bool is_clock_off(const GroupStatus& status) {
+    return status.clock_offset &&
+           std::chrono::abs(*status.clock_offset) - status.clock_offset_error >
+               ActionOptions{}.tolerance / 2;
+}
+
+/// Returns a text such as "+0.25 ± 0.10 ms". The status must have an offset.
+inline std::string readable_clock_offset(const GroupStatus& status) {
+    using Milliseconds = std::chrono::duration<double, std::milli>;
+    std::ostringstream text;
+    text << std::fixed << std::setprecision(2) << std::showpos
+         << Milliseconds(*status.clock_offset).count() << std::noshowpos << " ± "
+         << Milliseconds(status.clock_offset_error).count() << " ms";
+    return text.str();
+}
+
+}  // namespace quorate::apps
