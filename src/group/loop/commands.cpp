@@ -177,7 +177,8 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::RequestAction& command) const {
         const auto id = context.random.id<PollId>();
         const auto terms = loop.action_clocks_.terms_for(
-            command, loop.group_.machine ? loop.group_.machine->level() : 0);
+            command, command.is_relative && loop.inside_ &&
+                         supports_level(loop.group_, loop.peers_, consensus::level_of_fleets));
         if (!terms) return context.failed(command.request, terms.error());
         open_poll(command, id, *terms);
     }

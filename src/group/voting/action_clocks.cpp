@@ -142,13 +142,11 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
 /// Returns the terms on this member's clock. A relative action moves to the group clock if the wall
 /// clocks are unfit for it. The wall clock goes first because it survives a restart of all members.
 consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
-                                                  std::uint16_t level) const {
+                                                  bool may_be_relative) const {
     const MemberOptions& member = context_.options.member;
     const Nanos margin = request.margin > Nanos{0} ? request.margin : context_.timing().heartbeat;
     consensus::ActionTerms terms{request.at, request.tolerance, margin, member.clock};
-    if (!request.is_relative || !request.based_on || !context_.uses_wall_clock() ||
-        level < consensus::level_of_fleets)
-        return terms;
+    if (!may_be_relative || !request.based_on || !context_.uses_wall_clock()) return terms;
 
     const Moment now = context_.clock.now();
     const Nanos left =
@@ -168,8 +166,8 @@ consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& reque
 }
 
 Result<consensus::ActionTerms> ActionClocks::terms_for(const io::RequestAction& request,
-                                                       std::uint16_t level) const {
-    consensus::ActionTerms terms = choose_clock(request, level);
+                                                       bool may_be_relative) const {
+    consensus::ActionTerms terms = choose_clock(request, may_be_relative);
     if (!good_enough_for(terms)) {
         return Error{ErrorCode::clock_unsynchronised, explain_unsuitable_clock(terms)};
     }

@@ -50,10 +50,10 @@ public:
     /// Returns the current time on the clock as the action's requester knew it. On the group clock,
     /// the interval includes the error that has accumulated since the request.
     consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
-    /// Returns the terms to propose for the component's request in a group of that `level`. Errors:
-    /// clock_unsynchronised, too_late.
+    /// Returns the terms to propose for the component's request. `may_be_relative` requires that
+    /// all members understand ActionTerms::is_relative. Errors: clock_unsynchronised, too_late.
     Result<consensus::ActionTerms> terms_for(const io::RequestAction& request,
-                                             std::uint16_t level) const;
+                                             bool may_be_relative) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.
@@ -64,7 +64,7 @@ private:
     bool is_own_wall_clock(ActionClock clock) const;
     bool is_comparison_pending() const;
     consensus::ActionTerms choose_clock(const io::RequestAction& request,
-                                        std::uint16_t level) const;
+                                        bool may_be_relative) const;
     std::optional<Nanos> error_of(ActionClock clock) const;
     std::optional<Nanos> error_for(const consensus::ActionTerms& terms) const;
 
