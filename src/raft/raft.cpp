@@ -316,6 +316,11 @@ Index Raft::match_index(MemberId id) const {
     return found == leading_.progress.end() ? 0 : found->second.match;
 }
 
+std::size_t Raft::bytes_in_flight(MemberId id) const {
+    const auto found = leading_.progress.find(id);
+    return found == leading_.progress.end() ? 0 : found->second.in_flight_bytes;
+}
+
 bool Raft::paced(Moment now, MemberId id) const {
     const auto found = leading_.progress.find(id);
     return role_ == Role::leader && found != leading_.progress.end() &&

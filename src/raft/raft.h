@@ -277,6 +277,8 @@ public:
     std::size_t reads_waiting() const { return leading_.reads.size(); }
     /// Leader: match index of a follower.
     Index match_index(MemberId id) const;
+    /// On the leader, returns the size of the entries that `id` has not yet acknowledged.
+    std::size_t bytes_in_flight(MemberId id) const;
     /// Leader: whether `id` is behind, and waits for its pace (pace.h).
     bool paced(Moment now, MemberId id) const;
     /// Leader: whether somebody is being sent the state.

@@ -6,6 +6,9 @@ namespace quorate::group {
 
 namespace {
 
+/// Less data delays a frame by little more than 0.1 s even at 1 Mbit/s.
+constexpr std::size_t least_bulk_bytes = 16 << 10;
+
 /// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive
 /// before a timeout expires and whose meaning does not depend on earlier frames.
 bool is_sign_of_life(const wire::Body& body) {
@@ -30,12 +33,32 @@ bool FrameSender::send(MemberId to, const std::string& endpoint, wire::Body body
     if (endpoint.empty()) return false;
     const bool ahead = is_sign_of_life(body);
     io::OutgoingFrame frame = wire::encode_for_sending(frame_to(to, std::move(body), of));
-    return ahead ? note(transport_.send_ahead(endpoint, std::move(frame)))
-                 : send_bytes(endpoint, std::move(frame));
+    return ahead ? send_ahead(endpoint, std::move(frame)) : send_bytes(endpoint, std::move(frame));
 }
 
 bool FrameSender::send_bytes(const std::string& endpoint, io::OutgoingFrame frame) {
     return note(transport_.send(endpoint, std::move(frame)));
+}
+
+bool FrameSender::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
+    return note(transport_.send_ahead(endpoint, std::move(frame)));
+}
+
+void FrameSender::note_bulk(MemberId to, std::size_t bytes) {
+    std::size_t& queued = bulk_bytes_[to];
+    queued = std::min(queued + bytes, least_bulk_bytes);
+}
+
+bool FrameSender::has_bulk_for(MemberId to) const {
+    const auto queued = bulk_bytes_.find(to);
+    return queued != bulk_bytes_.end() && queued->second == least_bulk_bytes &&
+           transport_.may_be_held_up(endpoint_of(to));
+}
+
+void FrameSender::forget_sent_bulk() {
+    std::erase_if(bulk_bytes_, [this](const auto& each) {
+        return !transport_.may_be_held_up(endpoint_of(each.first));
+    });
 }
 
 bool FrameSender::note(bool taken) {

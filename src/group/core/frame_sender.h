@@ -36,6 +36,14 @@ public:
     wire::Frame frame_to(MemberId to, wire::Body body,
                          std::optional<IncarnationId> of = std::nullopt) const;
     bool send_bytes(const std::string& endpoint, io::OutgoingFrame frame);
+    /// Sends a frame past the queued ones, if the link is held up. It may be lost or arrive twice.
+    bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
+    /// Records that `bytes` of unreplicated messages or forwarded commands were queued for `to`.
+    void note_bulk(MemberId to, std::size_t bytes);
+    /// Returns whether such data may delay the next frame to `to`.
+    bool has_bulk_for(MemberId to) const;
+    /// Forgets the data of links that have drained. Call it once per heartbeat.
+    void forget_sent_bulk();
 
     /// Returns the latest known run (start number) of `id`. Returns 0 if none is known, or if this
     /// member has no data directory.
@@ -88,6 +96,7 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     io::Transport& transport_;
+    base::RecyclingMap<MemberId, std::size_t> bulk_bytes_;
     std::map<MemberId, std::string> endpoints_;  ///< Endpoints of current and former members.
     std::map<MemberId, std::string> moved_;      ///< Newer endpoints of members that have moved.
 };

@@ -248,6 +248,15 @@ void Forwarder::add(std::uint64_t request, Payload command) {
     frames_.back().each.push_back({request, std::move(command)});
 }
 
+void Forwarder::send_copy_ahead(const Payload& command) {
+    const MemberId leader = group_.leader();
+    if (!sender_.has_bulk_for(leader)) return;
+    wire::Proposals copy;
+    copy.each.push_back({0, command});
+    sender_.send_ahead(sender_.endpoint_of(leader),
+                       wire::encode_for_sending(sender_.frame_to(leader, std::move(copy))));
+}
+
 bool Forwarder::send_if_long() {
     const bool is_long = frames_.size() > 1 || bytes_ >= frame_bytes;
     return !is_long || flush();
@@ -264,6 +273,9 @@ bool Forwarder::flush() {
 
 bool Forwarder::send(wire::Proposals together, bool has_room) {
     const MemberId leader = group_.leader();
+    std::size_t bytes = 0;
+    for (const wire::Proposal& each : together.each) bytes += each.command.size();
+    sender_.note_bulk(leader, bytes);
     const wire::Frame frame = sender_.frame_to(leader, std::move(together));
     const std::string& endpoint = sender_.endpoint_of(leader);
     if (has_room && !endpoint.empty() &&

@@ -221,8 +221,17 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     } else {
         if (staged == nullptr) bytes = context_.copy_budget.charged(consensus::encode(command));
         inside_.forwarder->add(origin.serial, bytes);
+        // A new poll may refer to this member's earlier writes, so it must not overtake them.
+        if (std::holds_alternative<consensus::CastVote>(command) ||
+            std::holds_alternative<consensus::CancelAction>(command) ||
+            (std::holds_alternative<consensus::OpenPoll>(command) &&
+             !requests_.contains(last_write_)))
+            inside_.forwarder->send_copy_ahead(bytes);
     }
-    if (can_be_repeated) pending.command = std::move(bytes);
+    if (can_be_repeated) {
+        pending.command = std::move(bytes);
+        last_write_ = origin.serial;
+    }
     if (origin.serial != 0) requests_.add(origin.serial, std::move(pending));
     return std::nullopt;
 }

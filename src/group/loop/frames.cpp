@@ -297,6 +297,15 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
+/// Returns whether Appends must overtake this leader's unreplicated messages. An Append that also
+/// overtakes another one makes Raft send both again, which is cheap only for a short pipeline. The
+/// leader's own Leave must follow its messages.
+bool GroupLoop::Impl::overtakes_bulk(MemberId follower) const {
+    constexpr std::size_t short_pipeline = 128 << 10;
+    return sender_.has_bulk_for(follower) && !context_.leaving &&
+           group_.raft->bytes_in_flight(follower) <= short_pipeline;
+}
+
 /// Sends Raft's messages. Consecutive Appends with the same entries are encoded only once.
 void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
@@ -306,6 +315,12 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         if (!links_.reaches(outgoing.to)) continue;
         observation_.sent(outgoing.to, outgoing.message);
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
+        if (append != nullptr && overtakes_bulk(outgoing.to)) {
+            sender_.send_ahead(sender_.endpoint_of(outgoing.to),
+                               wire::encode_for_sending(
+                                   sender_.frame_to(outgoing.to, timekeeper_.frame_for(outgoing))));
+            continue;
+        }
         if (append == nullptr || append->entries.empty()) {
             sender_.send_to(outgoing.to, timekeeper_.frame_for(outgoing));
             continue;

@@ -97,6 +97,7 @@ private:
 
     void take_raft(const wire::Header& from, const raft::Message& message);
     void send_raft(const std::vector<raft::Outgoing>& messages);
+    bool overtakes_bulk(MemberId follower) const;
 
     // ---- effects.cpp: the effects of applied entries and snapshots ----
     void take_effect(consensus::Effect& effect);

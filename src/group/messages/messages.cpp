@@ -129,6 +129,7 @@ bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
     messages.before = receiver.count;
+    sender_.note_bulk(to, bytes_of(messages));
     const bool taken = sender_.send_to(to, std::move(messages));
     if (taken) sent_.add(receiver, count, context_.now());
     return taken;
@@ -136,6 +137,7 @@ bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
 
 bool Messages::send_to_roster(wire::AppMessages messages) {
     const std::size_t count = messages.messages.size();
+    const std::size_t bytes = bytes_of(messages);
     wire::FrameEncoder frame(sender_.frame_to({}, std::move(messages)));
     bool all = true;
     for (const MemberRecord& member : group_.roster()) {
@@ -145,6 +147,7 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
             sender_.endpoint_of(member),
             frame.messages_for(member.id, sender_.addressed_run_of(member.id), receiver.count));
         if (taken) sent_.add(receiver, count, context_.now());
+        sender_.note_bulk(member.id, bytes);
         all &= taken;
     }
     return all;
