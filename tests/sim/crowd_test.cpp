@@ -17,9 +17,11 @@ struct Traffic {
 /// Members that start together, and so have heard of all others. There are no faults.
 class Crowd : SmallWorld {
 public:
-    explicit Crowd(std::uint32_t members) : SmallWorld(profile_of(members)) {
+    explicit Crowd(std::uint32_t members, bool beacon = false)
+        : SmallWorld(profile_of(members, beacon)) {
         for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
-        world_.network().tap = [this](Life, const std::string&, const Payload& frame) {
+        world_.network().tap = [this](Life from, const std::string& to, const Payload& frame) {
+            links_.emplace(from, to);
             bytes_ += static_cast<double>(frame.size());
         };
     }
@@ -44,6 +46,18 @@ public:
         return world_.process(*world_.leader())->loop->raft()->configuration().voters.size();
     }
 
+    /// Returns the number of links per member that have carried a frame since the last call.
+    std::size_t take_links() { return std::exchange(links_, {}).size() / world_.machines(); }
+    Nanos now() { return world_.scheduler().now(); }
+    void interrupt_network(Nanos time) {
+        for (Node from = 0; from < world_.machines(); ++from) {
+            for (Node to = 0; to < world_.machines(); ++to) world_.network().cut(from, to);
+        }
+        run_for(time);
+        world_.network().mend_all();
+        run_for(8s);
+    }
+
     Traffic traffic(Nanos time) {
         const std::uint64_t frames_before = world_.network().frames();
         const double bytes_before = bytes_;
@@ -55,14 +69,15 @@ public:
     }
 
 private:
-    static Profile profile_of(std::uint32_t members) {
+    static Profile profile_of(std::uint32_t members, bool beacon) {
         Profile profile = group_of(members);
         profile.spec.timing = Timing::wan();
-        profile.beacon = false;
+        profile.beacon = beacon;
         return profile;
     }
 
     double bytes_ = 0;
+    std::set<std::pair<Life, std::string>> links_;
 };
 
 Traffic traffic_of(std::uint32_t members) {
@@ -104,6 +119,32 @@ public:
 TEST(Crowd, that_meets_by_a_beacon_says_little_until_one_leads) {
     const double to_each_other = 2 * 99;  // a Hello, and its answer
     EXPECT_LT(Arrivals(100).frames_until_one_leads(), 4 * to_each_other);
+}
+
+void expect_few_links(std::uint32_t members, bool beacon) {
+    Crowd crowd(members, beacon);
+    ASSERT_TRUE(crowd.settles());
+    const Nanos joined_at = crowd.now();
+    crowd.traffic(2s);
+    const std::size_t at_start = crowd.take_links();
+    crowd.interrupt_network(2s);
+    EXPECT_TRUE(crowd.is_settled());
+    const std::size_t in_outage = crowd.take_links();
+    std::cout << members << " members joined in " << seconds(joined_at)
+              << " s; links per member: " << at_start << " at the start, " << in_outage
+              << " in an outage\n";
+    EXPECT_LE(at_start, 25U);
+    EXPECT_LE(in_outage, 25U);
+    EXPECT_LE(joined_at, 5s);
+}
+
+TEST(Crowd, NeedsFewLinksToStartAndToRecoverFromAnOutage) {
+    expect_few_links(100, false);
+    expect_few_links(100, true);
+}
+
+TEST(Crowd, OfAThousandNeedsFewLinks) {
+    expect_few_links(1000, false);
 }
 
 }  // namespace

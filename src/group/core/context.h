@@ -74,6 +74,7 @@ struct Context {
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;
+    Nanos uses_hubs_until = base::never;  ///< see hubs.h
     struct {
         base::MajorityTime majority_time;
         /// Until this time, the first majority time from the current or next leader is expected.

@@ -333,6 +333,7 @@ void GroupLoop::Impl::on_heartbeat() {
     context_.status_changed();
     proposer_.on_heartbeat();
     timekeeper_.on_heartbeat();
+    sender_.forget_sent_bulk();
     disk_.check_progress(group_.raft.get());
     if (group_.leads()) {
         group_.raft->show_life(context_.time, [this](MemberId id) {
@@ -400,9 +401,7 @@ void GroupLoop::Impl::rejoin_if_needed() {
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
         // A clone's only seed may be its original, which ignores frames with its own id.
-        for (const MemberRecord& member : group_.roster()) {
-            if (member.id != context_.self) peers_.greet(sender_.endpoint_of(member.id), now());
-        }
+        watch_.greet_members();
     }
 }
 

@@ -28,23 +28,13 @@ bool Links::talks_to(MemberId id) const {
 bool Links::monitors(MemberId id) const {
     if (!in_a_crowd() || group_.leads() || id == group_.leader()) return true;
     if (group_.raft->configuration().is_large() &&
-        (group_.leader() || introductions_.is_between_leaders())) {
+        (group_.leader() || introductions_.is_between_leaders() || uses_hubs(context_))) {
         return base::is_among(id, hubs_) || base::is_among(context_.self, hubs_);
     }
     // Without a leader every member monitors the voters, to detect when the group must be
     // refounded.
     const bool matters = group_.raft->is_voter() || !group_.leader();
     return matters && group_.raft->configuration().is_voter(id);
-}
-
-void Links::find_hubs() {
-    hubs_ = {};
-    for (const MemberRecord& member : group_.roster()) {
-        MemberId id = member.role == Role::member ? member.id : MemberId{};
-        for (MemberId& hub : hubs_) {
-            if (id && (!hub || id < hub)) std::swap(id, hub);
-        }
-    }
 }
 
 bool Links::reaches(MemberId id) {
@@ -67,7 +57,7 @@ bool Links::measures(MemberId id) const {
 void Links::on_heartbeat() {
     if (context_.now() >= measure_at_) {
         measure_at_ = context_.now() + path_check_interval;
-        find_hubs();
+        hubs_ = hubs_of(group_.roster());
         for (const MemberRecord& member : group_.roster()) {
             if (measures(member.id)) transport_.monitor(sender_.endpoint_of(member.id));
         }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "group/membership/hubs.h"
 #include "group/membership/introductions.h"
 #include "group/messages/messages.h"
 #include "group/status/inspections.h"
@@ -48,7 +49,6 @@ public:
 
 private:
     bool in_a_crowd() const;
-    void find_hubs();
     bool talks_to(MemberId id) const;
 
     Context& context_;
@@ -64,7 +64,7 @@ private:
     /// The full members with the smallest ids, in ascending order. In a large configuration they
     /// campaign first (raft::first_successors), so they keep links to all voters. One may be the
     /// leader.
-    std::array<MemberId, raft::first_successors + 1> hubs_;
+    Hubs hubs_;
     Nanos measure_at_ = base::long_ago;
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().
     /// For each silent evicted member, the earliest time at which reaches() allows another retry.

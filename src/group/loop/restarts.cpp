@@ -104,9 +104,7 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
         peers_.greet(theirs.leader_endpoint, now());
         return;
     }
-    for (const MemberRecord& member : group_.roster()) {
-        if (member.id != context_.self) peers_.greet(sender_.endpoint_of(member.id), now());
-    }
+    watch_.greet_members();
 }
 
 /// Returns whether the sender claims to know a later run of this member, which would mean that this

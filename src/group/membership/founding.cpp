@@ -163,7 +163,6 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     body.founding = own.id;
     body.spec = options.spec;
     body.sent = own.sent;
-    for (const MemberId& id : invited) body.invited.push_back({id, sender_.endpoint_of(id)});
     context_.log_info("proposed to found incarnation " + own.id.hex().substr(0, 8) + " with " +
                           std::to_string(invited.size()) + " other members",
                       LogModule::discovery);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/ids.h"
+#include "group/membership/hubs.h"
 #include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
 #include "group/membership/timings.h"
@@ -236,6 +238,7 @@ std::vector<wire::Contact> Introductions::contacts_for(MemberId to) {
         return some_of(group_.members_met,
                        group_.has(to) ? contacts_among_members : contacts_in_a_frame);
     }
+    if (uses_hubs(context_)) return hub_contacts(context_, peers_);
     const Nanos fresh = fresh_for(context_, peers_);
     if (!sends_few_contacts(context_, peers_) || !to) {
         return peers_.contacts(context_.now(), fresh, contacts_in_a_frame);
@@ -262,6 +265,16 @@ std::vector<wire::Contact> Introductions::some_of(const std::vector<MemberRecord
     return contacts;
 }
 
+std::vector<wire::Contact> Introductions::hubs_and_leader() {
+    const Hubs hubs = hubs_of(group_.roster());
+    std::vector<MemberRecord> chosen;
+    std::ranges::copy_if(group_.roster(), std::back_inserter(chosen),
+                         [&](const MemberRecord& member) {
+                             return member.id == group_.leader() || base::is_among(member.id, hubs);
+                         });
+    return some_of(chosen, chosen.size());
+}
+
 void Introductions::introduce(const wire::Header& from, const wire::Introduction& self) {
     transport_.learn_key(self.endpoint, peers_.introduce(from.sender, self, context_.now()).key);
 }
@@ -280,7 +293,7 @@ void Introductions::look_for(const wire::Header& from, const wire::Introduction&
 Nanos Introductions::announcement_interval() const {
     const std::size_t crowd = context_.options.crowd;
     // Unlike peer_count(), greetings() includes the endpoints that are known only from beacons.
-    const bool hears_few = peers_.greetings().size() <= crowd;
+    const bool hears_few = peers_.greetings().size() <= crowd && !uses_hubs(context_);
     if (!is_settled() && hears_few) return 2 * context_.timing().heartbeat;
     const std::size_t peer_count = std::max(peers_.peer_count(), group_.roster().size());
     return std::clamp<Nanos>(resting_interval * peer_count / crowd, resting_interval,
@@ -338,14 +351,17 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
     }
     introduce(from, hello.self);
     wire::HelloReply reply = reply_to(hello);
-    if (group_.raft) {
+    if (group_.raft && uses_hubs(context_)) {
+        reply.contacts = hubs_and_leader();
+    } else if (group_.raft) {
         // If the group has a leader, send fewer contacts: a newcomer needs only a few to find the
         // leader.
         reply.contacts =
             some_of(group_.roster(), is_settled() ? context_.options.crowd : contacts_in_a_frame);
     } else {
         reply.contacts = contacts_for(hello.contacts.empty() ? MemberId{} : from.sender);
-        if (hello.standing.incarnation && sends_few_contacts(context_, peers_)) {
+        if (hello.standing.incarnation &&
+            (sends_few_contacts(context_, peers_) || uses_hubs(context_))) {
             add_reached_contacts(context_, peers_, hello.contacts, reply.contacts);
         }
     }
@@ -421,6 +437,9 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
         context_.log(LogModule::discovery, LogLevel::debug,
                      "discovered peer " + reply.self.name + " at " + endpoint);
     }
+    // Waiting for a majority to start is no failure of the hubs.
+    const bool is_growing = !greeting->answered && !group_.was_inside && uses_hubs(context_);
+    if (is_growing) prolong_use_of_hubs(context_);
     greeting->answered = true;
     const Nanos asked_at = greeting->asked_at(reply.nonce);
     std::erase_if(greeting->hellos,
@@ -501,12 +520,16 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
     // endpoint is dialled at most once in two heartbeats.
     if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
+    if (stranger && uses_hubs(context_) && !reaches_leader() &&
+        !reports_new_endpoint(from, beacon.self) &&
+        !is_worth_contacting(context_, peers_, from.sender, beacon))
+        return;
     const std::string& endpoint = endpoint_to_dial(from.sender, beacon);
     HelloTarget& greeting = peers_.greet_hinted(endpoint, context_.now());
     const Nanos pause = 2 * context_.timing().heartbeat;
     if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;
     // In a large group, dial at most once per heartbeat. Contact lists supply the remaining peers.
-    const bool many = in_a_crowd(context_, peers_);
+    const bool many = in_a_crowd(context_, peers_) || uses_hubs(context_);
     if (many && context_.now() < knocked_at_ + context_.timing().heartbeat) return;
     knocked_at_ = context_.now();
     const wire::Frame knock = sender_.frame_to({}, hello_for(greeting));

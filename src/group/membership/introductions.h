@@ -83,6 +83,7 @@ private:
     void write_standing(wire::Standing& standing) const;
     std::vector<wire::Contact> contacts_for(MemberId to);
     std::vector<wire::Contact> some_of(const std::vector<MemberRecord>& members, std::size_t most);
+    std::vector<wire::Contact> hubs_and_leader();
     void learn_contacts(const std::vector<wire::Contact>& contacts);
     HelloTarget* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
     void back_off(MemberId id, const std::string& endpoint);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ids.h"
 #include "group/membership/founders.h"
+#include "group/membership/hubs.h"
 #include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
 #include "raft/quorum.h"
@@ -43,11 +45,13 @@ bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos
 }  // namespace
 
 void QuorumWatch::entered() {
+    prolong_use_of_hubs(context_);
     seen_.has_quorum = true;
     seen_.quorum_at = seen_.leader_heard_at = seen_.listening_since = context_.now();
 }
 
 void QuorumWatch::left() {
+    context_.uses_hubs_until = base::long_ago;
     seen_ = {};
     context_.has_waited_long = false;
 }
@@ -220,6 +224,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     const auto& refound_after = context_.options.spec.refound_after;
     context_.has_waited_long = refound_after && seen_.quorum_at + *refound_after < context_.now();
     check_cut_off();
+    check_use_of_hubs();
     if (has_usable_quorum() != had) {
         context_.status_changed();
         context_.log_info(had ? "quorum lost" : "quorum regained");
@@ -238,11 +243,27 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     return reason_to_refound();
 }
 
-/// Keeps sending Hellos to all members, however long they are silent. The replies reveal restarted
-/// members and other incarnations, and revive members that were wrongly declared dead.
+/// The hubs suffice while a leader is heard, and during an election among the same processes.
+void QuorumWatch::check_use_of_hubs() {
+    if (is_led() && group_.leader()) return prolong_use_of_hubs(context_);
+    if (!uses_hubs(context_) || seen_.has_quorum) return;
+    const MemberRecord* own = group_.find(context_.self);
+    const auto has_restarted = [this](const auto& each) {
+        return answers(context_, peers_, each.second) &&
+               each.second.answered_at > seen_.leader_heard_at &&
+               each.second.standing.incarnation != group_.incarnation();
+    };
+    const auto is_dead = [this](MemberId id) { return peers_.is_dead(id); };
+    if ((own != nullptr && own->endpoint != sender_.own_endpoint()) ||
+        std::ranges::count_if(group_.raft->configuration().voters, is_dead) > 1 ||
+        std::ranges::any_of(peers_.all(), has_restarted))
+        context_.uses_hubs_until = base::long_ago;
+}
+
 void QuorumWatch::greet_members() {
+    const Hubs hubs = hubs_of(group_.roster());
     for (const auto& [id, peer] : peers_.all()) {
-        if (!group_.counts(id)) continue;
+        if (!group_.counts(id) || (uses_hubs(context_) && !base::is_among(id, hubs))) continue;
         const std::string& endpoint = sender_.endpoint_of(id);
         if (!endpoint.empty()) peers_.greet(endpoint, context_.now());
     }

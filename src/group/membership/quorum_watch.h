@@ -33,6 +33,11 @@ public:
           detection_(detection),
           why_elected_(std::move(why_elected)) {}
 
+    /// Keeps sending Hellos to the members, or only to the hubs, however long they are silent. The
+    /// replies reveal restarted members and other incarnations, and revive members that were
+    /// wrongly declared dead.
+    void greet_members();
+
     void entered();
     /// Call after entered() if the incarnation was read from the data directory.
     void recovered() { seen_.is_presumed = true; }
@@ -109,7 +114,7 @@ public:
 private:
     bool hears_quorum() const;
     void check_cut_off();
-    void greet_members();
+    void check_use_of_hubs();
     std::optional<std::string> reason_to_refound();
     bool can_be_replaced() const;
     std::uint32_t alive_count() const;

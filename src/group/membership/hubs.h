@@ -1,0 +1,41 @@
+// Keeps the connections of a large group proportional to its size while it has no leader
+// (docs/decisions/042-hubs.md).
+//
+// The *hubs* are the full members with the smallest ids. They found and campaign first, so it is
+// enough that each member contacts its seeds and the hubs. If that yields no leader, or if members
+// have restarted or moved, all members contact each other, as in a small group.
+#pragma once
+
+#include <array>
+#include <vector>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/core/peers.h"
+#include "wire/frame.h"
+
+namespace quorate::group {
+
+/// Ids in ascending order, followed by empty ids.
+using Hubs = std::array<MemberId, raft::first_successors + 1>;
+
+Hubs hubs_of(const std::vector<MemberRecord>& roster);
+
+/// Returns whether this member currently contacts only its seeds and the hubs.
+inline bool uses_hubs(const Context& context) {
+    return context.options.spec.size > context.options.crowd && !context.is_leaderless() &&
+           context.now() < context.uses_hubs_until;
+}
+
+/// Restarts the time for which uses_hubs() holds. Call it when the group makes progress.
+void prolong_use_of_hubs(Context& context);
+
+/// Returns the contacts that a peer needs to join or found the group: the first hubs among the
+/// responsive peers, and the peer whose state has the best claim to survive.
+std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
+
+/// Returns whether the sender of a beacon would be among hub_contacts().
+bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
+                         const wire::Beacon& beacon);
+
+}  // namespace quorate::group
