@@ -68,6 +68,7 @@ struct CoordinatorOptions {
     std::uint8_t dscp = MemberOptions{}.dscp;
     bool join_only = MemberOptions{}.join_only;
     bool auto_repair = MemberOptions{}.auto_repair;
+    std::size_t mailbox_bytes = MemberOptions{}.mailbox_bytes;
 
     /// The same, as join_group() takes it.
     MemberOptions member() const;

@@ -98,7 +98,7 @@ struct LeaderElected {
 struct LeaderLost { MemberId leader; std::uint64_t term = 0; std::uint64_t epoch = 0; };
 /// This member may act alone from now on (`held`), or no longer. A lease begins when
 /// that of every former leader has ended, and this member has applied all that they decided. An event
-/// may have waited, or be among EventsLost: ask am_leader() before each act.
+/// may have waited, so call am_leader() before each act. A full queue never drops the end of a reported lease.
 struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t term = 0; };
 struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };
@@ -122,6 +122,7 @@ struct Seats {
     bool operator==(const Seats&) const = default;
 };
 struct Split { IncarnationId incarnation; IncarnationId other; };
+/// The event queue was full. Group::status() returns the current lease and members.
 struct EventsLost { std::uint64_t count = 0; };
 
 /// Unordered messages from that member to this one were lost on the way, although their sender was told that they were

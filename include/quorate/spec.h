@@ -204,6 +204,9 @@ struct MemberOptions {
     /// holds all acknowledged writes. It then sets the files aside, and rejoins under a new id. Has no effect without
     /// `data_dir`, or on a voter in a group of one or two.
     bool auto_repair = false;
+    /// Bounds the data and topics of the events that wait for dispatch(), up to 64 GiB. Unreplicated messages may take
+    /// three quarters of it. One such message and one other event always fit. 0: only mailbox_events applies.
+    std::size_t mailbox_bytes = 0;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

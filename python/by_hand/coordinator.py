@@ -70,7 +70,7 @@ class Coordinator(_Closing):
                 joined = self._register(made, name, options)
             joined._events.received_left, joined._outcomes.refusal = False, None
             joined._events.joins += 1
-            joined._events.capacity = options.mailbox_events
+            joined._events.buffered.set_limits(options)
             if options.component_timeout:
                 # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
                 dispatcher.longest_sleep = min(dispatcher.longest_sleep, options.component_timeout / 4)

@@ -19,7 +19,7 @@ class Group(_Object):
     def _set_up(self, coordinator: Coordinator, name: str, options: MemberOptions) -> None:
         self._coordinator, self._name = coordinator, name
         self._group = self  # every object that submits requests has this attribute
-        self._events = Events(self, lambda: _native.Group_next_event(self), options.mailbox_events)
+        self._events = Events(self, lambda: _native.Group_next_event(self), options)
         self._outcomes = _failures.Outcomes(name)
 
     def __repr__(self) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator
 from functools import partial
 
@@ -12,6 +11,7 @@ import quorate
 
 from . import _native
 from ._dispatcher import LONGEST_SLEEP
+from ._event_buffer import EventBuffer
 
 # The number of events that are taken in a row before other asyncio tasks may run.
 _BATCH = 256
@@ -52,20 +52,20 @@ class VoteResults:
 class Events:
     """The events of `group`, including those that were buffered while asyncio tasks waited for something else."""
 
-    def __init__(self, group: quorate.Group, take: Callable[[], quorate.Event | None], capacity: int) -> None:
+    def __init__(self, group: quorate.Group, take: Callable[[], quorate.Event | None],
+                 options: quorate.MemberOptions) -> None:
         self.votes = VoteResults()
         self.received_left = False
         self.joins = 0  # the number of successful calls of join_group()
         self.joins_before_left = -1  # equals `joins` from the Left event until the next join
         self._group, self._take_from_cpp = group, take
         self._dispatcher = group._coordinator._dispatcher
-        self.capacity = capacity
-        self._buffered: deque[quorate.Event] = deque()
+        self.buffered = EventBuffer(options)
         self._wake_ups: set[Callable[[], object]] = set()
         self._in_a_row = 0
 
     def next(self) -> quorate.Event | None:
-        return self._buffered.popleft() if self._buffered else self._take()
+        return self.buffered.popleft() if self.buffered else self._take()
 
     def _take(self) -> quorate.Event | None:
         dispatcher = self._dispatcher
@@ -88,13 +88,8 @@ class Events:
         for _ in range(_BATCH):
             if not (event := self._take()):
                 break
-            if len(self._buffered) < self.capacity or isinstance(event, (quorate.Left, quorate.EventsLost)):
-                self._buffered.append(event)
-            elif isinstance(last := self._buffered[-1], quorate.EventsLost):
-                last.count += 1
-            else:
-                self._buffered.append(quorate.EventsLost(1))
-        for wake_up in list(self._wake_ups) if self._buffered else ():
+            self.buffered.append(event)
+        for wake_up in list(self._wake_ups) if self.buffered else ():
             with contextlib.suppress(RuntimeError):  # the loop was closed while a task was waiting
                 wake_up()
 
@@ -134,7 +129,7 @@ class Events:
 
         from ._asyncio import readable
 
-        if self._buffered:
+        if self.buffered:
             return await asyncio.sleep(0)
         woken = asyncio.Event()
         wake_up = partial(asyncio.get_running_loop().call_soon_threadsafe, woken.set)

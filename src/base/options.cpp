@@ -109,6 +109,7 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
     } bounds[] = {
         {"mailbox_commands", options.mailbox_commands, 1, 1'000'000},
         {"mailbox_events", options.mailbox_events, 16, 10'000'000},
+        {"mailbox_bytes", options.mailbox_bytes, 0, most_bytes},
         {"message_bytes", options.message_bytes, 1, std::size_t{32} << 20},
         {"link_messages", options.link_messages, 16, 1'000'000},
         {"link_bytes", options.link_bytes, 64 << 10, most_bytes},

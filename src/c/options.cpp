@@ -108,6 +108,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "waits_for_place") return set(member.waits_for_place);
     if (name == "mailbox_commands") return set(member.mailbox_commands);
     if (name == "mailbox_events") return set(member.mailbox_events);
+    if (name == "mailbox_bytes") return set(member.mailbox_bytes);
     if (name == "message_bytes") return set(member.message_bytes);
     if (name == "link_messages") return set(member.link_messages);
     if (name == "link_bytes") return set(member.link_bytes);

@@ -211,6 +211,8 @@ public:
     bool post(Event event) { return accept(event); }
     /// The same without a copy: what is taken is moved from, what is refused stays as it was.
     virtual bool accept(Event& event) = 0;
+    /// Returns false if `event` does not fit now (EventBudget).
+    virtual bool has_room_for(const Event& /*event*/) const { return true; }
     /// When the component last gave a sign of life (CLOCK_MONOTONIC); base::never while it waits
     /// for events.
     virtual base::Nanos component_silent_since() const { return base::never; }

@@ -50,8 +50,9 @@ private:
 
 Worker::Mailbox::Mailbox(Worker& worker, const group::ComponentSide& component)
     : InprocMailbox(MemorySocket::connect(), worker.options_.mailbox_commands,
-                    worker.options_.mailbox_events, component.published, component.events_wait,
-                    worker.clock_, group::Descriptors::none),
+                    {worker.options_.mailbox_events, worker.options_.mailbox_bytes},
+                    component.published, component.events_wait, worker.clock_,
+                    group::Descriptors::none),
       worker_(worker) {}
 
 bool Worker::Mailbox::accept(Event& event) {

@@ -116,7 +116,8 @@ MemberOptions CoordinatorOptions::member() const {
             .also_advertise = also_advertise,
             .dscp = dscp,
             .join_only = join_only,
-            .auto_repair = auto_repair};
+            .auto_repair = auto_repair,
+            .mailbox_bytes = mailbox_bytes};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

@@ -46,20 +46,21 @@ void EventOutbox::enqueue(Event&& event) {
         kept_.push_back(std::move(event));
     } else if (!replay_.empty()) {
         post_behind_replay(std::move(event));
-    } else if (lost_ > 0 || !kept_.empty() || !mailbox_.accept(event)) {
+    } else if (!kept_.empty() || !report_losses_before(event) || !mailbox_.accept(event)) {
         ++lost_;
         ++dropped_;
     }
 }
 
-void EventOutbox::replay(std::deque<Event> events) {
-    longest_replay_ = 2 * events.size();
+void EventOutbox::replay(std::deque<Event> events, std::size_t max_bytes) {
+    replayed_left_ = events.size();
+    behind_replay_.emplace(io::EventLimits{2 * events.size(), max_bytes});
     replay_ = std::move(events);
     flush();
 }
 
 void EventOutbox::post_behind_replay(Event event) {
-    if (replay_.size() < longest_replay_ || io::must_arrive(event)) {
+    if (behind_replay_->try_add(event)) {
         replay_.push_back(std::move(event));
         return;
     }
@@ -67,20 +68,31 @@ void EventOutbox::post_behind_replay(Event event) {
     if (auto* lost = std::get_if<EventsLost>(&replay_.back())) {
         ++lost->count;
     } else {
-        replay_.emplace_back(EventsLost{1});
+        behind_replay_->try_add(replay_.emplace_back(EventsLost{1}));
     }
 }
 
 void EventOutbox::flush() {
-    const bool losses_told = tell_of_losses();
+    const bool losses_told = lost_ == 0 || report_losses_before(EventsLost{});
     while (!kept_.empty() && mailbox_.accept(kept_.front())) kept_.pop_front();
     if (!losses_told) return;
-    while (!replay_.empty() && mailbox_.accept(replay_.front())) replay_.pop_front();
+    while (!replay_.empty() && post_next_of_replay()) replay_.pop_front();
 }
 
-/// False: there is no room even for that.
-bool EventOutbox::tell_of_losses() {
-    if (lost_ > 0 && mailbox_.post(EventsLost{lost_})) lost_ = 0;
+bool EventOutbox::post_next_of_replay() {
+    if (!mailbox_.has_room_for(replay_.front()) || !mailbox_.post(replay_.front())) return false;
+    if (replayed_left_ > 0) {
+        --replayed_left_;
+    } else {
+        behind_replay_->remove(replay_.front());
+    }
+    return true;
+}
+
+/// Posts an EventsLost if events were dropped and `next` fits. Returns false if losses remain
+/// unreported.
+bool EventOutbox::report_losses_before(const Event& next) {
+    if (lost_ > 0 && mailbox_.has_room_for(next) && mailbox_.post(EventsLost{lost_})) lost_ = 0;
     return lost_ == 0;
 }
 

@@ -5,18 +5,19 @@
 // dropped and counted, and an EventsLost precedes the next one that is delivered.
 //
 // A replay may be longer than the mailbox: what has no room yet waits here, and new events behind
-// it, in their order. As many of them may wait as the replay itself had: a component that takes
-// events faster than they come loses none.
+// it, in their order. Twice as many of them may wait as the replay itself had: a component that
+// takes events faster than they come loses none.
 //
 // Owned and used by one loop.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <set>
 
 #include "base/recycling.h"
-#include "io/mailbox.h"
+#include "io/event_budget.h"
 
 namespace quorate::group {
 
@@ -36,7 +37,8 @@ public:
 
     void post(Event event);
     /// All of these, whatever room there is. Once, before anything else of the log.
-    void replay(std::deque<Event> events);
+    /// The new events behind them may take `max_bytes`, unless that is 0.
+    void replay(std::deque<Event> events, std::size_t max_bytes = 0);
     /// Tries again what waits; call it once a turn.
     void flush();
     /// Returns the number of outcomes with a log index that have been posted.
@@ -56,12 +58,14 @@ private:
     void enqueue(Event&& event);
     void post_behind_replay(Event event);
     void give_up_replay();
-    bool tell_of_losses();
+    bool report_losses_before(const Event& next);
+    bool post_next_of_replay();
 
     io::Mailbox& mailbox_;
     std::deque<Event> kept_;
     std::deque<Event> replay_;  ///< and what came since; what was lost in between stands there, too
-    std::size_t longest_replay_ = 0;
+    std::size_t replayed_left_ = 0;  ///< how many of replay_ belong to the replay itself
+    std::optional<io::EventBudget> behind_replay_;
     RequestId requests_before_ = 0;
     std::uint64_t indexed_outcomes_ = 0;
     // Requests that expect a result: before their outcome, and by poll after it.

@@ -116,7 +116,7 @@ void GroupLoop::Impl::replay(ReplayedLog again) {
         ReplayedLog::ReplayedMessage& replayed = again.messages.front();
         events.emplace_back(message_of(std::move(replayed.message), replayed.term));
     }
-    context_.outbox.replay(std::move(events));
+    context_.outbox.replay(std::move(events), context_.options.member.mailbox_bytes);
 }
 
 void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,

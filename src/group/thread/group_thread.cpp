@@ -237,8 +237,9 @@ private:
 
 GroupThread::GroupThread(InprocEnds ends, const LoopOptions& options,
                          const ComponentSide& component)
-    : mailbox_(std::move(ends), options.member.mailbox_commands, options.member.mailbox_events,
-               component.published, component.events_wait),
+    : mailbox_(std::move(ends), options.member.mailbox_commands,
+               {options.member.mailbox_events, options.member.mailbox_bytes}, component.published,
+               component.events_wait),
       worker_(std::make_unique<Worker>(mailbox_, options.member, component.published,
                                        component.actuator)) {}
 

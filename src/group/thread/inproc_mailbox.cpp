@@ -56,16 +56,16 @@ void take_ownership(io::Command& command, std::string_view topic) {
 }
 }  // namespace
 
-InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests, std::size_t max_events,
-                             Published& published, WakeFlag& events_wait, io::Clock& clock,
-                             Descriptors descriptors)
+InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests,
+                             const io::EventLimits& event_limits, Published& published,
+                             WakeFlag& events_wait, io::Clock& clock, Descriptors descriptors)
     : ends_(std::move(ends)),
       wake_(descriptors),
       events_wait_(events_wait),
-      max_events_(max_events),
       published_(published),
       clock_(clock),
-      requests_(max_requests + for_leaving) {}
+      requests_(max_requests + for_leaving),
+      budget_(event_limits) {}
 
 InprocMailbox::~InprocMailbox() {
     io::Inputs asked;
@@ -151,7 +151,7 @@ void InprocMailbox::receive(EventQueue& into, io::Mutex& senders_lock, std::size
 }
 
 void InprocMailbox::taken(const Event& event) {
-    if (!io::must_arrive(event)) events_waiting_.fetch_sub(1, std::memory_order_relaxed);
+    budget_.remove(event);
 }
 
 // ---- the worker's side ----
@@ -201,11 +201,8 @@ bool InprocMailbox::accept(Event& event) {
     // The component learns that it has left when nothing of the worker is left either: see
     // finish().
     if (std::holds_alternative<Left>(event)) return true;
-    if (!io::must_arrive(event)) {
-        // Only this thread adds, so what is read here can only be too many, never too few.
-        if (events_waiting_.load(std::memory_order_relaxed) >= max_events_) return false;
-        events_waiting_.fetch_add(1, std::memory_order_relaxed);
-    } else if (const auto* done = std::get_if<RequestDone>(&event); done && done->index != 0) {
+    if (!budget_.try_add(event)) return false;
+    if (const auto* done = std::get_if<RequestDone>(&event); done && done->index != 0) {
         ++decided_;
     }
     if (batch_.empty()) batch_.reserve(former_batch_);
@@ -273,8 +270,7 @@ void InprocMailbox::tell_of_news() {
 /// Every heartbeat or so: the time for those who wanted to look again.
 void InprocMailbox::publish_metrics(const GroupMetrics& metrics) {
     published_.set_metrics(metrics,
-                           {.commands_waiting = waiting(),
-                            .events_waiting = events_waiting_.load(std::memory_order_relaxed)});
+                           {.commands_waiting = waiting(), .events_waiting = budget_.waiting()});
     published_.replication().release_views();
     if (published_.take_look_later()) tell_of_news();
 }
@@ -286,7 +282,7 @@ void InprocMailbox::finish(std::uint64_t lost) {
     GroupStatus gone;
     gone.id = published_.status()->id;
     published_.set_status(std::move(gone));
-    if (lost > 0) batch_.emplace_back(EventsLost{lost});
+    if (lost > 0) post(EventsLost{lost});
     batch_.emplace_back(Left{});
     flush();
 }

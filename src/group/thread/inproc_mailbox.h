@@ -30,6 +30,7 @@
 #include "group/thread/published.h"
 #include "group/thread/system_clock.h"
 #include "group/thread/wake_up.h"
+#include "io/event_budget.h"
 #include "io/inputs.h"
 #include "io/mailbox.h"
 #include "io/mutex.h"
@@ -40,7 +41,7 @@ class InprocMailbox : public io::Mailbox {
 public:
     /// `published`, `events_wait` and `clock` must outlive the mailbox. `events_wait`: raised when
     /// events come; the component's side polls it, and may raise it itself.
-    InprocMailbox(InprocEnds ends, std::size_t max_requests, std::size_t max_events,
+    InprocMailbox(InprocEnds ends, std::size_t max_requests, const io::EventLimits& event_limits,
                   Published& published, WakeFlag& events_wait, io::Clock& clock = machine_clock(),
                   Descriptors descriptors = Descriptors::real);
     /// When both sides have ended: what nobody took is freed.
@@ -67,6 +68,7 @@ public:
 
     // ---- the worker's side: one thread ----
     bool accept(Event& event) override;
+    bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
     base::Nanos component_silent_since() const override { return published_.silent_since(); }
     void publish(const GroupStatus& status) override { published_.set_status(status); }
     void publish_lease(base::Nanos lease_until) override { published_.set_lease(lease_until); }
@@ -146,7 +148,6 @@ private:
     InprocEnds ends_;
     WakeFlag wake_;
     WakeFlag& events_wait_;
-    const std::size_t max_events_;
     Published& published_;
     io::Clock& clock_;
 
@@ -163,8 +164,7 @@ private:
     std::atomic<std::size_t> asked_messages_{0};       ///< on their way down
     alignas(apart) std::atomic<std::size_t> told_{0};  ///< messages on their way up
     std::atomic<std::size_t> batches_{0};              ///< the length of the current run
-    /// Events posted, not taken, without those of own places.
-    std::atomic<std::size_t> events_waiting_{0};
+    io::EventBudget budget_;
 
     // The worker's:
     alignas(apart) QueuedRequest* next_request_ = nullptr;

@@ -250,6 +250,7 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
         std::uint64_t divisor;
     } bounds[] = {{"mailbox_commands", &MemberOptions::mailbox_commands, 48 << 10},
                   {"mailbox_events", &MemberOptions::mailbox_events, 8192},
+                  {"mailbox_bytes", &MemberOptions::mailbox_bytes, 8},
                   {"link_bytes", &MemberOptions::link_bytes, 32},
                   {"uncommitted_bytes", &MemberOptions::uncommitted_bytes, 16},
                   {"kept_entries", &MemberOptions::kept_entries, 4096},
@@ -258,7 +259,8 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     for (const auto& [name, option, divisor] : bounds) {
         const auto fitting =
             static_cast<std::size_t>(std::max(spare / divisor, least_fitted_bound));
-        if (member.*option != defaults.*option || member.*option <= fitting) continue;
+        const bool fits = member.*option != 0 && member.*option <= fitting;  // 0 means no limit
+        if (member.*option != defaults.*option || fits) continue;
         member.*option = fitting;
         changes.append(changes.empty() ? "" : ", ").append(name);
         changes.append(" to ").append(std::to_string(fitting));

@@ -38,8 +38,8 @@ protected:
     std::atomic<RequestId> taken_{0};
     WakeFlag events_wait_;
     const std::unique_ptr<InprocContext> context_ = *InprocContext::open("a test");
-    InprocMailbox mailbox_{*context_->connect("a test"), max_commands, max_events, published_,
-                           events_wait_};
+    InprocMailbox mailbox_{
+        *context_->connect("a test"), max_commands, {max_events}, published_, events_wait_};
 };
 
 TEST_F(MailboxTest, events_come_in_order_once_flushed) {
@@ -231,7 +231,7 @@ TEST_F(MailboxTest, what_nobody_took_is_freed_with_the_mailbox) {
     const std::weak_ptr<int> watch = owner;
     {
         Published published;
-        InprocMailbox mailbox(*context_->connect("a test"), max_commands, max_events, published,
+        InprocMailbox mailbox(*context_->connect("a test"), max_commands, {max_events}, published,
                               events_wait_);
         mailbox.push(io::SendToGroup{1, Payload("x", owner)});
         mailbox.post(Message{.from = {}, .data = Payload("x", owner)});

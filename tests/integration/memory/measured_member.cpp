@@ -78,6 +78,7 @@ void limit_after_starting_threads(int threads, long spare_mib) {
 void use_small_bounds(MemberOptions& options) {
     options.mailbox_commands = 32;
     options.mailbox_events = 256;
+    options.mailbox_bytes = 256 << 10;
     options.message_bytes = 1024;
     options.link_messages = 128;
     options.link_bytes = 64 << 10;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "quorate/events.h"
+#include "io/event_budget.h"
 #include "tests/sim/rules/rule_broken.h"
 
 namespace quorate::sim {
@@ -12,12 +12,7 @@ namespace quorate::sim {
 /// Checks a mailbox that holds `waiting` and has just rejected `event`.
 inline void expect_decisions_first(const std::string& member, const Event& event,
                                    const std::deque<Event>& waiting) {
-    const auto is_unreplicated = [](const Event& each) {
-        const auto* message = std::get_if<quorate::Message>(&each);
-        return message != nullptr ? !message->ordered
-                                  : std::holds_alternative<MessageToMember>(each) ||
-                                        std::holds_alternative<MessageToLeader>(each);
-    };
+    using io::is_unreplicated;
     if (is_unreplicated(event)) return;
     const auto unreplicated =
         static_cast<std::size_t>(std::ranges::count_if(waiting, is_unreplicated));

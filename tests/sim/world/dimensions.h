@@ -31,7 +31,7 @@ struct Dimensions {
 /// The dimensions that fresh seeds may enable unless --dimensions is given. The product must pass
 /// them.
 inline constexpr Dimensions default_dimensions{
-    .size = true, .fleet = true, .links = true, .disks = true, .clocks = true};
+    .size = true, .fleet = true, .links = true, .disks = true, .clocks = true, .components = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);

@@ -8,6 +8,7 @@
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
 #include "group/thread/replication_feed.h"
+#include "io/event_budget.h"
 #include "io/mailbox.h"
 #include "testing/sim/names.h"
 
@@ -18,13 +19,21 @@ public:
     /// Sees each event as it is posted; `taken` is false for one that found the mailbox full.
     using Watch = std::function<void(const Event& event, bool taken)>;
 
-    SimMailbox(std::size_t bound, Watch watch) : bound_(bound), watch_(std::move(watch)) {}
+    SimMailbox(std::size_t bound, Watch watch) : budget_({bound}), watch_(std::move(watch)) {}
 
     bool accept(Event& event) override {
-        const bool taken = waiting_.size() < bound_;
+        const bool taken = budget_.try_add(event);
         watch_(event, taken);
         if (taken) waiting_.push_back(std::move(event));
         return taken;
+    }
+    bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
+    /// Removes the oldest event, which must exist.
+    Event take() {
+        budget_.remove(waiting_.front());
+        Event event = std::move(waiting_.front());
+        waiting_.pop_front();
+        return event;
     }
     Nanos component_silent_since() const override { return silent_since_; }
     void set_silent_since(Nanos since) { silent_since_ = since; }
@@ -56,7 +65,7 @@ public:
     }
 
     group::ReplicationFeed& replication() { return replication_; }
-    std::deque<Event>& waiting() { return waiting_; }
+    const std::deque<Event>& waiting() const { return waiting_; }
     group::ClientsFeed& clients() { return clients_; }
     const GroupStatus& status() const { return status_; }
     /// Moment::elapsed; what am_leader() reads.
@@ -73,7 +82,7 @@ public:
     const base::GroupTime& known_time() const { return known_time_; }
 
 private:
-    std::size_t bound_;
+    io::EventBudget budget_;
     Watch watch_;
     std::deque<Event> waiting_;
     GroupStatus status_;

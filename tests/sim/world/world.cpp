@@ -402,8 +402,7 @@ void World::check_spinning(Process& process, bool idle) {
 
 void World::let_component_read(Process& process) {
     while (process.reading && !process.mailbox.waiting().empty()) {
-        const Event event = std::move(process.mailbox.waiting().front());
-        process.mailbox.waiting().pop_front();
+        const Event event = process.mailbox.take();
         if (on_event) on_event(process, event);
     }
 }

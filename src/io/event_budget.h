@@ -1,0 +1,107 @@
+// Bounds the events that wait for the component, by number and by bytes, so that unreplicated
+// messages cannot displace the other events, here called *decisions*.
+//
+// | kind                  | accepted while                  | and the bytes of all events fit into
+// | | unreplicated messages | fewer than `events` events wait | three quarters of `bytes` | |
+// decisions             | fewer than `events` decisions   | `bytes`                              |
+//
+// One event of each kind may exceed the byte limit, so that no size is undeliverable. One thread
+// adds events, and one removes them.
+#pragma once
+
+#include <array>
+#include <atomic>
+
+#include "io/mailbox.h"
+
+namespace quorate::io {
+
+inline bool is_unreplicated(const Event& event) {
+    if (const auto* message = std::get_if<Message>(&event)) return !message->ordered;
+    return std::holds_alternative<MessageToMember>(event) ||
+           std::holds_alternative<MessageToLeader>(event) || std::holds_alternative<News>(event) ||
+           std::holds_alternative<Question>(event);
+}
+
+/// Returns the size of the event's data and topic.
+inline std::size_t payload_bytes(const Event& event) {
+    return std::visit(
+        [](const auto& each) {
+            std::size_t bytes = 0;
+            if constexpr (requires { each.data; }) bytes += each.data.size();
+            if constexpr (requires { each.topic; }) bytes += each.topic.size();
+            return bytes;
+        },
+        event);
+}
+
+struct EventLimits {
+    std::size_t events = 0;
+    std::size_t bytes = 0;  ///< 0 means no limit
+};
+
+class EventBudget {
+public:
+    explicit EventBudget(const EventLimits& limits) : limits_(limits) {}
+
+    /// Returns the number of waiting events, except those that must_arrive().
+    std::size_t waiting() const { return counts_[message] + counts_[decision] + counts_[notice]; }
+
+    /// Returns whether `event` fits. An EventsLost fits unless one is already waiting or the queue
+    /// is full.
+    bool has_room_for(const Event& event) const {
+        const Kind kind = kind_of(event);
+        if (kind == exempt || ends_lease(event)) return true;
+        if ((kind == decision ? counts_[decision].load() : waiting()) >= limits_.events)
+            return false;
+        if (kind == notice) return counts_[notice] == 0;
+        const std::size_t size = counted_bytes(event);
+        if (size == 0 || bytes_[kind] == 0) return true;
+        const std::size_t share = limits_.bytes / 4 * 3;
+        if (kind == message) return bytes_[message] + bytes_[decision] + size <= share;
+        return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
+    }
+
+    /// Counts `event`, or returns false if it does not fit. It always accepts an EventsLost, which
+    /// the caller posts only if that or the following event fits.
+    bool try_add(const Event& event) {
+        const Kind kind = kind_of(event);
+        if (kind == exempt) return true;
+        if (kind != notice && !has_room_for(event)) return false;
+        if (const auto* lease = std::get_if<LeaseChanged>(&event)) reported_lease_ = lease->held;
+        ++counts_[kind];
+        if (const std::size_t size = counted_bytes(event)) bytes_[kind] += size;
+        return true;
+    }
+
+    void remove(const Event& event) {
+        const Kind kind = kind_of(event);
+        if (kind == exempt) return;
+        --counts_[kind];
+        if (const std::size_t size = counted_bytes(event)) bytes_[kind] -= size;
+    }
+
+private:
+    enum Kind : std::uint8_t { message, decision, notice, exempt };
+
+    static Kind kind_of(const Event& event) {
+        if (must_arrive(event)) return exempt;
+        if (std::holds_alternative<EventsLost>(event)) return notice;
+        return is_unreplicated(event) ? message : decision;
+    }
+    std::size_t counted_bytes(const Event& event) const {
+        return limits_.bytes == 0 ? 0 : payload_bytes(event);
+    }
+    /// A component that has learned of its lease must also learn of its end.
+    bool ends_lease(const Event& event) const {
+        const auto* lease = std::get_if<LeaseChanged>(&event);
+        return lease != nullptr && !lease->held && reported_lease_;
+    }
+
+    const EventLimits limits_;
+    std::array<std::atomic<std::size_t>, exempt> counts_ = {};
+    std::array<std::atomic<std::size_t>, exempt> bytes_ = {};
+    bool reported_lease_ = false;
+};
+
+}  // namespace quorate::io
