@@ -96,10 +96,14 @@ void GroupSession::execute(const CommandName& name, const command::RequestVote& 
 }
 void GroupSession::execute(const CommandName& name, const command::RequestAction& command) {
     const Duration at = group_.action_time() + command.in;
+    const ActionOptions options{
+        .kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes};
+    // Only a delay works without a time service, but the reply then names the time only
+    // approximately.
     expect({.name = name, .at = at},
-           group_.request_action(
-               command.topic, at,
-               {.kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes}));
+           group_.action_time_error()
+               ? group_.request_action(command.topic, at, options)
+               : group_.request_action_in(command.topic, command.in, options));
 }
 void GroupSession::execute(const CommandName& name, const command::Cancel& command) {
     const auto poll = polls_.find(command.poll);

@@ -480,7 +480,8 @@ void Channel::detect_losses(Nanos now) {
         --in_flight_segments_;
         lossy_until_ = now + loss_memory;
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
-        if (sent.at >= outage_ended_at_) size_.note_loss(segment.size, now);
+        if (sent.at >= outage_ended_at_ && !speed_.is_congested(now))
+            size_.note_loss(segment.size, now);
         // The caller of send_ahead() replaces its frame with every heartbeat.
         const bool is_current =
             now < segment.first_sent_at + heartbeat_ && lost_.size() < replay_window;

@@ -27,13 +27,13 @@ public:
     /// Reports that a packet with this much data was lost, although a later packet has arrived.
     void note_loss(std::size_t data, base::Nanos now) {
         if (data <= base_data) return;
-        longest_lost_ = std::max(longest_lost_, data);
+        shortest_lost_ = losses_ == 0 ? data : std::min(shortest_lost_, data);
         if (++losses_ < max_losses) return;
         reduced_until_ = now + std::chrono::seconds(15);
     }
     void note_arrival(std::size_t data) {
-        if (data < longest_lost_) return;
-        longest_lost_ = losses_ = 0;
+        if (data < shortest_lost_) return;
+        losses_ = 0;
         reduced_until_ = base::long_ago;
     }
 
@@ -41,9 +41,9 @@ private:
     static constexpr std::size_t max_losses = 3;  ///< the RFC's MAX_PROBES
 
     std::size_t full_data_ = max_packet_bytes - max_header_bytes;
-    /// The long packets that were lost since one of at least their size arrived.
+    /// The long packets that were lost since one as long as the shortest of them arrived.
     std::size_t losses_ = 0;
-    std::size_t longest_lost_ = 0;
+    std::size_t shortest_lost_ = 0;
     base::Nanos reduced_until_ = base::long_ago;
 };
 

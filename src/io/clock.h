@@ -23,6 +23,9 @@ public:
     virtual base::Nanos action_time(ActionClock clock) = 0;
     /// How far that clock may be from the truth; nothing where nobody can tell.
     virtual std::optional<base::Nanos> error_bound(ActionClock clock) = 0;
+    /// Returns true if a seccomp filter might kill the process for error_bound() or
+    /// is_synchronised().
+    virtual bool is_filtered() { return false; }
     /// Returns whether a time service keeps that clock, even if it reports no error bound.
     virtual bool is_synchronised(ActionClock clock) { return error_bound(clock).has_value(); }
 };

@@ -201,8 +201,7 @@ struct WallSample {
     bool is_trusted = true;  ///< false if the member knows that it has no time service
     bool operator==(const WallSample&) const = default;
 };
-/// A Raft message of the frame's incarnation, and what goes with it where actions are timed by the
-/// group's own clock.
+/// A Raft message of the frame's incarnation, with the timestamps that measure the clocks.
 struct RaftFrame {
     raft::Message message;
     std::optional<Tick> tick = {};  ///< of an Append

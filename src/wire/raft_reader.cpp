@@ -13,10 +13,9 @@ bool is_sound_time(std::int64_t ns) {
     return ns > -most && ns < most;
 }
 
-/// Limits a wall clock's offset to the years up to 2100, so that differences cannot overflow.
+/// Limits a wall clock's offset to the range of valid times, so that differences cannot overflow.
 base::Nanos wall_offset(std::int64_t ns) {
-    return std::clamp<base::Nanos>(base::Nanos(ns), std::chrono::years(-10),
-                                   std::chrono::years(131));
+    return std::clamp<base::Nanos>(base::Nanos(ns), std::chrono::years(-10), base::never);
 }
 
 /// Limits a distance between clocks, which beyond a year exceeds every tolerance anyway.

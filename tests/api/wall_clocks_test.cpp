@@ -102,14 +102,15 @@ TEST(WallClocks, ADelayNeedsNoTimeServiceAndSurvivesAFailover) {
     EXPECT_LT(std::chrono::abs(due.actual - scheduled), 1ms);
 }
 
-TEST(WallClocks, AStepThatIsCorrectedInTimeHasNoEffect) {
+TEST(WallClocks, AStepThatIsCorrectedInTimeHasNoEffectEvenAcrossARestart) {
     Feeder feeder(ActionClock::realtime, true, 1, 100us);
     const Duration meant = feeder.cluster.now() + 5s;
     feeder.agree("close", 5s);
     feeder.cluster.step_clock(feeder.host(0), 24h);
     feeder.cluster.run_for(1s);
-    feeder.cluster.step_clock(feeder.host(0), -24h);
     feeder.cluster.restart(feeder.host(0));
+    feeder.cluster.run_for(1s);
+    feeder.cluster.step_clock(feeder.host(0), -24h);
     feeder.cluster.run_for(5s);
     feeder.expect_all_ran_at(meant);
 }

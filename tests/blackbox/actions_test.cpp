@@ -125,13 +125,7 @@ TEST(Action, the_clock_decides_who_can_take_part) {
     EXPECT_EQ(refused["error"], "clock_unsynchronised");
     EXPECT_NE(refused["message"].get<std::string>().find("10000000 us"), std::string::npos);
 
-    const bool leads = group.leader_id() == group[1].id;
     const Json asked = group[0].ask("request-action majority 1000 2000 close breaker 7");
-    if (leads) {
-        // By its clock it may be any time: no moment is far enough away.
-        EXPECT_EQ(asked["error"], "too_late");
-        return;
-    }
     ASSERT_EQ(asked["ok"], true) << asked;
     for (auto& member : group.all()) {
         const Json result = member->process.await_event("vote_result");

@@ -79,8 +79,7 @@ struct Context {
         base::MajorityTime majority_time;
         /// Until this time, the first majority time from the current or next leader is expected.
         Nanos pending_until = base::never;
-        /// Until the first action, the worker does not call adjtimex(), which a seccomp filter may
-        /// forbid.
+        /// Under a seccomp filter, the worker calls adjtimex() only once this is true.
         bool has_seen_action = false;
     } wall_clocks;
     /// The time when the loop last resumed after being stalled for election_min or longer. Failure

@@ -368,7 +368,10 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
         return;
     }
     const bool waits = !early_requests_.empty() || must_queue(command);
-    if (waits && waits_for_join(command)) {
+    // A vote or cancellation concerns an earlier poll, and must not wait for a new action.
+    const bool overtakes = came_in_ && (std::holds_alternative<io::SendVote>(command) ||
+                                        std::holds_alternative<io::CallOffAction>(command));
+    if (waits && !overtakes && waits_for_join(command)) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
     }

@@ -333,6 +333,7 @@ void GroupLoop::Impl::on_heartbeat() {
     context_.status_changed();
     proposer_.on_heartbeat();
     timekeeper_.on_heartbeat();
+    armed_actions_.on_heartbeat();
     sender_.forget_sent_bulk();
     disk_.check_progress(group_.raft.get());
     if (group_.leads()) {

@@ -128,7 +128,9 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
     // Lock tokens grow with the log index too, which only the wall clock outpaces.
-    const std::uint64_t epoch = consensus::epoch_after(rival_epoch_, context_.clock.realtime());
+    const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
+    const std::uint64_t epoch =
+        consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);
     context_.log_info("raising the epoch to " + std::to_string(epoch) +
                       ", because another incarnation has issued higher fencing tokens");
     return consensus::RaiseEpoch{epoch};

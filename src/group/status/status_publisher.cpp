@@ -49,10 +49,14 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.disk_full = disk_.is_full();
     status.disk_stalled = disk_.is_stalled();
     const std::optional<Deviation> deviation = context_.wall_clock().deviation();
-    status.clock_offset = deviation ? std::optional(deviation->offset) : std::nullopt;
-    // A tie between two medians must not hide the offset, so the bound covers only the measurement.
-    status.clock_offset_error =
-        deviation ? deviation->error - context_.wall_clocks.majority_time.median.spread : Nanos{};
+    status.clock_offset.reset();
+    status.clock_offset_error = {};
+    if (deviation) {
+        // Of several possible medians, the farthest decides whether this member acts.
+        const Nanos spread = context_.wall_clocks.majority_time.median.spread;
+        status.clock_offset = deviation->offset + (deviation->offset < Nanos{} ? -spread : spread);
+        status.clock_offset_error = deviation->error - spread;
+    }
     context_.measurements.values().clock_offset = status.clock_offset;
     context_.measurements.values().clock_offset_error = status.clock_offset_error;
     status.keys_omitted = context_.options.keys_omitted;

@@ -121,8 +121,7 @@ public:
         return sources_.group_time.last_reading(sources_.host.now());
     }
     /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. A
-    /// reported
-    /// bound goes before the agreement with the majority, because it also covers the time of day.
+    /// reported bound goes before the agreement with the majority: it also covers the time of day.
     std::optional<base::Nanos> error() const {
         if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
         const std::optional<base::Nanos> reported = wall().reported_error();

@@ -1,5 +1,6 @@
 #include "group/thread/system_clock.h"
 
+#include <sys/prctl.h>
 #include <sys/time.h>
 
 #include <algorithm>
@@ -135,6 +136,10 @@ base::Moment SystemClock::now() {
     base::Nanos monotonic{};
     const base::Nanos elapsed = raw + read_slept(monotonic);
     return {.monotonic = monotonic, .elapsed = elapsed, .raw = raw};
+}
+
+bool SystemClock::is_filtered() {
+    return prctl(PR_GET_SECCOMP) > 0;
 }
 
 bool SystemClock::is_synchronised(ActionClock clock) {

@@ -80,6 +80,7 @@ public:
         return action_clock_error(clock);
     }
     bool is_synchronised(ActionClock clock) override;
+    bool is_filtered() override;
 };
 
 /// Returns the machine's clocks. They are never destroyed, so threads may read them during exit.

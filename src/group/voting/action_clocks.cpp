@@ -104,7 +104,7 @@ std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms&
     }
     if (!error) {
         return "the kernel reports no error bound for the " + clock +
-               " clock: synchronise it (NTP, PTP), call request_action_in(), use the group clock, "
+               " clock: synchronise it (NTP, PTP), use the group clock, "
                "or set the bound with MemberOptions::clock_error";
     }
     if (terms.clock == ActionClock::group && *error >= GroupClock::lost) {

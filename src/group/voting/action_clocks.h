@@ -23,6 +23,9 @@ public:
     Nanos read(ActionClock clock) const;
     /// Returns the time by which the action comes due (WallClock::time_for()).
     Nanos read_for(const consensus::ActionTerms& terms) const;
+    bool is_own_wall_clock(ActionClock clock) const;
+    /// Returns true until the first majority time from the current or next leader, or its timeout.
+    bool is_comparison_pending() const;
     /// Returns false if the requester has configured another clock than this member.
     bool uses_clock_of(const consensus::ActionTerms& terms) const;
     /// Returns true if this member uses the action's clock, and that clock's error bound is known
@@ -61,8 +64,6 @@ public:
     bool put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
 
 private:
-    bool is_own_wall_clock(ActionClock clock) const;
-    bool is_comparison_pending() const;
     consensus::ActionTerms choose_clock(const io::RequestAction& request,
                                         bool may_be_relative) const;
     std::optional<Nanos> error_of(ActionClock clock) const;

@@ -32,7 +32,27 @@ void ArmedActions::agreed(const consensus::Action& action, const consensus::Stat
     arm(request_clocks_.as_requested(action, machine));
 }
 
-void ArmedActions::arm(const consensus::Action& action) {
+/// Returns true if the action may only seem past, because the host has booted with a wrong clock.
+bool ArmedActions::doubts_own_clock(const consensus::ActionTerms& terms) const {
+    constexpr Nanos longest_wait = std::chrono::seconds(5);
+    return clocks_.is_comparison_pending() && context_.now() < recovered_at_ + longest_wait &&
+           clocks_.read_for(terms) >= terms.at &&
+           (context_.options.member.clock_error || !clocks_.good_enough_for(terms));
+}
+
+void ArmedActions::on_heartbeat() {
+    for (auto next = armed_.begin(); next != armed_.end();) {
+        const auto armed = next++;
+        const consensus::ActionTerms& terms = armed->second.action.terms;
+        if (armed->second.waits_for_time && terms.clock != ActionClock::group &&
+            !doubts_own_clock(terms))
+            arm(armed_.extract(armed).mapped().action, true);
+    }
+}
+
+/// `is_stored` is true for an action that precedes this run's Join.
+void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
+    context_.wall_clocks.has_seen_action = true;
     if (!base::is_among(context_.self, action.electorate)) return;
     const consensus::ActionTerms& terms = action.terms;
     if (was_settled(action.poll, terms)) return PollLog(context_).settled_before(action);
@@ -42,14 +62,17 @@ void ArmedActions::arm(const consensus::Action& action) {
             action,
             "the host rebooted, which reset the monotonic clock on which the action was scheduled");
     }
-    if (clocks_.waits_for_group_time(terms)) {
+    // After a boot, the time service may yet correct the clock before the action is due.
+    const bool may_recover =
+        is_stored && clocks_.is_own_wall_clock(terms.clock) && !may_have_run(terms);
+    if (clocks_.waits_for_group_time(terms) || (may_recover && doubts_own_clock(terms))) {
         armed_.emplace(action.poll, Armed{action, true});
         return;
     }
     // The alarm checks the clock again, so a measurement that is still pending does no harm.
-    if (!clocks_.good_enough_for(terms) && !clocks_.waits_for_measurement(terms))
+    if (!may_recover && !clocks_.good_enough_for(terms) && !clocks_.waits_for_measurement(terms))
         return miss(action, clocks_.explain_unsuitable_clock(terms));
-    if (clocks_.read(terms.clock) >= terms.at || may_have_run(terms)) {
+    if (clocks_.read_for(terms) >= terms.at || may_have_run(terms)) {
         return miss(action,
                     "the scheduled time had already passed when this member learned that the "
                     "action was agreed on");

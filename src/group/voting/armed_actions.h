@@ -41,7 +41,11 @@ public:
     /// group time and that is still unknown, follow() sets the alarm later. Reports the action as
     /// missed instead if the clock is unsuitable or was reset by a reboot, or if the scheduled time
     /// has passed according to the clock or to begin_recovery().
-    void arm(const consensus::Action& action);
+    void arm(const consensus::Action& action) {
+        arm(action, context_.run > 1 && !context_.admitted);
+    }
+    /// Arms the stored actions that have waited for the comparison of the clocks.
+    void on_heartbeat();
     /// Calls arm() for an action of `machine`, on the clock that its requester has read.
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
@@ -63,6 +67,7 @@ public:
     /// now on. Until end_recovery(), `acted` also prevents a repetition (may_have_run()).
     void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
         acted_before_ = acted;
+        recovered_at_ = context_.now();
         settled_before_ = std::move(settled);
     }
     void end_recovery() { acted_before_ = base::long_ago; }
@@ -95,12 +100,15 @@ public:
 private:
     struct Armed {
         consensus::Action action;
-        /// True if the alarm is not set yet, because the group time is unknown.
+        /// True if the alarm is not set yet, because the group time or the majority time is
+        /// unknown.
         bool waits_for_time = false;
         bool is_imminent = false;  ///< True if the action already counts as settled.
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;
 
+    void arm(const consensus::Action& action, bool is_stored);
+    bool doubts_own_clock(const consensus::ActionTerms& terms) const;
     void miss(const consensus::Action& action, const std::string& why,
               std::optional<Nanos> lateness = {});
     /// Cancels the action's alarm, if it is set. Returns false if the alarm has already fired, in
@@ -121,6 +129,7 @@ private:
     RequestClocks request_clocks_;
     SettledActions settled_{context_};
     Nanos next_check_ = base::never;
+    Nanos recovered_at_ = base::long_ago;
     bool clock_is_new_ = false;
     std::set<PollId> opened_before_start_;
     base::RecyclingMap<PollId, Armed> armed_;

@@ -26,15 +26,11 @@ base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t
     return {middle, high - middle};
 }
 
-}  // namespace
-
-base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
-                              const std::optional<base::ClockMedian>& previous) {
+/// Returns the median of `counted`, which is a part of `samples`.
+base::ClockMedian median_of_part(std::span<wire::WallSample> counted,
+                                 std::span<wire::WallSample> samples, std::size_t missing,
+                                 const std::optional<base::ClockMedian>& previous) {
     using std::chrono::abs;
-    const auto untrusted = std::partition(samples.begin(), samples.end(),
-                                          [](const auto& each) { return each.is_trusted; });
-    const auto counted =
-        untrusted == samples.begin() ? samples : std::span(samples.begin(), untrusted);
     const std::size_t last = counted.size() - 1;
     const std::size_t highest_rank = std::min((counted.size() + missing) / 2, last);
     const base::ClockMedian lower = clock_of_rank(counted, last - highest_rank);
@@ -53,6 +49,22 @@ base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t m
                         base::Nanos{});
     });
     return median;
+}
+
+}  // namespace
+
+base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
+                              const std::optional<base::ClockMedian>& previous) {
+    const base::ClockMedian of_all = median_of_part(samples, samples, missing, previous);
+    const auto untrusted = std::partition(samples.begin(), samples.end(),
+                                          [](const auto& each) { return each.is_trusted; });
+    if (untrusted == samples.begin() || untrusted == samples.end()) return of_all;
+    const base::ClockMedian of_trusted =
+        median_of_part({samples.begin(), untrusted}, samples, missing, previous);
+    const bool majority_agrees =
+        of_all.spread + of_all.scatter <=
+        (std::chrono::abs(of_trusted.offset - of_all.offset) + of_trusted.spread) / 4;
+    return majority_agrees ? of_all : of_trusted;
 }
 
 }  // namespace quorate::group

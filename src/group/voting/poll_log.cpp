@@ -60,8 +60,10 @@ void PollLog::opened(const consensus::Poll& poll, const consensus::StateMachine&
                        std::to_string(poll.electorate.size());
     if (poll.min_yes > 0) text += ", min_yes " + std::to_string(poll.min_yes);
     if (poll.action) {
-        text += ", due at " + base::in_milliseconds(poll.action->at) + " ms on the " +
-                std::string(to_string(poll.action->clock)) + " clock";
+        text += ", due at " + base::in_milliseconds(poll.action->shown_at()) + " ms on the " +
+                std::string(poll.action->origin == Nanos{} ? to_string(poll.action->clock)
+                                                           : "requester's") +
+                " clock";
     }
     write(poll.id, text);
     // A poll from a snapshot may already have votes.

@@ -18,9 +18,14 @@ void WallClockMonitor::on_raft_step() {
     if (std::exchange(leader_, leader) == leader) return;
     led_since_ = context_.now();
     reports_.clear();
-    // An older leader measures nothing.
-    const MemberRecord* record = group_.find(leader.first);
-    const bool is_older = record != nullptr && record->level < consensus::level_of_fleets;
+    const auto measures = [this](MemberId id) {
+        const MemberRecord* record = group_.find(id);
+        return record == nullptr || record->level >= consensus::level_of_fleets;
+    };
+    const bool is_older =
+        leader.first &&
+        !(measures(leader.first) && raft::is_quorum(group_.raft->configuration(), measures));
+    if (is_older) forget_median();
     context_.wall_clocks.pending_until = !leader.first ? base::never
                                          : is_older
                                              ? base::long_ago
@@ -28,17 +33,32 @@ void WallClockMonitor::on_raft_step() {
     update_median();
 }
 
-std::optional<wire::WallSample> WallClockMonitor::sample() const {
-    if (!context_.uses_wall_clock()) return std::nullopt;
+bool WallClockMonitor::trusts_own_clock() {
+    const MemberOptions& member = context_.options.member;
+    if (!member.clock_error && context_.now() >= query_kernel_at_) {
+        query_kernel_at_ = context_.now() + std::chrono::seconds(1);
+        if (context_.wall_clocks.has_seen_action || !context_.clock.is_filtered())
+            is_synchronised_ = context_.clock.is_synchronised(member.clock);
+    }
+    return is_synchronised_;
+}
+
+/// Call if the leader measures nothing. A later correction of all clocks would otherwise look like
+/// a fault.
+void WallClockMonitor::forget_median() {
+    mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
+}
+
+std::optional<wire::WallSample> WallClockMonitor::sample() {
+    if (!context_.uses_wall_clock() || context_.options.member.role == Role::observer)
+        return std::nullopt;
     const WallClock wall = context_.wall_clock();
     const WallReading reading = wall.read();
     const GroupTime& known = clock_.known();
     const std::optional<Nanos> error = known.error_at(reading.now);
     if (!error) return std::nullopt;
-    const bool is_trusted = wall.stated_error || !context_.wall_clocks.has_seen_action ||
-                            wall.host.is_synchronised(wall.clock);
     return wire::WallSample{reading.offset - known.offset, *error + reading.error, known.strayed,
-                            wall.clock, is_trusted};
+                            wall.clock, trusts_own_clock()};
 }
 
 void WallClockMonitor::record(MemberId follower, const wire::WallSample& sample) {

@@ -24,8 +24,9 @@ public:
 
     /// Call after each Raft step, once the group clock has its role.
     void on_raft_step();
-    /// Returns this member's sample, or nullopt if it uses no wall clock or lacks the group time.
-    std::optional<wire::WallSample> sample() const;
+    /// Returns this member's sample, or nullopt if it is an observer, uses no wall clock or lacks
+    /// the group time.
+    std::optional<wire::WallSample> sample();
 
     // ---- leader ----
     void record(MemberId follower, const wire::WallSample& sample);
@@ -45,6 +46,8 @@ private:
         Nanos received_at{};  ///< Moment::raw
     };
 
+    bool trusts_own_clock();
+    void forget_median();
     bool collect_samples();
     std::optional<base::ClockMedian> known_median() const;
     void adopt(base::ClockMedian median);
@@ -55,6 +58,8 @@ private:
     io::Mailbox& mailbox_;
     std::pair<MemberId, raft::Term> leader_;
     Nanos led_since_{};
+    bool is_synchronised_ = true;
+    Nanos query_kernel_at_ = base::long_ago;
     /// On the leader, GroupTime::strayed when it last computed a median; 0 if that failed.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;

@@ -23,11 +23,12 @@ TEST(ClockMedian, TwoWrongClocksOfFiveDoNotPrevailWhileTwoVotersAreAbsent) {
     EXPECT_EQ(median_of(present, 2, base::ClockMedian{1ms, 2ms}).offset, 0s);
 }
 
-TEST(ClockMedian, PrefersAClockWithATimeServiceButReportsThatItHasNoMajority) {
-    const auto median =
-        median_of({{5s}, {.offset = 9s, .is_trusted = false}, {.offset = 9s, .is_trusted = false}});
-    EXPECT_EQ(median.offset, 5s);
-    EXPECT_EQ(median.scatter, 4s);
+TEST(ClockMedian, PrefersAClockWithATimeServiceUnlessAMajorityAgreesAgainstIt) {
+    const wire::WallSample free_running{.offset = 9s, .is_trusted = false};
+    EXPECT_EQ(median_of({{5s}, free_running}, 1).offset, 5s);
+    EXPECT_EQ(median_of({{5s}, free_running, {.offset = 20s, .is_trusted = false}}),
+              (base::ClockMedian{5s, 0s, 0s, 4s}));
+    EXPECT_EQ(median_of({{5s}, free_running, free_running}).offset, 9s);
 }
 
 }  // namespace
