@@ -123,6 +123,14 @@ Nanos Introductions::greeting_interval(const HelloTarget& greeting) const {
     if (group_.raft && !context_.options.spec.durable && !watch_.is_led())
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
+    if (uses_hubs(context_)) {
+        // A hub needs a reply from each member soon, and must not be flooded by all the others.
+        const Nanos timeout = context_.timing().election_min;
+        const Nanos pause =
+            std::max(beat, std::min<Nanos>(timeout, 3 * context_.timing().heartbeat));
+        return greeting.answered ? pause
+                                 : std::min(std::max(2 * greeting.interval, timeout), pause);
+    }
     if (greeting.answered) return beat;
     const Nanos longest = 4 * context_.timing().heartbeat;
     return std::clamp(2 * greeting.interval, beat, std::max(beat, longest));
