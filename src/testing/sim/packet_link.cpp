@@ -29,9 +29,28 @@ PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
 
 bool PacketLink::send(const Payload& frame, Network::Order order) {
     if (order == Network::Order::ahead && channel_.send_ahead(frame, now())) return true;
+    if (order == Network::Order::ahead && is_backlogged() && !channel_.is_blocked() &&
+        send_over_second_connection(frame))
+        return true;
     const std::size_t waiting = is_open_ ? connection_->backlog() : unsent_.size();
     if (waiting + channel_.queued_frames() >= network_.link_bound(owner_.life())) return false;
     channel_.send(frame, now());
+    return true;
+}
+
+/// Returns false if that connection is not open yet.
+bool PacketLink::send_over_second_connection(const Payload& frame) {
+    if (!second_) {
+        second_ = std::make_shared<TcpConnection>(
+            network_, owner_.node(), lan_, [] {}, [](Life) {});
+        second_->dial(endpoints_.front());
+    }
+    if (second_->state() != TcpConnection::State::open) return false;
+    second_->write(stream_header_bytes + frame.size(),
+                   at_peer([frame](PacketLink& link, Incoming& from) {
+                       link.owner_.post(io::FrameArrived{frame, from.id});
+                   }));
+    second_->transmit();
     return true;
 }
 
@@ -106,6 +125,9 @@ void PacketLink::check_connection() {
     if (state == State::closed) return hang_up();
     if (now() < check_at_) return;
     check_at_ = now() + dead_connection_check;
+    if (second_ && (second_->is_dead() || second_->state() == TcpConnection::State::dialling ||
+                    second_->state() > TcpConnection::State::open))
+        std::exchange(second_, nullptr)->abort(true);
     if (!connection_->is_dead()) return;
     channel_.stream_failed(now());
     hang_up();
@@ -143,6 +165,7 @@ void PacketLink::open() {
 }
 
 void PacketLink::hang_up() {
+    if (second_) std::exchange(second_, nullptr)->abort(true);
     if (connection_) connection_->abort();
     connection_.reset();
     is_open_ = false;
@@ -171,6 +194,7 @@ void PacketLink::close() {
 }
 
 void PacketLink::vanish(bool silently) {
+    if (second_) second_->abort(true);
     if (connection_) silently || !is_open_ ? connection_->abort(silently) : connection_->close();
 }
 

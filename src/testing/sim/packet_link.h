@@ -16,8 +16,8 @@ public:
     PacketLink(PacketTransport& owner, std::string endpoint);
 
     bool send(const Payload& frame, Network::Order order);
-    bool is_held_up() const { return channel_.is_held_up(now()); }
-    bool may_be_held_up() const { return channel_.may_be_held_up(now()); }
+    bool is_held_up() const { return is_backlogged() || channel_.is_held_up(now()); }
+    bool may_be_held_up() const { return is_backlogged() || channel_.may_be_held_up(now()); }
     void monitor();
     /// Leaves the queued frames to TCP. The next send() or monitor() reopens the link.
     void close();
@@ -46,6 +46,8 @@ private:
     void restored(Nanos silence) override;
 
     Nanos now() const { return network_.scheduler().now(); }
+    bool is_backlogged() const { return is_open_ && connection_->backlog() > 0; }
+    bool send_over_second_connection(const Payload& frame);
     void dial();
     void check_connection();
     void choose_network();
@@ -67,6 +69,7 @@ private:
     io::ConnectionId delivering_ = 0;  ///< the connection to which deliver() attributes frames
 
     std::shared_ptr<TcpConnection> connection_;
+    std::shared_ptr<TcpConnection> second_;  ///< for frames that overtake without datagrams
     std::shared_ptr<Incoming> far_end_;
     std::vector<base::OutgoingFrame> unsent_;
     bool is_open_ = false;

@@ -82,8 +82,11 @@ struct ReplicaHost::Machine final : StateMachine {
             furthest = 0;
             was_lost = true;
         }
+        // Once the last newer replica has gone, an older one must warn that it cannot compact.
+        const bool is_left_behind =
+            version == 1 && error.message.find("must not replace the data") != std::string::npos;
         const bool is_explained =
-            error.code == ErrorCode::refused ||
+            error.code == ErrorCode::refused || is_left_behind ||
             (error.code == ErrorCode::diverged && record.tainted) ||
             (error.code == ErrorCode::machine_failed && record.had_faults) ||
             (error.code == ErrorCode::lost && !host.world_.profile().spec.durable);
