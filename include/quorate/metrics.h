@@ -5,7 +5,7 @@
 //
 // Counting costs a few additions on the worker's thread, and no allocation and no lock: it is always
 // on. The server that shows them to Prometheus is off by default (quorate/metrics_server.h).
-// docs/how-to/observability.md has a table of all metrics.
+// docs/reference/metrics.md has a table of all metrics.
 #pragma once
 
 #include <array>

@@ -5,7 +5,7 @@
 //   if (!server) return report(server.error());
 //   std::cout << "metrics at " << (*server)->url() << '\n';     // http://127.0.0.1:9464/metrics
 //
-// The numbers and their names: docs/how-to/observability.md. They tell who is in a group, and anybody who
+// The numbers and their names: docs/reference/metrics.md. They tell who is in a group, and anybody who
 // can reach the address can read them: choose one that only your monitoring reaches.
 #pragma once
 

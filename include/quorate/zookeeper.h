@@ -41,7 +41,7 @@ struct ServeTls {
     enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
 };
 
-/// A server metric, with the name and unit that Apache's server uses. docs/how-to/observability.md
+/// A server metric, with the name and unit that Apache's server uses. docs/reference/metrics.md
 /// lists the metrics.
 struct ServerMetric {
     /// The name that `mntr` prints after its prefix: zk_, or for a summary zk_avg_, zk_cnt_ and

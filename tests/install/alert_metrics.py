@@ -27,9 +27,9 @@ def main(executable, root):
     selectors = sorted(set(SELECTOR.findall(rules)))
     alerts = re.findall(r"- alert: (\w+)", rules)
     assert selectors and alerts
-    manual = (root / "docs/how-to/observability.md").read_text()
+    manual = (root / "docs/reference/metrics.md").read_text()
     for name in [name for name, _ in selectors] + alerts:
-        assert f"`{name}`" in manual, f"observability.md does not list {name}"
+        assert f"`{name}`" in manual, f"metrics.md does not list {name}"
 
     # Skip the metrics that need a state machine or a peer. tests/python/test_{replicated,paths}.py check those.
     absent = ("quorate_machine_", "quorate_replica_", "quorate_path_")

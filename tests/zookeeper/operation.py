@@ -15,7 +15,7 @@ import wire
 from servers import await_that
 
 UNIT = pathlib.Path(__file__).parents[2] / "packaging/quorate-serve@.service"
-PAGE = pathlib.Path(__file__).parents[2] / "docs/how-to/observability.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/reference/metrics.md"
 # The metrics that collectd's ZooKeeper plugin reads.
 OF_ALL = """avg_latency min_latency max_latency packets_received packets_sent num_alive_connections outstanding_requests
     znode_count watch_count ephemerals_count approximate_data_size open_file_descriptor_count

@@ -1,4 +1,4 @@
-// The part of Server that reports metrics. docs/how-to/observability.md lists them.
+// The part of Server that reports metrics. docs/reference/metrics.md lists them.
 #include <algorithm>
 
 #include "zookeeper/server/metric_table.h"

@@ -1,5 +1,5 @@
 // The ZooKeeper server metrics that come from the group and from the process.
-// docs/how-to/observability.md lists them.
+// docs/reference/metrics.md lists them.
 #pragma once
 
 #include "quorate/events.h"
