@@ -107,13 +107,15 @@ struct ReplicaNote {
     /// True if the replica could not reproduce the bytes of the snapshot that it restored.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if Replicated::common_version() includes absent replicas there, as it does from 0.3.0.
+    /// True if Replicated::common_version() on the replica's member also counts absent replicas
+    /// (UserMachine::Control::absent), as it does from 0.3.0.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };
 
-/// A digest of the replies that a member has received for its commands since the stored snapshot.
-/// It replaces SnapshotReport::own_replies if that member misses a checkpoint.
+/// A *claim*: a digest of the replies that a member has received for its own commands since the
+/// stored snapshot. Other replicas compare their replies with it before they compact those
+/// commands. It replaces SnapshotReport::own_replies if that member misses a checkpoint.
 struct ReplyClaim {
     MemberId submitter;
     std::uint64_t digest = 0;
@@ -140,22 +142,24 @@ struct ControlMachine {
     std::uint64_t offset = 0;
     Payload data = {};
 
-    // An annotation abandons checkpoint 0, which never exists, so members of level 4 ignore it.
+    // The following fields form an *annotation*: information about replicas, not a checkpoint step.
+    // It is encoded as Step::abandon for checkpoint 0, which never exists, so that members of
+    // protocol level 4 ignore it.
     std::optional<ReplicaNote> note = {};
-    /// The sender's commands that it will never acknowledge, in ascending order.
+    /// *Waivers*: the indexes of the sender's commands that it will never report to its user as
+    /// successful, in ascending order. A snapshot may lack their effects.
     std::vector<std::uint64_t> waived = {};
     bool closed = false;  ///< true if the sender's replica has been destroyed
     /// If nonzero, also waives all of the sender's stored commands from this index on.
     std::uint64_t waived_from = 0;
     std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
     std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
-    /// If set, the group expects at most this many absent replicas, and none that it has never
-    /// seen.
+    /// If set, truncates UserMachine::Control::absent to this size, and zeroes Control::unseen.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
-    /// Returns whether the sender knew no such machine. From level 5, no other entry creates one,
-    /// so entries that are under way during a removal do not undo it.
+    /// Returns whether this entry creates the machine if it is missing. From protocol level 5, no
+    /// other entry does, so entries that are in flight during a removal do not undo it.
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }

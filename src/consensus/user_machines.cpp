@@ -59,7 +59,8 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
-    // Older replicas depend on reading this snapshot now, so waiting for them has no purpose.
+    // Stop waiting for absent replicas of older versions: the snapshot that was kept for them has
+    // just been replaced.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -125,8 +126,8 @@ void record_departure(UserMachine::Control& control, MemberId member) {
     erase_note(control, member);
 }
 
-/// Matches a new replica with an absent one of its version, or else assumes that the oldest was
-/// updated.
+/// Removes a new replica's `version` from Control::absent, or else the lowest version, whose
+/// replica has presumably been upgraded. If none is absent, counts down Control::unseen.
 void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     const auto same = std::ranges::find(control.absent, version);
     if (!control.absent.empty()) {

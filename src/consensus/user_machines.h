@@ -39,9 +39,11 @@ struct Checkpoint {
 
 /// The highest machine versions that occur in a range of commands.
 struct CommandVersions {
-    /// Of their submitters. An older replica's snapshot must not replace these commands.
+    /// The highest version of a submitter. An older replica's snapshot must not replace these
+    /// commands.
     std::uint32_t submitter = 0;
-    /// Of Control::common_version() when they were stored. An older replica must not apply them.
+    /// The highest common version at the time that a command was stored. An older replica must not
+    /// apply these commands.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
@@ -70,7 +72,9 @@ struct UserMachine {
         std::uint64_t created_at = 0;
         CommandVersions before_checkpoint = {};
         CommandVersions after_checkpoint = {};
-        std::vector<ReplyClaim> claims = {};  ///< oldest first; they outlast their submitters
+        /// The latest ReplyClaim of each submitter, oldest first. It is kept if the submitter
+        /// leaves, and dropped when the next snapshot is stored.
+        std::vector<ReplyClaim> claims = {};
         /// The versions of the full members' replicas that have ended, in ascending order. A
         /// restarted member may have a new id, so each new replica takes the place of one of them.
         std::vector<std::uint32_t> absent = {};

@@ -72,21 +72,26 @@ struct LocalSnapshot {
     /// For each submitter, a digest of the replies since the stored snapshot.
     std::map<MemberId, ReplyDigest> reply_digests = {};
     std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
-    bool inert = false;  ///< true if the replica's snapshot has never differed from the initial one
+    /// True if snapshot() has only ever returned the initial state, as that of a stub would.
+    bool inert = false;
     /// True if the state may lack data that a newer version has put into the stored snapshot.
     bool downgraded = false;
-    bool has_unmet_claim = false;  ///< true if find_unmet_claim() found one at the last checkpoint
+    /// True if, at the last checkpoint, this replica's replies contradicted a submitter's
+    /// consensus::ReplyClaim.
+    bool has_unmet_claim = false;
     RoundTrip round_trip = RoundTrip::exact;
 };
 
 /// The values of a replica that change too often to be published, or that other threads write.
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
-    /// ReplyClaim::digest, or 0, and its snapshot. `claim` is 0 while `claim_snapshot` changes.
+    /// The digest of the replies to this member's commands (consensus::ReplyClaim), or 0 if there
+    /// is none to propose. It starts at the snapshot `claim_snapshot`, and is 0 while that changes.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// The commands that a destroyed replica has not applied belong to the first thread that sets
-    /// this. A leaving worker waives them, and the component passes them to its next replica.
+    /// The first thread to set this flag handles the member's commands that a destroyed replica has
+    /// not applied. A leaving worker waives them (see LocalReplica::waived); the component passes
+    /// them to its next replica.
     std::atomic<bool> rest_taken{false};
     std::atomic<bool> removed{false};  ///< true once either side has seen the machine's removal
 };
@@ -119,7 +124,8 @@ struct LocalReplica {
     std::vector<std::uint64_t> waived = {};
     /// The last command of `member` that this process has applied or waived. Set only if `closed`.
     std::uint64_t last_own = 0;
-    /// True if the replica has ended. It is listed so that its waivers and claim reach the log.
+    /// True if the replica has ended. It stays listed so that the worker can still propose `waived`
+    /// and ReplicaSignals::claim.
     bool closed = false;
     RoundTrip round_trip = RoundTrip::exact;
 
