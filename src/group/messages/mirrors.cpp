@@ -64,7 +64,8 @@ void Mirrors::on_turn() {
             mirror.subscribers.clear();
         }
         if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
-            // Start over, because the block is gone once its last holder has been updated too.
+            // Query the members again: the oversized block disappears once all members that have it
+            // have restarted with a smaller mirror.
             mirror.rejected = {};
             mirror.was_complete = false;
             mirror.checking_since = base::never;
@@ -165,7 +166,8 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // Once `rejected` is cleared, a remaining holder must offer that block again, but no older one.
+    // A tombstone is the version of an oversized block, without its data. Use the version just
+    // below it, so that once `rejected` is cleared, peers offer that block again, but no older one.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }

@@ -55,8 +55,10 @@ private:
         base::RecyclingVector<MemberId> checked = {};
         Nanos checking_since = base::never;
         Nanos query_at = base::long_ago;
-        bool is_complete = false;   ///< true if no member remains to be checked in this term
-        bool was_complete = false;  ///< true if that has happened since this member joined
+        bool is_complete = false;  ///< true if no member remains to be checked in this term
+        /// True if `is_complete` has been true in any term. Cleared when the member stops taking
+        /// part, or retries after an oversized block.
+        bool was_complete = false;
     };
     struct Block {
         io::BlockHeader header;
@@ -72,7 +74,8 @@ private:
     bool is_too_small(const OpenMirror& mirror) const;
     /// Returns whether `member` may have a newer block, and is worth waiting for.
     bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
-    /// Records that the newest block of `member` has `version`.
+    /// Adds `member` to `mirror.checked`, unless `version`, that of its newest block, is newer than
+    /// any that this mirror has seen.
     void compare_version(OpenMirror& mirror, MemberId member, const base::BlockVersion& version);
     void serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest& request);
     void request(const OpenMirror& mirror, MemberId to);
