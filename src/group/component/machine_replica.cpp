@@ -438,7 +438,9 @@ void MachineReplica::update_status(const UserMachine& stored) {
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }
 
-/// A version protects the commands by itself, so only a replica without one makes claims.
+/// Passes the digest of the replies to this member's commands (consensus::ReplyClaim) to the
+/// worker. A replica with a version needs none, because is_outdated() already keeps older replicas
+/// from compacting its commands.
 void MachineReplica::publish_claim() {
     if (!has_submitted_ || status_.version != 0) return;
     if (signals().claim_snapshot != digests_.snapshot()) {

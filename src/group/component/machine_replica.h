@@ -97,7 +97,8 @@ private:
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
-    /// Returns whether the state is valid and in no doubt.
+    /// Returns whether the state is usable: it is valid and not a stub's, and has no unverified
+    /// exception or recurring disagreement with another replica.
     bool is_trusted() const;
     /// Returns the record at the cursor, or nullopt if there is no whole record.
     std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
@@ -161,17 +162,23 @@ private:
     std::vector<io::FailedCommand> failed_;  ///< exceptions that are not yet verified
     ReplyDigests digests_;
     std::optional<io::Dispute> dispute_;
-    bool is_disputed_ = false;      ///< true if `dispute_` has outlasted the claimant's replay
+    /// True if `dispute_` is set and was already set at the checkpoint before.
+    bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    bool has_submitted_ = false;    ///< true once it was the first to apply a command of its member
-    bool inert_ = true;             ///< see io::LocalSnapshot
-    bool downgraded_ = false;       ///< see io::LocalSnapshot
-    bool is_placeholder_ = false;   ///< true for an observer whose restore() keeps nothing
-    /// How this state compares with the chosen one while a CommandHold defers its replacement.
+    /// True once this replica has applied a command of its member that no earlier replica or
+    /// process of that member can have acknowledged.
+    bool has_submitted_ = false;
+    /// True while snapshot() has only ever returned the initial state.
+    bool inert_ = true;
+    bool downgraded_ = false;      ///< see io::LocalSnapshot
+    bool is_placeholder_ = false;  ///< true for an observer whose restore() keeps nothing
+    /// Tracks a mismatch with other replicas while CommandHold defers compaction: `replayed` once
+    /// it has caused a replay, and `recurred` if the state then still differs from the chosen one.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
     bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
-    /// Without `compares_snapshots_`: the checkpoint and checksum of the last snapshot before that.
+    /// The checkpoint and checksum of the last snapshot taken while `has_common_origin_` was false.
+    /// Set only if `compares_snapshots_` is false.
     std::pair<std::uint64_t, std::uint64_t> first_snapshot_;
     std::uint64_t snapshots_taken_ = 0;  ///< in this incarnation
     /// The earliest time of another replay for the same fault, and the pause that led to it.

@@ -76,7 +76,8 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
 /// Without checksums, only restoring the same snapshot ensures that the replicas start out equal.
 void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
-    // The member id proves nothing: an earlier replica of this member may have uploaded the bytes.
+    // Compare checksums, not member ids: an earlier replica of this member may have uploaded the
+    // snapshot.
     const bool is_own = first_snapshot_.first == control.snapshot_id &&
                         first_snapshot_.second == keyed_checksum(stored_state(control));
     has_common_origin_ = compares_snapshots_ || is_own ||
@@ -291,8 +292,9 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// A replica whose state has shrunk offers no snapshot, so no comparison can settle its exceptions.
-/// It accepts them if they have recurred in a replay, and no submitter acknowledges those commands.
+/// Clears the exceptions of a replica with RoundTrip::shorter, which offers no snapshot and so
+/// cannot verify them by comparison. All must have recurred in a replay, and their submitters must
+/// have declared that they will never acknowledge those commands.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

@@ -26,7 +26,8 @@ public:
     std::shared_ptr<MachineReplica> add(std::string name, StateMachine& machine,
                                         const ReplicatedOptions& options);
     void remove(MachineReplica& replica);
-    /// Calls remove() for every replica, so that a leaving worker waives their unapplied commands.
+    /// Calls remove() for every replica. A leaving worker then *waives* this member's unapplied
+    /// commands: it announces that the member will never acknowledge them.
     void remove_all();
     /// Removes all replicas. None of them calls its machine or its handlers again.
     void stop_all();
@@ -52,7 +53,8 @@ private:
     MachineReplica* find(std::string_view name) const;
     void publish();
     void prune_closed();
-    /// Keeps the worker from waiving the commands that `closed` has not applied, unless it has.
+    /// Reserves the commands that `closed` has not applied for the next replica. If the worker has
+    /// already waived them, adds the machine to `waived_on_leave_` instead.
     void take_rest(const io::LocalReplica& closed);
     /// Waives the command of an outcome whose replica has been destroyed.
     void waive(const RequestDone& tagged);

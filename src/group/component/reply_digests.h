@@ -1,5 +1,6 @@
-// Sums up a replica's replies since the stored snapshot, per submitter. If two replicas differ in
-// state and in the digest for one of them, the other contradicts a reply that a user has received.
+// Keeps a digest of a replica's replies since the stored snapshot, per submitter. If replica B
+// differs from replica A both in its state and in the digest of A's commands, then B contradicts a
+// reply that A's user has received.
 #pragma once
 
 #include <cstdint>

@@ -88,8 +88,9 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // The claimant's absence settles nothing. After a restart it may have another id, so the
-    // agreement of as many replicas as before counts too.
+    // An earlier dispute lasts until the replica that contradicted `own` offers a snapshot again.
+    // After a restart it may have another id, so the dispute also ends once as many replicas agree
+    // as had reported then.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -98,8 +99,9 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control) {
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
-    // A claim has no checksum, and replies may depend on the host. So it counts only if two
-    // replicas give equal replies, or if their states differ as well.
+    // A ReplyClaim covers only replies, which may depend on the host even if the states are equal.
+    // So a mismatch counts only if a second replica has the replies of `own`, if the states differ
+    // as well, or if it counted at the last checkpoint.
     std::size_t equal_replies = 0;
     bool states_differ = false;
     for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
@@ -123,8 +125,9 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine) {
-    // A version protects the commands by itself. After an exception, the replicas need a snapshot
-    // to become current.
+    // With versions, is_outdated() already keeps older replicas from compacting the commands. After
+    // an exception (all_replies is 0), compaction must not wait, because the replicas need a
+    // snapshot to become current.
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     const consensus::UserMachine::Control& control = *machine.control;
     std::vector<MemberId> submitters;
@@ -160,9 +163,9 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // A conversion cannot be verified, so keep its source if it may have lost data, or while an
-    // older replica uses it. That must not block the group after an exception, or at the commands'
-    // limit.
+    // A snapshot in a new format cannot be checked against the stored one. So keep the stored one
+    // if the restore may have lost data, or while an older replica needs it. Upload anyway after an
+    // exception, or once the commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
         // A replica of 0.2.0 ignores absent replicas, so it may refuse commands that others would

@@ -19,8 +19,9 @@ bool is_urgent(const consensus::UserMachine& machine);
 /// replace.
 bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control);
 
-/// Returns whether `own` comes from an unverified replica, and must leave the choice of the next
-/// snapshot to other replicas. `self` is that replica's member.
+/// Returns whether `own` must not become the stored snapshot because its replica is unverified
+/// (io::RoundTrip), and either its state has shrunk or a verified replica can supply a snapshot.
+/// `self` is the member that took `own`.
 bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::UserMachine& machine);
 
 /// Returns evidence that `own` lacks the effect of an acknowledged command, or nullopt if there is
@@ -28,13 +29,15 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::Us
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a submitter whose stored claim contradicts the replies of `own`, although its report
-/// does not, or no member if there is none. The checkpoint must have been decided.
+/// Returns a submitter whose logged reply digest (consensus::ReplyClaim) contradicts the replies of
+/// `own`, or no member if there is none. Skips a submitter whose report contradicts them too; see
+/// find_dispute(). The checkpoint must have been decided.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 
-/// Returns the submitters, sorted, that may have acknowledged other replies than those of `own`
-/// although neither a report nor a claim shows it. The checkpoint must have been decided.
+/// Returns the submitters, sorted, whose acknowledged replies cannot be checked against `own`: they
+/// have not reported, and their consensus::ReplyClaim is missing, incomplete or inconclusive. The
+/// checkpoint must have been decided.
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine);
 

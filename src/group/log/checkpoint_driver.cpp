@@ -149,7 +149,8 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // A member of level 4 sends no waivers, but its report shows whether it has the same state.
+        // A member of protocol level 4 never adds to `waived`, but its report shows whether it has
+        // the same state.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -164,7 +165,7 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
 bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
                                     const UserMachine& machine) const {
     const UserMachine::Control& control = *machine.control;
-    // An observer whose state never changes probably has a placeholder, in order to submit.
+    // An observer whose state never changes probably runs a stub machine, only to submit commands.
     const bool is_placeholder = own.inert && context_.options.member.role == Role::observer &&
                                 (control.checkpoint.offset > 0 || own.report.state_bytes == 0);
     const bool may_hide_state =
@@ -183,7 +184,8 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     if (checkpoint.phase == Checkpoint::Phase::collecting) {
         if (!checkpoint.has_report_of(context_.self)) {
             if (has_snapshot) {
-                // A submitter's waivers precede its report.
+                // Wait for the submitter of a failed command, which may still add it to
+                // Control::waived. It does so before it reports.
                 const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
                 const bool may_waive =
                     group_.has(submitter) && !checkpoint.has_report_of(submitter);
@@ -226,8 +228,8 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
-    // During a hold, only new commands count towards the next checkpoint. At the hold's size limit,
-    // that checkpoint begins without a pause, so that no command is rejected.
+    // While CommandHold defers compaction, only new commands count towards the next checkpoint.
+    // Above CommandHold::max_bytes, that checkpoint begins at once, so that no command is rejected.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CommandHold::max_bytes) {

@@ -10,9 +10,9 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether the replica of `member` is only stalled. Its worker has then proposed a claim
-/// for all commands that the replica has applied. That does not hold for a member that has
-/// restarted, because a worker claims nothing for an earlier process.
+/// Returns whether `member` still responds, so that its replica is merely stalled. Its worker has
+/// then proposed a reply digest (consensus::ReplyClaim) for its applied commands. Returns false for
+/// a member that has restarted, because a worker proposes no digest for an earlier process.
 bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
                         const consensus::UserMachine::Control& control, MemberId member) {
     const MemberRecord* const record = group.find(member);

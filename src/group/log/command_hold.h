@@ -1,7 +1,8 @@
 // Defers a state machine's compaction while a vanished submitter may have acknowledged replies that
 // the remaining replicas do not reproduce (docs/internals/replicas.md, Unconfirmed commands).
 //
-// A hold only keeps this member from uploading its snapshot, so it needs no replicated state.
+// This deferral is called a *hold*. It only keeps this member from uploading its snapshot, so it
+// needs no replicated state.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +31,10 @@ public:
 private:
     std::uint64_t snapshot_ = 0;
     std::uint64_t checkpoint_ = 0;
-    std::size_t max_replicas_ = 0;      ///< attached at one time since `snapshot_` was stored
-    std::vector<MemberId> submitters_;  ///< of the unconfirmed commands; sorted
+    /// The peak number of attached replicas since `snapshot_` was stored.
+    std::size_t max_replicas_ = 0;
+    /// The members whose acknowledged replies could not be checked at `checkpoint_`; sorted.
+    std::vector<MemberId> submitters_;
     Nanos until_ = base::long_ago;
     bool is_active_ = false;
 };

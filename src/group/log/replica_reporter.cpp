@@ -20,7 +20,8 @@ constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
 constexpr std::size_t max_waivers_per_entry = 8192;
-/// The minimum time between claims. A checkpoint waits twice as long for a stalled submitter.
+/// The minimum time between proposals of a ReplyClaim. A checkpoint waits twice as long for a
+/// stalled submitter.
 constexpr Nanos claim_interval = std::chrono::milliseconds(500);
 
 /// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.
@@ -140,7 +141,8 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     }
 }
 
-/// Each proposal starts at the first missing waiver, so the last one implies all others.
+/// Proposes the indexes of LocalReplica::waived that the group lacks. Each proposal starts at the
+/// first missing index, so if the group has the last index, it has all of them.
 void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
                                       const consensus::UserMachine::Control& control,
                                       Tracked& tracked) {
@@ -158,7 +160,8 @@ void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// A claim waits for a pause in the member's commands, so that it does not compete with them.
+/// Proposes the digest of this member's replies once it has been unchanged for a heartbeat, so that
+/// the proposal does not compete with the member's commands. A leaving member does not wait.
 void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
                                     const consensus::UserMachine::Control& control,
                                     Tracked& tracked) {
@@ -181,8 +184,8 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// A member need not have a replica. So the group stops expecting one from a member that has had
-/// the time to announce it, and from members that it has never seen.
+/// Proposes that the machine expect no more absent replicas than members are missing. A running
+/// member that announces no replica within `time_to_announce` is assumed to have none.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

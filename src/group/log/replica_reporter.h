@@ -1,5 +1,8 @@
-// Announces the condition, waivers and claims of this member's replicas through annotations
-// (docs/internals/replicas.md, User state machines), and logs their problems.
+// Logs the problems of this member's replicas, and proposes three kinds of information about them
+// (docs/internals/replicas.md, User state machines):
+// - A *note* holds a replica's version, lag and problem.
+// - A *waiver* names a command of this member that it will never acknowledge to its user.
+// - A *claim* is a digest of the replies to this member's commands since the stored snapshot.
 //
 // Like CheckpointDriver, it repeats a proposal until the replicated state reflects it. A replica
 // that keeps up and submits nothing causes no proposals. Lives as long as an incarnation.
@@ -21,8 +24,9 @@ public:
                     CheckpointDriver::Propose propose)
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
-    /// Also call it before handling the component's requests, so that a replica's version precedes
-    /// its commands, and its waivers precede the member's Leave.
+    /// Proposes the notes, waivers and claims that the replicated state lacks. Also call it before
+    /// handling the component's requests, so that a replica's version precedes its commands, and
+    /// its waivers precede the member's Leave.
     void on_turn(std::span<const io::LocalReplica> replicas);
     /// Proposes the last claims, and waives the commands that destroyed replicas have not applied.
     /// Call it when the member begins to leave. `restarted_at` is MachineView::restarted_at.

@@ -43,7 +43,8 @@ private:
     io::Mailbox& mailbox_;
     io::MachineView view_;  ///< the last view that was published
     MemberId submitter_;
-    std::uint64_t first_command_at_ = 0;  ///< the log index of its first command in this run
+    /// The log index of the first command that this run submitted under the member id `submitter_`.
+    std::uint64_t first_command_at_ = 0;
     std::uint64_t synced_periods_ = 0;
     std::uint64_t outcomes_ = 0;  ///< EventOutbox::indexed_outcomes() at the last publish()
     Nanos stall_ended_at_ = base::long_ago;
