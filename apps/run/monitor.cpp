@@ -20,7 +20,7 @@ namespace {
 /// does not cause a switch-over.
 constexpr Duration shortest_check_timeout = std::chrono::seconds(2);
 
-/// Keeps the sockets of sd_listen_fds(3) from the children of this process.
+/// Prevents child processes from inheriting the sockets of sd_listen_fds(3).
 void withhold_activated_sockets() {
     const char* variable = std::getenv("LISTEN_FDS");
     const int count = variable != nullptr ? std::atoi(variable) : 0;
@@ -134,7 +134,7 @@ bool needs_monitor(const ProgramPlan& plan) {
 }
 
 void run_monitor(GuardChannel line, ProgramPlan plan) {
-    // These commands run beside the program, and must not accept its connections.
+    // The health check and the hooks run beside the program, and must not accept its connections.
     if (std::exchange(plan.inheritance.socket_activated, false)) withhold_activated_sockets();
     Monitor(std::move(line), plan).run();
 }

@@ -40,7 +40,8 @@ public:
     struct Hook {
         std::string command;
     };
-    /// Starts `hook` likewise, but with /dev/null in place of the program's standard input.
+    /// Starts `hook` with /bin/sh. Its standard input is /dev/null, so that it cannot consume the
+    /// program's input.
     Job(const Hook& hook, const Variables& variables, const Inheritance& inheritance,
         KillTimer* timer);
 

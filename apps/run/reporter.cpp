@@ -52,7 +52,8 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
-/// Gives the member that completed the roster time to publish its program.
+/// Returns whether the group should have a standby program. If a complete roster shows no other
+/// program, returns false only after a delay, in which the newest member can publish its own.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();

@@ -17,8 +17,8 @@ constexpr Duration before_retry = 200ms;
 /// covers a repeated connection attempt and a repeated write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// This field marks orders that a member has rewritten. It holds the number of the operator's
-/// change, so that a copy of old orders does not supersede later ones.
+/// This JSON field marks orders that a member has rewritten. It holds Node::changed_at() of the
+/// operator's original write, so that a copy of old orders does not supersede later ones.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {

@@ -48,7 +48,9 @@ private:
         std::string data = {};  ///< kept if the node disappears
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
-        std::uint64_t ordered_at = 0;  ///< `changed_at` of the original, if the data is a copy
+        /// The `changed_at` of the operator's write. It stays the same when a member rewrites the
+        /// orders.
+        std::uint64_t ordered_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         bool is_outdated = false;  ///< true if the registry lacks `data`, which must be restored
     };

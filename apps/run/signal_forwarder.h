@@ -22,8 +22,8 @@ public:
     void add(int number);
     /// Returns when forward() is due, or Duration::max() if no signal is held.
     Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
-    /// Sends the held signals that `process`, an unreaped child, survives. Stops reading /proc at
-    /// `limit`. Returns the signals that it has discarded.
+    /// Sends each pending signal that would not terminate `process`, an unreaped child. Stops
+    /// reading /proc at the time `limit`. Returns the signals that it has discarded as unsafe.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:
