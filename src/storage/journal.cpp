@@ -35,7 +35,7 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState lo
 
 Result<> Journal::begin() {
     key_ = next_key();
-    // After an automatic repair, the lineage already has this start.
+    // Record this run's start token, unless an automatic repair has already done so.
     base::Lineage& lineage = log_state_.manifest.lineage;
     if (++log_state_.end.run > lineage.run)
         lineage.add({run(), static_cast<std::uint32_t>(key_.salt) | 1});

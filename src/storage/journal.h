@@ -90,7 +90,7 @@ public:
     Result<> add(const SavedState& state, bool received);
     /// Sets the terms after a snapshot has replaced the log.
     void set_terms(raft::TermHistory terms) { log_state_.terms = std::move(terms); }
-    /// These two update the manifest, and sync it.
+    /// Both overloads store their argument in the manifest, and sync it.
     Result<> record(IncarnationId incarnation);
     Result<> record(const io::Refusal& refusal);
     Result<> write();

@@ -1,5 +1,6 @@
-// Decides what a starting member gets from its data directory: its state, a stored refusal, or the
-// remains for an automatic repair. Modifies no file.
+// Loads a starting member's data directory. The result is its state, the reason that the directory
+// must not be used (io::Refusal), or the facts that an automatic repair needs (io::Remains).
+// Modifies no file.
 #pragma once
 
 #include "quorate/spec.h"
@@ -13,8 +14,9 @@ namespace quorate::storage {
 /// - Any other refused directory yields `stored.refusal`.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
-/// Returns a frozen log with `stored.remains`. Returns `problem` instead if no readable file names
-/// the incarnation, because a leader could then be of an unrelated one.
+/// Returns a read-only log whose `stored.remains` describes a damaged or copied directory. Returns
+/// `problem` instead if no readable file names the incarnation, because the repair could then
+/// accept the leader of an unrelated incarnation.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);
 
 }  // namespace quorate::storage
