@@ -95,7 +95,8 @@ inline std::int64_t in_range(std::string_view name, std::int64_t value, std::uin
     return value;
 }
 
-/// Rejects a struct unless it comes from a later header and its bytes after `known` are zero.
+/// Rejects a struct unless it comes from a newer version of the C header, and all bytes after the
+/// first `known` are zero.
 void check_later_struct(const void* given, std::uint64_t size, std::size_t known);
 
 /// Checks and returns a struct that begins with struct_size. Once a struct has grown, this function
