@@ -62,14 +62,30 @@ void write_ordered_head(const OrderedMessage& message, char* at) {
 }
 
 Payload to_bytes(const OrderedMessage& message) {
+    return RunEncoder().encode(message);
+}
+
+std::size_t RunEncoder::encoded_size(std::size_t data_bytes) {
+    return words_for(head_bytes + data_bytes) * word_bytes;
+}
+
+void RunEncoder::begin(std::size_t bytes) {
+    used_ = 0;
+    capacity_ = words_for(bytes);
+    words_ = base::shared_array_for_overwrite<Word>(capacity_);
+}
+
+Payload RunEncoder::encode(const OrderedMessage& message) {
     const std::string_view data = message.data.view();
     const std::size_t count = words_for(head_bytes + data.size());
-    auto words = base::shared_array_for_overwrite<Word>(count);
-    words[count - 1] = 0;  // zero the padding after the data
-    char* const at = reinterpret_cast<char*>(words.get());
+    if (count > capacity_ - used_) begin(count * word_bytes);
+    Word* const first = words_.get() + used_;
+    used_ += count;
+    first[count - 1] = 0;  // zero the padding after the data
+    char* const at = reinterpret_cast<char*>(first);
     write_ordered_head(message, at);
     if (!data.empty()) std::memcpy(at + head_bytes, data.data(), data.size());
-    return Payload({at, count * word_bytes}, std::move(words));
+    return Payload({at, count * word_bytes}, used_ == capacity_ ? std::move(words_) : words_);
 }
 
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message) {

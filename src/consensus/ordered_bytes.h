@@ -21,6 +21,24 @@ Payload to_bytes(const OrderedMessage& message);
 inline constexpr std::size_t ordered_head_bytes = 88;
 /// Writes only the header to `at`, for a caller that has already placed the data after it.
 void write_ordered_head(const OrderedMessage& message, char* at);
+
+/// Encodes a *run* of consecutive messages into one buffer, which their log entries then share.
+/// That saves an allocation for each message, and keeps the entries adjacent in memory.
+class RunEncoder {
+public:
+    /// Returns the size of a message's encoding.
+    static std::size_t encoded_size(std::size_t data_bytes);
+    /// Starts a buffer for messages whose encoded sizes add up to `bytes`.
+    void begin(std::size_t bytes);
+    /// Returns the same bytes as to_bytes(). Uses a separate buffer if the message does not fit.
+    Payload encode(const OrderedMessage& message);
+
+private:
+    std::shared_ptr<std::uint64_t[]> words_;
+    std::size_t used_ = 0;
+    std::size_t capacity_ = 0;
+};
+
 /// Decodes an ordered message. Returns false if `bytes` is not an ordered message, is malformed, or
 /// is not laid out exactly as to_bytes() writes it. decode() in commands.h then falls back to Cap'n
 /// Proto.

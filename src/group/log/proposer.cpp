@@ -67,6 +67,23 @@ std::optional<Error> Proposer::propose(consensus::Command command) {
     return propose(Origin{}, std::move(command));
 }
 
+std::size_t Proposer::begin_run(std::span<const io::Command> commands) {
+    // A component that keeps one message keeps its whole buffer.
+    constexpr std::size_t max_run_bytes = 32'000;
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    for (const io::Command& command : commands) {
+        const auto* message = std::get_if<io::SendOrdered>(&command);
+        if (message == nullptr || message->for_machine) break;
+        const std::size_t size = consensus::RunEncoder::encoded_size(message->data.size());
+        if (bytes + size > max_run_bytes) break;
+        bytes += size;
+        ++count;
+    }
+    if (count > 1) run_.begin(bytes);
+    return count;
+}
+
 void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, StagedCopy* staged) {
     const RequestId serial = message.request;
     consensus::OrderedMessage ordered{context_.self, serial, context_.message_time(),
@@ -215,11 +232,13 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     if (staged != nullptr) {
         consensus::write_ordered_head(*message, staged->header());
         bytes = staged->padded();
+    } else if (message != nullptr && consensus::has_ordered_bytes) {
+        bytes = context_.copy_budget.charged(run_.encode(*message));
     }
     if (leads) {
         if (auto error = inside_.appender->take(command, bytes)) return error;
     } else {
-        if (staged == nullptr) bytes = context_.copy_budget.charged(consensus::encode(command));
+        if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
         inside_.forwarder->add(origin.serial, bytes);
         // A new poll may refer to this member's earlier writes, so it must not overtake them.
         if (std::holds_alternative<consensus::CastVote>(command) ||

@@ -16,9 +16,11 @@
 
 #include <deque>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
+#include "consensus/ordered_bytes.h"
 #include "group/core/staged_copy.h"
 #include "group/log/appender.h"
 #include "group/log/requests.h"
@@ -51,6 +53,9 @@ public:
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
+    /// Prepares one buffer for the short ordered messages at the front of `commands`, and returns
+    /// their number.
+    std::size_t begin_run(std::span<const io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
     /// short, and most components would only retry.
@@ -123,6 +128,7 @@ private:
     const GroupState& group_;
     const QuorumWatch& watch_;
     Requests requests_;
+    consensus::RunEncoder run_;
     RequestId last_write_ = 0;  ///< the last ordered message or registry change that was proposed
     std::deque<WaitingChange> changes_;  ///< Registry changes that wait for a leader, in order.
     /// State that is reset when this member leaves its incarnation.

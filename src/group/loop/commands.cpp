@@ -294,7 +294,10 @@ struct GroupLoop::Impl::Commands {
 /// ActionWoke, which is always handled at once.
 void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
-    for (io::Command& command : commands) {
+    for (std::size_t next = 0, run_end = 0; next < commands.size(); ++next) {
+        if (next >= run_end && backlog_.empty())
+            run_end = next + proposer_.begin_run(commands.subspan(next));
+        io::Command& command = commands[next];
         if (auto* woke = std::get_if<io::ActionWoke>(&command)) {
             Commands{*this}(*woke);  // This is a notification, so it may overtake requests.
         } else if (!backlog_.empty() || !try_command(command)) {

@@ -77,5 +77,16 @@ TEST_F(OrderedBytes, FallBackToCapnProtoIfTruncatedOrWithoutASender) {
     }
 }
 
+TEST(RunEncoder, SharesOneBufferAndWritesTheSameBytes) {
+    const OrderedMessage message{MemberId{1, 2}, 7, 0, Payload(std::string("abc"))};
+    RunEncoder run;
+    run.begin(2 * RunEncoder::encoded_size(3));
+    const std::vector<Payload> encoded{run.encode(message), run.encode(message),
+                                       run.encode(message)};
+    for (const Payload& each : encoded) EXPECT_EQ(each.view(), to_bytes(message).view());
+    EXPECT_EQ(encoded[0].owner(), encoded[1].owner());
+    EXPECT_NE(encoded[1].owner(), encoded[2].owner());
+}
+
 }  // namespace
 }  // namespace quorate::consensus
