@@ -2,6 +2,8 @@
 // how long until all are in, and what the whole group sends and costs from then on.
 #include <algorithm>
 #include <cmath>
+#include <fstream>
+#include <sstream>
 #include <thread>
 
 #include "bench/measurements.h"
@@ -91,9 +93,42 @@ void measure_group(std::size_t count, const Timing& timing, const Report& report
     report(processor);
 }
 
+/// Returns the number of TCP connections that this network namespace has accepted.
+double accepted_connections() {
+    std::ifstream counters("/proc/net/snmp");
+    for (std::string line; std::getline(counters, line);) {
+        if (!line.starts_with("Tcp:")) continue;
+        std::istringstream fields(line.substr(4));
+        double value = 0;
+        constexpr int passive_opens = 6;
+        for (int column = 0; column < passive_opens; ++column) fields >> value;
+        if (fields) return value;
+    }
+    throw Failed("cannot read the TCP counters in /proc/net/snmp");
+}
+
+/// Starts all members at once, with the `wan` timing and one seed.
+void measure_start(std::size_t count, const Report& report) {
+    const double connections_before = accepted_connections();
+    const std::int64_t begin = monotonic_ns();
+    QuietGroup group = start_quiet_members(count, Timing::wan(), count, 1);
+    std::int64_t last = begin;
+    for (Process& each : group.processes) last = std::max(last, await_event(each, "joined"));
+    await_full_roster(group);
+    Figure figure{.name = "members/start-" + std::to_string(count),
+                  .baseline = "connections: a full mesh"};
+    Samples took;
+    took.add(last - begin);
+    took.describe(figure);
+    figure.quantities.push_back({"connections", accepted_connections() - connections_before,
+                                 static_cast<double>(count * (count - 1))});
+    report(figure);
+}
+
 }  // namespace
 
 void measure_members(const Profile& profile, const Report& report) {
+    for (const std::size_t count : {10, 30, 100, 200}) measure_start(count, report);
     for (const std::size_t count : {3, 10, 50}) measure_group(count, profile.timing, report);
     // So many processes on a few cores can't answer in a few tens of milliseconds.
     const Timing wan = Timing::wan();

@@ -14,14 +14,13 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr std::size_t seeds = 3;
-
 std::string in_ms(Duration duration) {
     return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
 std::vector<std::string> member_arguments(const std::vector<Port>& ports, std::size_t index,
-                                          const Timing& timing, std::size_t size) {
+                                          const Timing& timing, std::size_t size,
+                                          std::size_t seeds) {
     std::vector<std::string> arguments = {"member",
                                           "--group",
                                           "bench.quiet",
@@ -50,12 +49,13 @@ std::vector<std::string> member_arguments(const std::vector<Port>& ports, std::s
 
 }  // namespace
 
-QuietGroup start_quiet_members(std::size_t count, const Timing& timing, std::size_t size) {
+QuietGroup start_quiet_members(std::size_t count, const Timing& timing, std::size_t size,
+                               std::size_t seeds) {
     QuietGroup group;
     group.ports = find_free_ports(count);
     for (std::size_t i = 0; i < count; ++i) {
         group.processes.emplace_back(
-            member_arguments(group.ports, i, timing, size == 0 ? count : size),
+            member_arguments(group.ports, i, timing, size == 0 ? count : size, seeds),
             program_beside("quorate"));
     }
     return group;

@@ -22,7 +22,8 @@ struct QuietGroup {
 
 /// `count` members of the group bench.quiet, which is deployed with `size` (0: as many). The first
 /// few are everybody's seeds. Each tells its events.
-QuietGroup start_quiet_members(std::size_t count, const Timing& timing, std::size_t size = 0);
+QuietGroup start_quiet_members(std::size_t count, const Timing& timing, std::size_t size = 0,
+                               std::size_t seeds = 3);
 /// As many of bare libzmq; the first sends the heartbeats. Each tells `heard NS`, once.
 QuietGroup start_bare_pulses(std::size_t count, const Timing& timing);
 

@@ -144,7 +144,12 @@ TEST(Crowd, NeedsFewLinksToStartAndToRecoverFromAnOutage) {
 }
 
 TEST(Crowd, OfAThousandNeedsFewLinks) {
-    expect_few_links(1000, false);
+    Crowd crowd(1000);
+    ASSERT_TRUE(crowd.settles());
+    const std::size_t links = crowd.take_links();
+    std::cout << "joined in " << seconds(crowd.now()) << " s with " << links
+              << " links per member\n";
+    EXPECT_LE(links, 25U);
 }
 
 }  // namespace
