@@ -226,7 +226,7 @@ struct ReplicaNote {
 }
 
 # Describes one replica's snapshot of a user state machine. A snapshot holds the user's state,
-# followed by the replies to recent commands (src/group/component/recent_replies.h).
+# followed by the replies to recent commands (src/group/machines/recent_replies.h).
 struct SnapshotReport {
   replica :group {
     high @0 :UInt64;

@@ -43,7 +43,8 @@ struct FailedCommand {
     MemberId sender;
 };
 
-/// Evidence that a replica's state lacks an acknowledged command (group/core/checkpoint_rules.h).
+/// Evidence that a replica's state lacks an acknowledged command
+/// (group/machines/checkpoint_rules.h).
 struct Dispute {
     MemberId claimant;        ///< the replica whose state includes the command
     std::size_t reports = 0;  ///< the number of replicas at that checkpoint

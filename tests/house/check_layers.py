@@ -42,7 +42,8 @@ ALLOWED = {
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
 # The layers of src/group. A folder may include earlier layers, but no other folder of its own layer.
-ROOMS = [{"core"}, {"membership", "voting", "messages", "sessions"}, {"log"}, {"status"}, {"loop"}, {"thread"},
+ROOMS = [{"core", "lock_free", "memory"}, {"lease"}, {"reconfiguration"},
+         {"membership", "voting", "messages", "sessions"}, {"log"}, {"machines"}, {"status"}, {"loop"}, {"thread"},
          {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}
 PURE = {"base", "raft", "registry", "consensus", "channel", "zookeeper/server"}
@@ -59,9 +60,9 @@ EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any
            ("base/large_blocks.cpp", "sys/mman.h"): "the longest ones are on large pages",
            **{("zookeeper/server/sockets.cpp", header): "where its clients connect"
               for header in ("sys/epoll.h", "sys/socket.h", "sys/timerfd.h", "unistd.h")}}
-# In src/group, only the threaded code may refer to ZeroMQ or to the transport.
+# In src/group, only the threaded code and the estimate of its memory may refer to ZeroMQ or to the transport.
 SOCKETS = re.compile(r"zmq|\"net/")
-MAY_NAME_SOCKETS = {"thread", "component"}
+MAY_NAME_SOCKETS = {"memory", "thread", "component"}
 INCLUDE = re.compile(r'^\s*#include\s*"([^"]+)"')
 
 

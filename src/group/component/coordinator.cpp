@@ -244,7 +244,7 @@ std::size_t Coordinator::Impl::dispatch_all(std::size_t max_events) {
     return handled;
 }
 
-bool Coordinator::Impl::add(const Group& group, std::unique_ptr<group::Served> served) {
+bool Coordinator::Impl::add(const Group& group, std::unique_ptr<group::ServerInterface> served) {
     if (!watch_.add(served->descriptor())) return false;
     served_[&group] = std::move(served);
     return true;

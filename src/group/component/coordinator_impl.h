@@ -10,7 +10,7 @@
 
 #include "base/hidden.h"
 #include "group/component/group_impl.h"
-#include "group/component/served.h"
+#include "group/component/server_interface.h"
 #include "group/thread/wake_up.h"
 #include "io/fork_watch.h"
 #include "quorate/coordinator.h"
@@ -45,7 +45,7 @@ public:
 
     bool serves(const Group& group) const { return served_.contains(&group); }
     /// Adds a server for `group`. Returns false if the kernel refuses to watch another descriptor.
-    bool add(const Group& group, std::unique_ptr<group::Served> served);
+    bool add(const Group& group, std::unique_ptr<group::ServerInterface> served);
 
 private:
     JoinResult find_or_make(const std::string& name);
@@ -64,7 +64,7 @@ private:
     io::Mutex join_mutex_;  ///< serializes joins, which share the platform's ports and beacons
     /// The index in groups_ at which the next dispatch with an event limit starts
     std::size_t first_group_ = 0;
-    std::map<const Group*, std::unique_ptr<group::Served>> served_;
+    std::map<const Group*, std::unique_ptr<group::ServerInterface>> served_;
     std::atomic<bool> dispatching_{false};
 };
 

@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "group/component/outstanding_requests.h"
+#include "group/memory/memory_limits.h"
 #include "group/thread/inproc_socket.h"
-#include "group/thread/memory_limits.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "net/diagnostics/examination.h"

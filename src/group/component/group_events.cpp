@@ -6,6 +6,7 @@
 #include "group/component/group_impl.h"
 #include "group/thread/scheduling.h"
 #include "io/machine_refusals.h"
+#include "io/real_time_policy.h"
 
 namespace quorate {
 
@@ -16,7 +17,7 @@ Error left_before_done() {
 }
 
 bool is_real_time_worker(const ThreadOptions& options) {
-    if (options.policy == Scheduling::inherited) return group::is_real_time();
+    if (options.policy == Scheduling::inherited) return io::is_real_time();
     return options.policy != Scheduling::other;
 }
 

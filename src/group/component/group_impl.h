@@ -24,14 +24,14 @@
 #include "base/hidden.h"
 #include "group/component/outstanding_requests.h"
 #include "group/component/registry_impl.h"
-#include "group/component/replicas.h"
-#include "group/component/served.h"
+#include "group/component/server_interface.h"
 #include "group/core/options.h"
+#include "group/lock_free/multi_reader_value.h"
+#include "group/machines/replicas.h"
 #include "group/thread/action_time.h"
 #include "group/thread/event_queue.h"
 #include "group/thread/platform.h"
 #include "group/thread/published.h"
-#include "group/thread/shared_value.h"
 #include "group/thread/wake_up.h"
 #include "io/fork_watch.h"
 #include "io/mutex.h"
@@ -268,7 +268,7 @@ private:
         ActionClock clock = ActionClock::realtime;
         std::optional<Duration> error;
     };
-    group::SharedValue<ClockOptions> clock_options_;  ///< of options_; written by join()
+    group::MultiReaderValue<ClockOptions> clock_options_;  ///< of options_; written by join()
     group::Actuator actuator_;
     group::WakeFlag events_wait_{platform_.descriptors()};  ///< in the mailbox, or pending
 

@@ -495,7 +495,7 @@ void Registry::Impl::add_listener(std::weak_ptr<group::TreeListener> listener) {
 }
 
 std::size_t Registry::Impl::notify_views() {
-    group::LatestValue<registry::Tree>& shown = published_.registry();
+    group::SingleReaderValue<registry::Tree>& shown = published_.registry();
     if (next_ == 0 && !fresh_ && shown.last_notified() == shown.now()) return 0;
     std::size_t handled = 0;
     while (next_ < views_.size() && !backend_->is_defunct()) {
@@ -511,7 +511,7 @@ std::size_t Registry::Impl::notify_views() {
 }
 
 bool Registry::Impl::notify_view(View::Watching& view) const {
-    const group::LatestValue<registry::Tree>& shown = published_.registry();
+    const group::SingleReaderValue<registry::Tree>& shown = published_.registry();
     const bool known = std::exchange(view.notified_round, round_) != 0;
     const registry::Node* was = known ? shown.last_notified().find(view.path) : nullptr;
     const registry::Node* now = shown.now().find(view.path);

@@ -86,11 +86,11 @@ struct Context {
     /// detection ignores the silence of peers before this time.
     Nanos stall_ended_at = base::long_ago;
 
-    /// The state of run-time changes to the heartbeat interval and timeouts. The Timings class
-    /// (membership/timings.h) maintains it.
+    /// The state of run-time changes to the heartbeat interval and timeouts. The RetimingTracker
+    /// class (reconfiguration/retiming_tracker.h) maintains it.
     struct Retimed {
         /// The longest lease that the leader of an earlier incarnation may have granted. It starts
-        /// as this member's configured election_min. Timings::consider() raises it to the
+        /// as this member's configured election_min. RetimingTracker::consider() raises it to the
         /// election_min that a peer reports.
         Nanos configured_lease{};
         /// The number of timing changes that led to timing() (consensus::Founding::retimings).
@@ -121,7 +121,7 @@ struct Context {
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }
 
-    /// Sets the group size that is currently in effect. Called by Sizes.
+    /// Sets the group size that is currently in effect. Called by ResizeTracker.
     void set_size(std::uint32_t size) { options.spec.size = size; }
     /// Adopts the group's durability setting. Called only on an observer without a data directory,
     /// because such an observer may join both durable and volatile groups.

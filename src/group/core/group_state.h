@@ -25,8 +25,8 @@ using consensus::MemberRecord;
 using raft::Raft;
 
 /// The registry and user state machines that a member carries over to the next incarnation
-/// (membership/inheritance.h).
-struct Inheritance {
+/// (membership/carried_state.h).
+struct CarriedState {
     /// The log index of the snapshot that brings the registry into the next incarnation. Index 0
     /// cannot be used: it denotes the initial snapshot that each founder builds locally, which has
     /// an empty registry.
@@ -45,7 +45,7 @@ struct GroupState {
     bool was_inside = false;  ///< True if this member has ever been in an incarnation.
     /// The registry that this member saved when it abandoned its incarnation, or nullopt if it
     /// saved none. It is discarded once the next incarnation commits an entry.
-    std::optional<Inheritance> inheritance;
+    std::optional<CarriedState> inheritance;
     /// True between two incarnations if the registry is expected to survive. The component then
     /// keeps its last registry, so that its watches report no false deletions.
     bool shows_last_registry = false;

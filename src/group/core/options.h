@@ -36,7 +36,7 @@ struct LoopProbe {
 /// Without them, such a follower could need one snapshot after another and never catch up.
 ///
 /// In a durable group with a large registry, compaction may run later than these limits specify,
-/// and may keep more than keep_bytes_needed (Replica::compact_log).
+/// and may keep more than keep_bytes_needed (RaftDriver::compact_log).
 struct CompactionLimits {
     std::size_t after_entries = 200000;
     std::size_t after_bytes = 64 << 20;
@@ -45,7 +45,8 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long a state machine's commands are kept for a vanished submitter (log/command_hold.h).
+    /// How long a state machine's commands are kept for a vanished submitter
+    /// (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

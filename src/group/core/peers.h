@@ -50,7 +50,7 @@ struct Peer {
     Nanos found_at = base::long_ago;
     Nanos round_trip{};  ///< The smoothed round-trip time; zero if not measured.
     bool kept = false;   ///< True if a full table evicts this peer only as a last resort.
-    bool dead = false;   ///< True if Detection has declared the peer dead.
+    bool dead = false;   ///< True if FailureDetector has declared the peer dead.
     Nanos dead_at{};     ///< The time when the peer was declared dead.
     /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
     /// after that.
@@ -131,7 +131,7 @@ public:
     /// Sets Peer::kept, which makes a full table evict the peer only as a last resort.
     void keep(MemberId id, bool kept);
 
-    // ---- liveness, as determined by Detection ----
+    // ---- liveness, as determined by FailureDetector ----
     /// Marks the peer as dead. Returns false if it was already marked.
     bool mark_dead(MemberId id, bool sent_farewell, Nanos now);
     void revive(MemberId id);
@@ -141,7 +141,7 @@ public:
     void starts_again(MemberId id, base::Start start, Nanos now);
     /// Marks every peer's endpoint as unconfirmed, until introduce() is next called for that peer.
     void forget_endpoints();
-    /// Returns whether Detection has declared the peer dead.
+    /// Returns whether FailureDetector has declared the peer dead.
     bool is_dead(MemberId id) const {
         const Peer* peer = find(id);
         return peer != nullptr && peer->dead;

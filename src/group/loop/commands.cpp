@@ -4,7 +4,7 @@
 
 #include "consensus/ordered_bytes.h"
 #include "group/loop/loop_impl.h"
-#include "group/membership/outsiders.h"
+#include "group/membership/discovery_rules.h"
 #include "wire/long_tail.h"
 
 namespace quorate::group {
@@ -259,7 +259,7 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::ActionWoke& command) const {
         if (loop.inside_ && command.found == io::ActionWoke::Found::in_time) {
-            loop.inside_->replica.note_act(command.actual, command.poll);
+            loop.inside_->driver.note_act(command.actual, command.poll);
         }
         loop.armed_actions_.woke(command);
     }
@@ -280,7 +280,7 @@ struct GroupLoop::Impl::Commands {
         if (!loop.inside_) return;
         loop.inside_->replica_reporter.on_leave(
             loop.mailbox_.replicas(),
-            loop.machine_publisher_.restarted_at(loop.inside_->replica.applied_index()));
+            loop.machine_publisher_.restarted_at(loop.inside_->driver.applied_index()));
         loop.inside_->forwarder.flush();  // A durable follower stops within this iteration.
     }
 
@@ -391,7 +391,7 @@ bool GroupLoop::Impl::is_joining_first_group() const {
     if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;
     if (inside_) return watch_.has_quorum();
     const auto& others = peers_.all();
-    return promises_.withholds(context_.time) ||
+    return hold_off_.withholds(context_.time) ||
            std::any_of(others.begin(), others.end(), [this](const auto& other) {
                return answers(context_, peers_, other.second);
            });

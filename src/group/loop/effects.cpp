@@ -6,7 +6,7 @@
 #include "codec/snapshot_image.h"
 #include "consensus/state_machine.h"
 #include "group/loop/loop_impl.h"
-#include "group/voting/poll_log.h"
+#include "group/voting/poll_audit_log.h"
 
 namespace quorate::group {
 
@@ -61,7 +61,7 @@ struct GroupLoop::Impl::Effects {
         loop.inside_->admission.left(member.id);
         loop.poll_recorder_.left_roster(member);
         loop.notice_start(member.id, {effect.run});
-        loop.detection_.forget(member.id);
+        loop.failure_detector_.forget(member.id);
         if (effect.reason == Departure::left) loop.peers_.mark_left(member.id);
         if (member.id == context.self) {
             context.joined = false;
@@ -91,7 +91,7 @@ struct GroupLoop::Impl::Effects {
         if (!(context.joined || wants_all) || context.options.member.role == Role::witness) return;
         // This entry is the last applied entry, so applied_term() is its term.
         context.outbox.post(
-            loop.message_of(std::move(effect), loop.inside_->replica.applied_term()));
+            loop.message_of(std::move(effect), loop.inside_->driver.applied_term()));
     }
 
     void operator()(const consensus::Repeated& effect) const {
@@ -136,7 +136,7 @@ struct GroupLoop::Impl::Effects {
         }
         const consensus::Poll* poll = loop.group_.machine->find_poll(effect.poll);
         if (poll == nullptr) return;
-        if (loop.inside_->replica.is_before_start()) {
+        if (loop.inside_->driver.is_before_start()) {
             loop.armed_actions_.opened_before_start(poll->id);
         }
         loop.armed_actions_.opened(*poll, *loop.group_.machine);
@@ -155,8 +155,8 @@ struct GroupLoop::Impl::Effects {
     void operator()(const consensus::VoteCounted& effect) const {
         loop.poll_recorder_.counted(effect.poll, effect.voter);
         if (effect.ballot) {
-            PollLog(context).counted(effect.poll, effect.voter, *effect.ballot,
-                                     *loop.group_.machine);
+            PollAuditLog(context).counted(effect.poll, effect.voter, *effect.ballot,
+                                          *loop.group_.machine);
         }
         if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
     }
@@ -183,7 +183,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::ActionOff& effect) const {
         loop.proposer_.settled(effect.requester, effect.request);
-        PollLog(context).cancelled_by(effect.poll, effect.requester, *loop.group_.machine);
+        PollAuditLog(context).cancelled_by(effect.poll, effect.requester, *loop.group_.machine);
         loop.armed_actions_.cancel(effect.poll);
     }
 

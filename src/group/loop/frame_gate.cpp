@@ -86,7 +86,7 @@ bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
     // must come from the incarnation that it is joining or whose founding it accepted.
     const bool ours = group_.machine ? header.incarnation == group_.incarnation()
                                      : joining_.asks(header.incarnation) ||
-                                           promises_.has_accepted(header.incarnation);
+                                           hold_off_.has_accepted(header.incarnation);
     if (!header.incarnation || !ours) {
         ++drops.other_incarnation;
         return false;

@@ -10,21 +10,21 @@
 
 #include <optional>
 
+#include "group/lease/election_hold_off.h"
 #include "group/loop/access.h"
 #include "group/membership/joining.h"
-#include "group/membership/promises.h"
 
 namespace quorate::group {
 
 class FrameGate {
 public:
     FrameGate(Context& context, const GroupState& group, const Peers& peers, const Joining& joining,
-              const Promises& promises, Access& access)
+              const ElectionHoldOff& hold_off, Access& access)
         : context_(context),
           group_(group),
           peers_(peers),
           joining_(joining),
-          promises_(promises),
+          hold_off_(hold_off),
           access_(access) {}
 
     /// Decodes `bytes`. Returns nullopt if the frame is malformed, too large, or belongs to another
@@ -38,7 +38,7 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     const Joining& joining_;
-    const Promises& promises_;
+    const ElectionHoldOff& hold_off_;
     Access& access_;
 };
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "group/loop/loop_impl.h"
-#include "group/membership/outsiders.h"
+#include "group/membership/discovery_rules.h"
 
 namespace quorate::group {
 
@@ -30,11 +30,11 @@ void GroupLoop::Impl::take(const io::TransportEvent& event) {
         Impl& loop;
         void operator()(const io::FrameArrived& e) { loop.take_frame(e); }
         void operator()(const io::ConnectionClosed& e) { loop.connection_closed(e.connection); }
-        void operator()(const io::ProbeAnswered& e) { loop.detection_.probe_answered(e); }
+        void operator()(const io::ProbeAnswered& e) { loop.failure_detector_.probe_answered(e); }
         void operator()(const io::BeaconHeard& e) { loop.take_datagram(e.bytes); }
         void operator()(const io::RefusedByPeer& e) { loop.access_.refused(e.reason); }
         void operator()(const io::SecurityNotice& e) { loop.access_.post_notice(e.sentence); }
-        void operator()(const io::SeveralAddresses& e) { loop.introductions_.found_several(e); }
+        void operator()(const io::SeveralAddresses& e) { loop.discovery_.found_several(e); }
         void operator()(const io::LinkRestored&) {
             if (loop.group_.raft) loop.group_.raft->network_restored(loop.context_.time);
         }
@@ -56,7 +56,7 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (header.sender == context_.self || !access_.may_speak_for(arrived, header)) return;
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
-    detection_.speaks(header.sender);
+    failure_detector_.speaks(header.sender);
     if (!gate_.lets_in(header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
     // The sender of an Inspect query is an external client, so do not record it as a peer.
@@ -100,7 +100,7 @@ void GroupLoop::Impl::take_datagram(const Payload& bytes) {
     }
     if (!gate_.lets_in(frame->header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(frame->header);
-    introductions_.heard_beacon(frame->header, *beacon);
+    discovery_.heard_beacon(frame->header, *beacon);
 }
 
 void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body& body) {
@@ -108,7 +108,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         Impl& loop;
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
-            loop.introductions_.greeted(from, m);
+            loop.discovery_.greeted(from, m);
             loop.founding_.note_data(from, m.self, m.standing);
             if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))
                 loop.inside_->rivals.note_epoch(m.standing);
@@ -143,7 +143,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::KeepSession& m) {
             if (!loop.inside_) return;
             loop.inside_->member_sessions.asked(from.sender, m,
-                                                loop.inside_->replica.applied_term());
+                                                loop.inside_->driver.applied_term());
         }
         void operator()(const wire::SessionKept& m) {
             const bool awaited = loop.inside_ && from.sender == loop.group_.leader();
@@ -152,7 +152,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::KeepClients& m) {
             if (!loop.inside_) return;
             const auto kept =
-                loop.inside_->client_sessions.asked(m, loop.inside_->replica.applied_term());
+                loop.inside_->client_sessions.asked(m, loop.inside_->driver.applied_term());
             if (kept) loop.sender_.send_to(from.sender, *kept);
         }
         void operator()(const wire::ClientsKept& m) {
@@ -169,8 +169,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             if (m.clean) loop.peers_.mark_left(from.sender);
             if (loop.context_.is_leaderless())
                 loop.leaderless_.remove_member(from.sender, Departure::left);
-            loop.detection_.declare_dead(from.sender, "it sent a leave message",
-                                         raft::Proof::farewell);
+            loop.failure_detector_.declare_dead(from.sender, "it sent a leave message",
+                                                raft::Proof::farewell);
         }
         void operator()(const wire::Beacon&) {}           // Handled in take_datagram().
         void operator()(const wire::OtherDeployment&) {}  // Handled in Access.
@@ -185,19 +185,19 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (drain_.acknowledge(from.sender, reply.nonce)) return;
     founding_.note_data(from, reply.self, reply.standing);
     if (reply.standing.retimings > 0 || context_.retimed.ever) {
-        const bool fresh = introductions_.asked_at(reply) != base::long_ago;
+        const bool fresh = discovery_.asked_at(reply) != base::long_ago;
         if (fresh) timings_.consider(from.sender, reply, joining_.is_under_way());
     }
-    const Peer* peer = introductions_.answered(from, reply);
+    const Peer* peer = discovery_.answered(from, reply);
     if (peer == nullptr || !withstands_objection(from, reply)) return;
     if (auto_repair_.is_waiting() && peer->same_but_size && !context_.leaving) {
         if (!reply.standing.leader_endpoint.empty())
             peers_.greet(reply.standing.leader_endpoint, now());
-        if (auto_repair_.is_ended_by(reply, introductions_.asked_at(reply)))
+        if (auto_repair_.is_ended_by(reply, discovery_.asked_at(reply)))
             store_->write(++last_write_, {.sets_aside = true});
     }
     const GroupSpec& ours = context_.options.spec;
-    if (introductions_.gives_way(from.sender, *peer, reply.spec)) {
+    if (discovery_.gives_way(from.sender, *peer, reply.spec)) {
         refuse("the group " + context_.options.group +
                " is already in use with another specification: " +
                *find_difference(reply.spec, ours) + " as this member requests");
@@ -235,7 +235,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
 
 void GroupLoop::Impl::take_join_request(const wire::Header& from,
                                         const wire::JoinRequest& request) {
-    introductions_.introduce(from, request.self);
+    discovery_.introduce(from, request.self);
     if (context_.leaving) return;
     if (inside_) return inside_->admission.asked(from, request);
     wire::JoinReply outside;
@@ -262,7 +262,7 @@ void GroupLoop::Impl::connection_closed(io::ConnectionId connection) {
     }
     if (group_.raft) group_.raft->suspect(id);
     const bool seated = group_.raft && group_.raft->configuration().is_voter(id);
-    if ((group_.has(id) || seated) && links_.monitors(id)) detection_.suspect(id);
+    if ((group_.has(id) || seated) && links_.monitors(id)) failure_detector_.suspect(id);
 }
 
 // ---- Raft messages ----
@@ -277,7 +277,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         if (install != nullptr) joining_.take_state(from, *install);
         if (!inside_) return;
     } else {
-        observation_.arrived(from.sender, message);
+        diagnostics_.arrived(from.sender, message);
         watch_.on_raft_message(from.sender, message);
         if (group_.leads() && inside_->lost_entries.are_shown_by(from, message, *group_.raft)) {
             context_.log_info("member " + sender_.name_of(from.sender) +
@@ -288,12 +288,12 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         }
     }
     group_.raft->receive(context_.time, from.sender, message);
-    observation_.on_raft_step();
+    diagnostics_.on_raft_step();
     // If a candidate claims that the leader is dead, probe the leader to verify the claim.
     const auto* request = std::get_if<raft::ElectionRequest>(&message);
     if (request && request->dead_leader && request->dead_leader == group_.leader() &&
         request->dead_leader != context_.self) {
-        detection_.suspect(request->dead_leader);
+        failure_detector_.suspect(request->dead_leader);
     }
 }
 
@@ -313,7 +313,7 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     bool built_with_tick = false;
     for (const raft::Outgoing& outgoing : messages) {
         if (!links_.reaches(outgoing.to)) continue;
-        observation_.sent(outgoing.to, outgoing.message);
+        diagnostics_.sent(outgoing.to, outgoing.message);
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && overtakes_bulk(outgoing.to)) {
             sender_.send_ahead(sender_.endpoint_of(outgoing.to),

@@ -4,7 +4,7 @@
 
 #include "base/voters.h"
 #include "group/loop/loop_impl.h"
-#include "group/membership/inheritance.h"
+#include "group/membership/carried_state.h"
 
 namespace quorate::group {
 
@@ -64,21 +64,22 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
       store_(store),
       mailbox_(mailbox),
       context_(std::move(options), clock, mailbox),
-      detection_(context_, group_, peers_, sender_, transport,
-                 [this](MemberId id) {
-                     if (context_.is_leaderless()) leaderless_.remove_member(id, Departure::lost);
-                 }),
-      watch_(context_, group_, peers_, sender_, detection_,
+      failure_detector_(context_, group_, peers_, sender_, transport,
+                        [this](MemberId id) {
+                            if (context_.is_leaderless())
+                                leaderless_.remove_member(id, Departure::lost);
+                        }),
+      watch_(context_, group_, peers_, sender_, failure_detector_,
              [this](MemberId leader, raft::Term term) {
-                 observation_.on_raft_step();
-                 return observation_.elections().why_elected(leader, term);
+                 diagnostics_.on_raft_step();
+                 return diagnostics_.elections().why_elected(leader, term);
              }),
-      founding_(context_, group_, peers_, sender_, promises_,
+      founding_(context_, group_, peers_, sender_, hold_off_,
                 [this](auto snapshot, auto machine, Nanos withhold_until) {
                     enter(std::move(snapshot), std::move(machine), withhold_until);
-                    observation_.elections().entered(now(), true);
+                    diagnostics_.elections().entered(now(), true);
                 }),
-      joining_(context_, group_, peers_, sender_, promises_,
+      joining_(context_, group_, peers_, sender_, hold_off_,
                [this](auto snapshot, auto machine, Nanos withhold_until) {
                    enter(std::move(snapshot), std::move(machine), withhold_until);
                }),
@@ -109,11 +110,10 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
               return inside_->forwarder.send_if_long();
           },
           [this](const wire::KeepClients& ask) {
-              const auto kept =
-                  inside_->client_sessions.asked(ask, inside_->replica.applied_term());
+              const auto kept = inside_->client_sessions.asked(ask, inside_->driver.applied_term());
               if (kept) client_proxy_.kept(*kept);
           }),
-      inspections_(context_, group_, sender_, proposer_, observation_.elections(), poll_recorder_,
+      inspections_(context_, group_, sender_, proposer_, diagnostics_.elections(), poll_recorder_,
                    [this] { return publisher_.status(); }) {
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
@@ -160,7 +160,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     }
     context_.outbox.flush();
     context_.measurements.turn_began(now(), next_deadline_);
-    if (inside_) inside_->replica.begin_turn();
+    if (inside_) inside_->driver.begin_turn();
     const bool interrupted = context_.copy_budget.is_spent();
     context_.copy_budget = CopyBudget(context_.options.copied_a_turn);
     notice_lateness();
@@ -171,7 +171,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         if (!disk_.take(written)) {
             finish();
         } else if (inside_) {
-            inside_->replica.written(written);
+            inside_->driver.written(written);
             armed_actions_.written(written.number);
         }
     }
@@ -231,9 +231,9 @@ void GroupLoop::Impl::notice_lateness() {
 
 void GroupLoop::Impl::settle() {
     if (group_.raft && group_.raft->next_deadline() <= now()) group_.raft->tick(context_.time);
-    observation_.on_raft_step();
-    if (inside_ && !disk_.is_full()) inside_->replica.process_output();
-    if (inside_ && group_.raft->commit_index() > Inheritance::index) group_.inheritance.reset();
+    diagnostics_.on_raft_step();
+    if (inside_ && !disk_.is_full()) inside_->driver.process_output();
+    if (inside_ && group_.raft->commit_index() > CarriedState::index) group_.inheritance.reset();
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
     if (finished_) return;
@@ -242,7 +242,7 @@ void GroupLoop::Impl::settle() {
         group_.leads() ? inside_->polls.on_turn() : inside_->polls.end_to_lead();
         if (context_.seat_check_due()) inside_->admission.on_heartbeat();
     }
-    detection_.on_turn();
+    failure_detector_.on_turn();
     if (!inside_ && !context_.leaving && !auto_repair_.is_waiting()) look_for_group();
     if (context_.leaving) continue_leaving();
     if (finished_) return;
@@ -259,18 +259,18 @@ void GroupLoop::Impl::settle() {
     }
     client_proxy_.on_turn();
     inspections_.on_turn();
-    introductions_.on_turn();
+    discovery_.on_turn();
     // Propose, send and apply whatever the steps above have produced.
     go_on_with_requests();
     proposer_.on_turn();
     if (inside_) inside_->forwarder.flush();
-    if (inside_ && !disk_.is_full()) inside_->replica.process_output();
+    if (inside_ && !disk_.is_full()) inside_->driver.process_output();
     // The log has shown another start of this member. Act before a lease is published.
     if (is_copy_ && inside_) retire_copied_directory({});
     if (finished_) return;
     notice_leader();
-    observation_.on_raft_step();
-    observation_.publish_elections();
+    diagnostics_.on_raft_step();
+    diagnostics_.publish_elections();
     client_proxy_.publish();
     // Publish the machines before the lease, so that a new lease holder finds all commands there.
     publish_machines();
@@ -279,13 +279,13 @@ void GroupLoop::Impl::settle() {
     persist_actions();
     inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
-    inside_->syncs.applied(inside_->replica.applied_index());
+    inside_->syncs.applied(inside_->driver.applied_index());
     publish_machines();
 }
 
 void GroupLoop::Impl::publish_machines() {
     if (!inside_) return;
-    machine_publisher_.publish(inside_->replica.applied_index(), inside_->syncs.is_synced());
+    machine_publisher_.publish(inside_->driver.applied_index(), inside_->syncs.is_synced());
     leadership_.follow_replicas(mailbox_.replicas(), machine_publisher_.synced());
 }
 
@@ -358,7 +358,7 @@ void GroupLoop::Impl::on_heartbeat() {
                 "a majority of the voters crashed after the action was agreed");
             armed_actions_.release_outcomes();
         }
-        if (watch_.has_quorum() && group_.leader()) detection_.reconsider();
+        if (watch_.has_quorum() && group_.leader()) failure_detector_.reconsider();
     }
     if (is_overruled()) give_way_to(group_.leader());
     if (finished_) return;
@@ -385,7 +385,7 @@ void GroupLoop::Impl::on_heartbeat() {
     links_.on_heartbeat();
     path_watch_.on_heartbeat();
     context_.measurements.values().may_fail = seats_.may_fail();
-    observation_.publish_metrics();
+    diagnostics_.publish_metrics();
 }
 
 /// Requests readmission if this member was evicted, has restarted since it was admitted, or has
@@ -411,15 +411,15 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
         return context_.outbox.empty() ? base::never : now() + context_.timing().heartbeat;
     }
     if (context_.copy_budget.is_spent()) return now();
-    Nanos next = std::min({context_.housekeeping_at, introductions_.next_deadline(),
-                           detection_.next_deadline(), joining_.next_deadline(),
+    Nanos next = std::min({context_.housekeeping_at, discovery_.next_deadline(),
+                           failure_detector_.next_deadline(), joining_.next_deadline(),
                            leaving_.next_deadline(), questions_.next_deadline(),
                            inspections_.next_deadline(), client_proxy_.next_deadline()});
     // While replayed messages (MemberOptions::replay_from) wait for mailbox space, wake up often,
     // because the component does not signal when it frees space.
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);
     if (inside_) {
-        if (inside_->replica.has_more() && !disk_.is_full()) return now();
+        if (inside_->driver.has_more() && !disk_.is_full()) return now();
         if (inside_->checkpoints.has_work()) return now();
         next = std::min(next, armed_actions_.next_deadline());
         next = std::min({next, group_.raft->next_deadline(), leadership_.next_deadline(),
@@ -432,8 +432,8 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
 }
 
 Nanos GroupLoop::Impl::promised_until() const {
-    return group_.raft ? std::max(promises_.until(), group_.raft->promised_until())
-                       : promises_.until();
+    return group_.raft ? std::max(hold_off_.until(), group_.raft->promised_until())
+                       : hold_off_.until();
 }
 
 }  // namespace quorate::group

@@ -3,10 +3,10 @@
 namespace quorate::group {
 
 Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers,
-                         FrameSender& sender, Detection& detection, const QuorumWatch& watch,
-                         Sizes& sizes, const ActionClocks& clocks, Proposer& proposer,
-                         io::Mailbox& mailbox, io::LogStore* store, std::uint64_t& last_write,
-                         Forwarder::Stuck stuck, Replica::Steps steps)
+                         FrameSender& sender, FailureDetector& failure_detector,
+                         const QuorumWatch& watch, ResizeTracker& sizes, const ActionClocks& clocks,
+                         Proposer& proposer, io::Mailbox& mailbox, io::LogStore* store,
+                         std::uint64_t& last_write, Forwarder::Stuck stuck, RaftDriver::Steps steps)
     : own_votes(context, clocks, *group.machine,
                 [&group, &proposer](const consensus::CastVote& vote) {
                     if (!group.leader()) return false;
@@ -29,7 +29,7 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
       session_lease(context, group, mailbox,
                     [this, &context, &group, &sender](const wire::KeepSession& ask) {
                         if (group.leads()) {
-                            member_sessions.asked(context.self, ask, replica.applied_term());
+                            member_sessions.asked(context.self, ask, driver.applied_term());
                         } else if (group.leader()) {
                             sender.send_to(group.leader(), ask);
                         }
@@ -44,7 +44,7 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
       leadership_transfer(context),
       expiry(context, group,
              [this](const consensus::Command& command) { appender.append(command); }),
-      admission(context, group, sender, detection, peers, watch, sizes,
+      admission(context, group, sender, failure_detector, peers, watch, sizes,
                 [&proposer](const consensus::Command& command) { proposer.propose(command); }),
       rivals(context, group, peers, watch),
       checkpoints(context, group, peers,
@@ -55,6 +55,6 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
                        [&proposer](consensus::Command command) {
                            return !proposer.propose(std::move(command));
                        }),
-      replica(context, group, proposer, sync_handler, store, last_write, std::move(steps)) {}
+      driver(context, group, proposer, sync_handler, store, last_write, std::move(steps)) {}
 
 }  // namespace quorate::group

@@ -4,27 +4,29 @@
 // Related state that is stored elsewhere:
 // - Raft and the state machine have the same lifetime, but are in GroupState, because
 //   longer-lived parts also read them.
-// - Proposer, QuorumWatch and Sizes survive. Each keeps its per-incarnation state in one struct,
+// - Proposer, QuorumWatch and ResizeTracker survive. Each keeps its per-incarnation state in one
+// struct,
 //   which it resets.
 // - ClientProxy survives, because the server that holds the clients' connections keeps running.
 //   The proxy's state is reset.
 // - ArmedActions survives, so that an action that has already fired is still reported.
 // - The group clock survives, because pending actions depend on it.
 // - Mirrors and MachinePublisher survive, because the component keeps its blocks and replicas.
-// - Questions survives, because questions do not use the log. Pending questions fail.
-// - Promises, the record of the leases that this member has granted, survives, because a grant
+// - RequestResponse survives, because questions do not use the log. Pending questions fail.
+// - ElectionHoldOff, the record of the leases that this member has granted, survives, because a
+// grant
 //   binds this member in every incarnation.
-// - FrameSender, Links, Messages and Detection track peers by id, in and out of incarnations.
+// - FrameSender, Links, Messages and FailureDetector track peers by id, in and out of incarnations.
 //   They are reset, because this member takes a new id when it abandons an incarnation.
 #pragma once
 
 #include "group/log/appender.h"
-#include "group/log/checkpoint_driver.h"
-#include "group/log/lost_entries.h"
 #include "group/log/proposer.h"
-#include "group/log/replica.h"
-#include "group/log/replica_reporter.h"
+#include "group/log/raft_driver.h"
+#include "group/log/rollback_detector.h"
 #include "group/log/syncs.h"
+#include "group/machines/checkpoint_driver.h"
+#include "group/machines/replica_reporter.h"
 #include "group/membership/admission.h"
 #include "group/membership/quorum_watch.h"
 #include "group/membership/rivals.h"
@@ -39,10 +41,10 @@ namespace quorate::group {
 
 struct Incarnation {
     Incarnation(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-                Detection& detection, const QuorumWatch& watch, Sizes& sizes,
+                FailureDetector& failure_detector, const QuorumWatch& watch, ResizeTracker& sizes,
                 const ActionClocks& clocks, Proposer& proposer, io::Mailbox& mailbox,
                 io::LogStore* store, std::uint64_t& last_write, Forwarder::Stuck stuck,
-                Replica::Steps steps);
+                RaftDriver::Steps steps);
     Incarnation(const Incarnation&) = delete;  // The parts hold references to each other.
     Incarnation& operator=(const Incarnation&) = delete;
 
@@ -62,8 +64,8 @@ struct Incarnation {
     Rivals rivals;
     CheckpointDriver checkpoints;
     ReplicaReporter replica_reporter;
-    Replica replica;
-    LostEntries lost_entries;
+    RaftDriver driver;
+    RollbackDetector lost_entries;
 };
 
 }  // namespace quorate::group

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "group/loop/loop_impl.h"
-#include "group/membership/inheritance.h"
+#include "group/membership/carried_state.h"
 #include "group/membership/joining.h"
 
 namespace quorate::group {
@@ -55,7 +55,7 @@ void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
                             Nanos withhold_until) {
     enter(std::make_unique<Raft>(raft_options(withhold_until), context_.time, std::move(snapshot)),
           std::move(machine));
-    inside_->replica.begin();
+    inside_->driver.begin();
 }
 
 void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
@@ -71,14 +71,14 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     sizes_.came_back(again.machine->coming_size());
     armed_actions_.begin_recovery(stored.acted, std::move(stored.settled_actions));
     if (stored.rebooted) armed_actions_.note_reboot();
-    enter(std::make_unique<Raft>(raft_options(promises_.withhold_until()), context_.time,
+    enter(std::make_unique<Raft>(raft_options(hold_off_.withhold_until()), context_.time,
                                  std::move(stored.base), stored.hard_state,
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
     watch_.recovered();
     timings_.extend_startup_wait();
     armed_actions_.end_recovery();
-    if (stored.rebooted) inside_->replica.note_reboot();
+    if (stored.rebooted) inside_->driver.note_reboot();
     for (const auto& [poll, action] : group_.machine->actions()) persist_if_missed(action);
     // Peers may have restarted at other endpoints, so a refused connection at a stored endpoint is
     // no evidence that the peer is dead.
@@ -88,12 +88,12 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
 
 void GroupLoop::Impl::persist_if_missed(const consensus::Action& action) {
     if (!armed_actions_.is_by_former_clock(action)) return;
-    inside_->replica.note_act(action.terms.at);
+    inside_->driver.note_act(action.terms.at);
 }
 
 void GroupLoop::Impl::persist_actions() {
     if (store_ == nullptr || !inside_) return;
-    armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->replica.applied_index());
+    armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->driver.applied_index());
 }
 
 /// Ends this run's part in the armed actions. They are reported as missed only if no later run can
@@ -126,21 +126,21 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     sizes_.entered();
     timings_.follow(0);
     context_.measurements.on_local_stall();
-    observation_.elections().entered(now(), false);
+    diagnostics_.elections().entered(now(), false);
     founding_.reset();
     joining_.stop();
-    promises_.forget_founding();
-    promises_.heard_of(group_.epoch());
+    hold_off_.forget_founding();
+    hold_off_.heard_of(group_.epoch());
     watch_.entered();
     leadership_.on_turn();
     for (const MemberRecord& member : group_.roster()) meet(member);
     inside_.emplace(
-        context_, group_, peers_, sender_, detection_, watch_, sizes_, action_clocks_, proposer_,
-        mailbox_, store_, last_write_,
+        context_, group_, peers_, sender_, failure_detector_, watch_, sizes_, action_clocks_,
+        proposer_, mailbox_, store_, last_write_,
         [this](std::uint64_t request) {
             if (!client_proxy_.refused(request)) proposer_.stuck(request);
         },
-        Replica::Steps{
+        RaftDriver::Steps{
             .before_output = [this] { publisher_.on_configuration(); },
             .before_sending =
                 [this] {
@@ -206,7 +206,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
         (carries_state ? "; the state is carried over, but recent writes may be missing" : ""));
     if (watch_.has_had_founders_for(context_.timing().election_max)) founding_.skip_wait();
     const IncarnationId previous = group_.incarnation();
-    promises_.back(previous, promised_until());
+    hold_off_.back(previous, promised_until());
     withdraw_leases();
     sizes_.keep_largest_size();
     // Send Farewell, so that peers need not wait for the old id to time out. Send none while the
@@ -217,7 +217,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
         sender_.send_to(id, farewell_to(id, survives));
     }
     watch_.report_leader_lost();
-    observation_.elections().left(now());
+    diagnostics_.elections().left(now());
     inside_->own_votes.fail_early(ErrorCode::lost,
                                   "the group was reset, and its open polls were lost");
     inside_->syncs.fail_all(ErrorCode::no_quorum,
@@ -256,10 +256,10 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
 void GroupLoop::Impl::leave_incarnation() {
-    promises_.heard_of(group_.epoch());
+    hold_off_.heard_of(group_.epoch());
     context_.set_join_problem({});
     poll_recorder_.will_give_up();
-    if (inside_) machine_publisher_.publish(inside_->replica.applied_index(), false);
+    if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);
     inside_.reset();
     group_.leave();
     context_.joined = false;
@@ -269,14 +269,14 @@ void GroupLoop::Impl::leave_incarnation() {
 }
 
 /// Takes a new id, which no peer knows yet, and resets the per-peer state of FrameSender, Links,
-/// Messages and Detection.
+/// Messages and FailureDetector.
 void GroupLoop::Impl::reset_identity() {
     context_.take_another_id();
     is_copy_ = false;
     sender_.forget_all();
     links_.reset();
     messages_.reset();
-    detection_.forget_all();
+    failure_detector_.forget_all();
     // A member without a data directory also forgets its peers' run numbers. The peers may have
     // been restored from backups, and would then be ignored because their run numbers are lower.
     if (context_.run == 0) peers_.forget_runs();
@@ -335,13 +335,13 @@ void GroupLoop::Impl::finish() {
     if (inside_) {
         inside_->syncs.fail_all(ErrorCode::left,
                                 "this member left the group before the sync completed");
-        inside_->replica.persist_applied();
+        inside_->driver.persist_applied();
     }
     leave_incarnation();
     group_.members_met.clear();
     finished_ = true;
     context_.status_changed();
-    observation_.publish_elections();
+    diagnostics_.publish_elections();
     client_proxy_.publish();
     publisher_.publish();
 }

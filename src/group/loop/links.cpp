@@ -17,7 +17,7 @@ bool Links::in_a_crowd() const {
 /// leader, to the voters that it needs for the next election, and to recent receivers of its
 /// component's messages.
 bool Links::talks_to(MemberId id) const {
-    if (!in_a_crowd() || !introductions_.is_settled()) return true;
+    if (!in_a_crowd() || !discovery_.is_settled()) return true;
     if (group_.leads() || !group_.has(id)) return true;
     const Nanos lately = 10 * context_.timing().peer_timeout;
     const Peer* peer = peers_.find(id);
@@ -28,7 +28,7 @@ bool Links::talks_to(MemberId id) const {
 bool Links::monitors(MemberId id) const {
     if (!in_a_crowd() || group_.leads() || id == group_.leader()) return true;
     if (group_.raft->configuration().is_large() &&
-        (group_.leader() || introductions_.is_between_leaders() || uses_hubs(context_))) {
+        (group_.leader() || discovery_.is_between_leaders() || uses_hubs(context_))) {
         return base::is_among(id, hubs_) || base::is_among(context_.self, hubs_);
     }
     // Without a leader every member monitors the voters, to detect when the group must be

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "group/membership/hubs.h"
-#include "group/membership/introductions.h"
+#include "group/membership/peer_discovery.h"
 #include "group/messages/messages.h"
 #include "group/status/inspections.h"
 
@@ -19,14 +19,14 @@ namespace quorate::group {
 class Links {
 public:
     Links(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-          io::Transport& transport, const Introductions& introductions, const Messages& messages,
+          io::Transport& transport, const PeerDiscovery& discovery, const Messages& messages,
           const Joining& joining, Inspections& inspections)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
           transport_(transport),
-          introductions_(introductions),
+          discovery_(discovery),
           messages_(messages),
           joining_(joining),
           inspections_(inspections) {}
@@ -56,7 +56,7 @@ private:
     Peers& peers_;
     FrameSender& sender_;
     io::Transport& transport_;
-    const Introductions& introductions_;
+    const PeerDiscovery& discovery_;
     const Messages& messages_;
     const Joining& joining_;
     Inspections& inspections_;

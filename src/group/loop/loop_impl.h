@@ -12,30 +12,30 @@
 #include <string>
 #include <vector>
 
+#include "group/log/raft_driver.h"
 #include "group/log/replayed_log.h"
-#include "group/log/replica.h"
 #include "group/loop/access.h"
 #include "group/loop/frame_gate.h"
 #include "group/loop/group_loop.h"
 #include "group/loop/incarnation.h"
 #include "group/loop/links.h"
+#include "group/machines/machine_publisher.h"
 #include "group/membership/auto_repair.h"
 #include "group/membership/founding.h"
-#include "group/membership/introductions.h"
 #include "group/membership/leaderless_group.h"
 #include "group/membership/leaving.h"
+#include "group/membership/peer_discovery.h"
 #include "group/membership/properties.h"
 #include "group/membership/restart_guard.h"
-#include "group/membership/timings.h"
 #include "group/messages/message_drain.h"
 #include "group/messages/messages.h"
 #include "group/messages/mirrors.h"
-#include "group/messages/news.h"
-#include "group/messages/questions.h"
+#include "group/messages/pub_sub.h"
+#include "group/messages/request_response.h"
+#include "group/reconfiguration/retiming_tracker.h"
 #include "group/sessions/client_proxy.h"
+#include "group/status/diagnostics_collector.h"
 #include "group/status/inspections.h"
-#include "group/status/machine_publisher.h"
-#include "group/status/observation.h"
 #include "group/status/path_watch.h"
 #include "group/status/status_publisher.h"
 #include "group/voting/armed_actions.h"
@@ -164,28 +164,28 @@ private:
     GroupState group_;
     Peers peers_{context_.options.member.peers};
     FrameSender sender_{context_, group_, peers_, transport_};
-    Promises promises_;
+    ElectionHoldOff hold_off_;
 
     // ---- discovery, membership and leadership ----
     Access access_{context_, peers_, sender_, transport_};
-    Detection detection_;
+    FailureDetector failure_detector_;
     QuorumWatch watch_;
     Leadership leadership_{context_, group_, mailbox_};
-    Sizes sizes_{context_, group_};
-    Timings timings_{context_, group_, promises_, [this] { on_other_timing(); }};
+    ResizeTracker sizes_{context_, group_};
+    RetimingTracker timings_{context_, group_, hold_off_, [this] { on_other_timing(); }};
     Founding founding_;
     Joining joining_;
-    FrameGate gate_{context_, group_, peers_, joining_, promises_, access_};
-    Introductions introductions_{context_,  group_,     peers_, sender_, transport_,
-                                 promises_, detection_, watch_, sizes_,  joining_};
-    LeaderlessGroup leaderless_{context_, group_, peers_, sender_, detection_};
+    FrameGate gate_{context_, group_, peers_, joining_, hold_off_, access_};
+    PeerDiscovery discovery_{context_,          group_, peers_, sender_, transport_, hold_off_,
+                             failure_detector_, watch_, sizes_, joining_};
+    LeaderlessGroup leaderless_{context_, group_, peers_, sender_, failure_detector_};
     Leaving leaving_;
     RestartGuard restart_guard_{
         context_,
         group_,
         peers_,
         sender_,
-        [this] { return introductions_.make_hello(); },
+        [this] { return discovery_.make_hello(); },
         [this](MemberId id, base::Start start) { accept_start(id, start); }};
     AutoRepair auto_repair_{context_};
     /// True if the data directory is proven to be a copy. Another process may then use this
@@ -195,13 +195,13 @@ private:
     // ---- services for the component ----
     Messages messages_;
     MessageDrain drain_{context_, group_, peers_, sender_,
-                        [this] { return introductions_.make_hello(); }};
-    Questions questions_{context_, group_, messages_};
+                        [this] { return discovery_.make_hello(); }};
+    RequestResponse questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
     Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};
     GroupClock group_clock_{context_.options.raw_drift_ppm};
     ActionClocks action_clocks_{context_, group_clock_};
-    PollRecorder poll_recorder_{context_, group_};
+    RecentPolls poll_recorder_{context_, group_};
     ArmedActions armed_actions_;
     Timekeeper timekeeper_;
     Proposer proposer_{context_, group_, watch_};
@@ -232,15 +232,15 @@ private:
     Nanos not_overruled_at_{};
 
     // ---- status and diagnostics ----
-    Observation observation_{context_,   group_,     peers_, sender_,
-                             transport_, detection_, watch_, mailbox_};
-    SeatWatch seats_{context_, group_, peers_, detection_, watch_};
+    DiagnosticsCollector diagnostics_{context_,          group_, peers_,  sender_, transport_,
+                                      failure_detector_, watch_, mailbox_};
+    SeatWatch seats_{context_, group_, peers_, failure_detector_, watch_};
     StatusPublisher publisher_{context_, group_,      transport_, watch_,
                                seats_,   leadership_, disk_,      mailbox_};
     MachinePublisher machine_publisher_{context_, group_, peers_, watch_, mailbox_};
     Inspections inspections_;
-    Links links_{context_,       group_,    peers_,   sender_,     transport_,
-                 introductions_, messages_, joining_, inspections_};
+    Links links_{context_,   group_,    peers_,   sender_,     transport_,
+                 discovery_, messages_, joining_, inspections_};
     PathWatch path_watch_{context_, group_, sender_, transport_,
                           [this](MemberId id) { return links_.measures(id); }};
 

@@ -43,7 +43,7 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     if (hello != nullptr) transport_.learn_key(hello->self.endpoint, arrived.key);
     if (!objection) return false;
     ++context_.drops.stale;
-    if (hello != nullptr) introductions_.object(from, *hello, *objection);
+    if (hello != nullptr) discovery_.object(from, *hello, *objection);
     if (const auto* reply = std::get_if<wire::HelloReply>(&frame.body))
         handle_outdated_reply(from, *reply);
     return false;
@@ -62,7 +62,7 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     const base::Start known = peers_.start_of(id);
     if (start == known) return;
     if (start.run == known.run && known.token == 0) return peers_.set_start(id, start);
-    detection_.starts_again(id, start);
+    failure_detector_.starts_again(id, start);
     messages_.starts_again(id);
     sender_.forget(id);
 }
@@ -77,14 +77,14 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     const Peer* peer = peers_.find(from.sender);
     // Outside an incarnation, this member has accepted the higher run unverified.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
-        introductions_.asked_at(reply) > peer->run_known_at)
+        discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
     // This member counts as having a leader only if it has a quorum and has heard a leader
     // recently. A quorum alone is not enough, because followers still answer this member's
     // pre-votes when their leader was restored from a backup.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
-    const Nanos asked_at = introductions_.asked_at(reply);
+    const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
     // Only the log knows the start of a member that has long left the roster.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;

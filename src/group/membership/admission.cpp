@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "consensus/seats.h"
-#include "group/membership/outsiders.h"
-#include "group/membership/timings.h"
+#include "group/membership/discovery_rules.h"
+#include "group/reconfiguration/retiming_tracker.h"
 
 namespace quorate::group {
 
@@ -18,12 +18,12 @@ std::string outdated_level_message(const std::string& group) {
 }
 
 Admission::Admission(Context& context, const GroupState& group, FrameSender& sender,
-                     Detection& detection, const Peers& peers, const QuorumWatch& watch,
-                     Sizes& sizes, Propose propose)
+                     FailureDetector& failure_detector, const Peers& peers,
+                     const QuorumWatch& watch, ResizeTracker& sizes, Propose propose)
     : context_(context),
       group_(group),
       sender_(sender),
-      detection_(detection),
+      failure_detector_(failure_detector),
       peers_(peers),
       watch_(watch),
       sizes_(sizes),
@@ -172,7 +172,7 @@ bool Admission::all_heard_since(Nanos moment, const std::function<bool(Role)>& c
     const auto& roster = group_.roster();
     return std::all_of(roster.begin(), roster.end(), [&](const MemberRecord& member) {
         return member.id == context_.self || !counts(member.role) ||
-               (!peers_.is_dead(member.id) && detection_.last_heard_at(member.id) >= moment);
+               (!peers_.is_dead(member.id) && failure_detector_.last_heard_at(member.id) >= moment);
     });
 }
 
@@ -190,7 +190,8 @@ void Admission::on_heartbeat() {
         // stall.
         const auto entered = entered_at_.find(member.id);
         const Nanos since = entered != entered_at_.end() ? entered->second : context_.now();
-        const bool silent = detection_.is_silent(member.id, std::max(watch_.led_since(), since));
+        const bool silent =
+            failure_detector_.is_silent(member.id, std::max(watch_.led_since(), since));
         if (!silent && !peers_.is_dead(member.id)) continue;
         Nanos& again_at = evicting_[member.id];
         if (context_.now() < again_at) continue;

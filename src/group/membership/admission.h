@@ -14,7 +14,7 @@
 #include <string>
 
 #include "group/membership/quorum_watch.h"
-#include "group/membership/sizes.h"
+#include "group/reconfiguration/resize_tracker.h"
 
 namespace quorate::group {
 
@@ -27,8 +27,9 @@ public:
     /// Proposes a command once. Admission itself retries commands that do not take effect.
     using Propose = std::function<void(const consensus::Command&)>;
     /// Starts the peer timeout of every member of the initial roster now.
-    Admission(Context& context, const GroupState& group, FrameSender& sender, Detection& detection,
-              const Peers& peers, const QuorumWatch& watch, Sizes& sizes, Propose propose);
+    Admission(Context& context, const GroupState& group, FrameSender& sender,
+              FailureDetector& failure_detector, const Peers& peers, const QuorumWatch& watch,
+              ResizeTracker& sizes, Propose propose);
 
     /// Handles a JoinRequest and replies to it. The leader admits, defers or refuses the sender. A
     /// follower redirects the sender to the leader, or reports that it knows no leader.
@@ -65,10 +66,10 @@ private:
     Context& context_;
     const GroupState& group_;
     FrameSender& sender_;
-    Detection& detection_;
+    FailureDetector& failure_detector_;
     const Peers& peers_;
     const QuorumWatch& watch_;
-    Sizes& sizes_;
+    ResizeTracker& sizes_;
     Propose propose_;
     Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
     std::map<MemberId, Newcomer> newcomers_;

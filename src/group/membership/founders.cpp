@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "group/membership/outsiders.h"
+#include "group/membership/discovery_rules.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
@@ -38,7 +38,7 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
                               !answers(context, peers, peer) &&
                               peer.heard_indirectly_at + fresh_for(context, peers) >= context.now();
         // Count a peer even if its group size differs. If a resize was in progress, the members
-        // converge on one size only after they have abandoned the incarnation (sizes.h).
+        // converge on one size only after they have abandoned the incarnation (resize_tracker.h).
         if (!may_found(context, peers, peer, peer.size)) continue;
         const wire::Standing& theirs = peer.standing;
         const bool is_here = theirs.incarnation == group.incarnation();

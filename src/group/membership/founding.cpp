@@ -6,8 +6,8 @@
 #include "base/drift.h"
 #include "codec/snapshot_image.h"
 #include "consensus/seats.h"
-#include "group/membership/inheritance.h"
-#include "group/membership/outsiders.h"
+#include "group/membership/carried_state.h"
+#include "group/membership/discovery_rules.h"
 
 namespace quorate::group {
 
@@ -34,11 +34,11 @@ Nanos Founding::random_backoff() {
 }
 
 /// Returns whether the component may still rely on a leader lease from before this member's
-/// restart. That is possible with keeps_lease, during the startup wait (promises.h). This member
-/// must then take no part in a founding: a founding that all members accept ends the startup wait,
-/// so the new leader's lease could overlap with the old one.
+/// restart. That is possible with keeps_lease, during the startup wait (election_hold_off.h). This
+/// member must then take no part in a founding: a founding that all members accept ends the startup
+/// wait, so the new leader's lease could overlap with the old one.
 bool Founding::may_have_kept_lease() const {
-    return context_.options.member.keeps_lease && promises_.withholds(context_.time);
+    return context_.options.member.keeps_lease && hold_off_.withholds(context_.time);
 }
 
 bool Founding::waits_for_better_claim() const {
@@ -131,9 +131,9 @@ void Founding::begin_if_possible() {
     const bool waits = context_.now() >= skips_wait_until_;
     if (!all && waits) ready_at += context_.timing().election_max;
     if (!all || may_have_kept_lease())
-        ready_at = std::max(ready_at, when_over(promises_.withhold_until()));
+        ready_at = std::max(ready_at, when_over(hold_off_.withhold_until()));
     if (smaller > 0 && waits) ready_at += delay_;
-    ready_at = std::max({ready_at, retry_at_, when_over(promises_.until())});
+    ready_at = std::max({ready_at, retry_at_, when_over(hold_off_.until())});
     // If many members propose at once, none gets a majority. So stagger them by id: the 4 smallest
     // go first, then the next 4, then 8, 16 and so on.
     const int turn = std::bit_width(static_cast<std::size_t>(smaller) / 4);
@@ -152,13 +152,13 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     own.id = context_.random.id<IncarnationId>();
     own.sent = context_.time.elapsed;
     own.asked.insert(invited.begin(), invited.end());
-    own.highest_epoch = promises_.highest_epoch();
+    own.highest_epoch = hold_off_.highest_epoch();
     own.accepted[self] = {self, options.name, sender_.own_endpoint(), options.member.role,
                           {},   context_.run, options.level,          context_.start().token};
-    own.waiting[self] = promises_.withholds(context_.time);
+    own.waiting[self] = hold_off_.withholds(context_.time);
     // The proposer accepts its own founding. Like every member that accepts, it must then support
     // no other founding or leader for election_min.
-    promises_.accept(own.id, context_.time.raw + context_.timing().election_min);
+    hold_off_.accept(own.id, context_.time.raw + context_.timing().election_min);
     wire::FoundingProposal body;
     body.founding = own.id;
     body.spec = options.spec;
@@ -178,18 +178,18 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
     answer.founding = proposal.founding;
     answer.self = sender_.introduction();
     answer.sent = proposal.sent;
-    answer.highest_epoch = promises_.highest_epoch();
+    answer.highest_epoch = hold_off_.highest_epoch();
     answer.wall_seconds = static_cast<std::uint32_t>(
         std::clamp<std::int64_t>(context_.realtime_ms() / 1000, 1, UINT32_MAX));
     const bool promised =
-        promises_.keeps_from(proposal.founding, context_.time) || may_have_kept_lease();
+        hold_off_.keeps_from(proposal.founding, context_.time) || may_have_kept_lease();
     const bool loses_data =
         group_.inheritance && !(peer && has_better_claim(context_, group_, from.sender, *peer));
     answer.accepted = !group_.raft && !context_.leaving && why_forbidden().empty() && !own_ &&
                       !promised && !loses_data && proposal.spec == context_.options.spec;
     if (answer.accepted) {
-        promises_.accept(proposal.founding, context_.time.raw + context_.timing().election_min);
-        answer.waiting = promises_.withholds(context_.time);
+        hold_off_.accept(proposal.founding, context_.time.raw + context_.timing().election_min);
+        answer.waiting = hold_off_.withholds(context_.time);
         retry_at_ = context_.now() + random_backoff();
     }
     const bool accepted = answer.accepted;
@@ -312,7 +312,7 @@ void Founding::founded(const wire::FoundingDone& done) {
                     [&](const MemberRecord& member) { return member.id == context_.self; });
     // Enter only a founding that this member accepted under its current id, and only if it has not
     // entered another incarnation since.
-    if (group_.raft || context_.leaving || !promises_.has_accepted(founding.incarnation) ||
+    if (group_.raft || context_.leaving || !hold_off_.has_accepted(founding.incarnation) ||
         !named || founding.spec != context_.options.spec) {
         ++context_.drops.stale;
         return;
@@ -320,7 +320,7 @@ void Founding::founded(const wire::FoundingDone& done) {
     enter(done, nullptr);
 }
 
-void Founding::enter(const wire::FoundingDone& done, const Inheritance* inheritance) {
+void Founding::enter(const wire::FoundingDone& done, const CarriedState* inheritance) {
     const consensus::Founding& founding = done.founding;
     auto machine = std::make_unique<consensus::StateMachine>(founding);
     const consensus::SeatPlan seats = consensus::founding_seats(founding);
@@ -332,13 +332,13 @@ void Founding::enter(const wire::FoundingDone& done, const Inheritance* inherita
     if (inheritance != nullptr) {
         machine->take_registry(inheritance->registry);
         machine->take_user_machines(inheritance->machines);
-        snapshot->index = Inheritance::index;
+        snapshot->index = CarriedState::index;
         snapshot->term = 1;
     }
     snapshot->state = raft::State(std::make_shared<const codec::SnapshotImage>(*machine));
-    const Nanos own = done.by_all ? base::long_ago : promises_.withhold_until();
-    const Nanos withhold = promises_.withheld_in(founding.incarnation, own);
-    if (done.by_all) promises_.stop_withholding(context_.time);
+    const Nanos own = done.by_all ? base::long_ago : hold_off_.withhold_until();
+    const Nanos withhold = hold_off_.withheld_in(founding.incarnation, own);
+    if (done.by_all) hold_off_.stop_withholding(context_.time);
     enter_(std::move(snapshot), std::move(machine), withhold);
 }
 

@@ -7,8 +7,8 @@
 //   founding.proposed(from, …);     // handles another member's proposal
 //
 // A member that proposes or accepts a founding promises to support no other founding or leader for
-// election_min (promises.h). An acceptance counts only within that time, so no member is counted by
-// two foundings at once. Owned by a single GroupLoop.
+// election_min (election_hold_off.h). An acceptance counts only within that time, so no member is
+// counted by two foundings at once. Owned by a single GroupLoop.
 #pragma once
 
 #include <map>
@@ -19,19 +19,19 @@
 
 #include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
-#include "group/membership/promises.h"
+#include "group/lease/election_hold_off.h"
 
 namespace quorate::group {
 
 class Founding {
 public:
     Founding(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-             Promises& promises, Enter enter)
+             ElectionHoldOff& hold_off, Enter enter)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
-          promises_(promises),
+          hold_off_(hold_off),
           enter_(std::move(enter)) {}
 
     /// Proposes a founding if enough members are available and this member's delay has passed. Call
@@ -83,7 +83,7 @@ private:
     void found(std::vector<MemberRecord> roster, bool by_all);
     /// Enters the incarnation. `inheritance` is the initial registry, or null for an empty
     /// registry.
-    void enter(const wire::FoundingDone& done, const Inheritance* inheritance);
+    void enter(const wire::FoundingDone& done, const CarriedState* inheritance);
     bool waits_for_better_claim() const;
     bool waits_for_data() const;
     std::string why_forbidden() const;
@@ -97,7 +97,7 @@ private:
     const GroupState& group_;
     Peers& peers_;
     FrameSender& sender_;
-    Promises& promises_;
+    ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Own> own_;
     struct DataHolder {

@@ -1,6 +1,6 @@
 #include "group/membership/hubs.h"
 
-#include "group/membership/outsiders.h"
+#include "group/membership/discovery_rules.h"
 
 namespace quorate::group {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "group/membership/outsiders.h"
+#include "group/membership/discovery_rules.h"
 #include "group/membership/rivals.h"
 
 namespace quorate::group {
@@ -60,7 +60,7 @@ const Peer* Joining::find_best() const {
 /// This can happen to a founder that missed FoundingDone and briefly refused connections.
 void Joining::take_another_id() {
     context_.take_another_id();
-    promises_.forget_founding();
+    hold_off_.forget_founding();
     context_.outbox.post(
         GroupReset{target_->incarnation, context_.self, group_.inheritance.has_value()});
 }
@@ -211,7 +211,7 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
     }
     const consensus::StateMachine& machine = codec::LoadedImage::in(*arrived.whole).machine();
     enter_(arrived.whole, std::make_unique<consensus::StateMachine>(machine),
-           promises_.withheld_in(from.incarnation, promises_.withhold_until()));
+           hold_off_.withheld_in(from.incarnation, hold_off_.withhold_until()));
 }
 
 void Joining::request_snapshot(const wire::Header& from, const raft::Append& append) {

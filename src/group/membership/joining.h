@@ -17,8 +17,8 @@
 #include "group/core/context.h"
 #include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
-#include "group/membership/promises.h"
-#include "group/membership/sizes.h"
+#include "group/lease/election_hold_off.h"
+#include "group/reconfiguration/resize_tracker.h"
 #include "raft/snapshot_assembly.h"
 
 namespace quorate::group {
@@ -65,12 +65,12 @@ private:
 class Joining {
 public:
     Joining(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-            Promises& promises, Enter enter)
+            ElectionHoldOff& hold_off, Enter enter)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
-          promises_(promises),
+          hold_off_(hold_off),
           enter_(std::move(enter)) {}
 
     /// Picks an incarnation to join and sends a JoinRequest every heartbeat. Returns true if this
@@ -130,7 +130,7 @@ private:
     const GroupState& group_;
     Peers& peers_;
     FrameSender& sender_;
-    Promises& promises_;
+    ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Target> target_;
     bool was_admitted_ = false;

@@ -23,7 +23,7 @@ void LeaderlessGroup::on_heartbeat() {
     if (!group_.members_met.empty()) group_.members_met.front().endpoint = sender_.own_endpoint();
     std::vector<MemberId> silent;
     for (const MemberRecord& member : group_.members_met) {
-        if (member.id != context_.self && detection_.is_silent(member.id)) {
+        if (member.id != context_.self && failure_detector_.is_silent(member.id)) {
             silent.push_back(member.id);
         }
     }

@@ -9,15 +9,19 @@
 #include <string>
 #include <vector>
 
-#include "group/membership/detection.h"
+#include "group/membership/failure_detector.h"
 
 namespace quorate::group {
 
 class LeaderlessGroup {
 public:
     LeaderlessGroup(Context& context, GroupState& group, Peers& peers, FrameSender& sender,
-                    Detection& detection)
-        : context_(context), group_(group), peers_(peers), sender_(sender), detection_(detection) {}
+                    FailureDetector& failure_detector)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          sender_(sender),
+          failure_detector_(failure_detector) {}
 
     /// Starts the member list with only this member in it.
     void open();
@@ -40,7 +44,7 @@ private:
     GroupState& group_;
     Peers& peers_;
     FrameSender& sender_;
-    Detection& detection_;
+    FailureDetector& failure_detector_;
     struct Missed {
         MemberId id;
         Nanos since{};

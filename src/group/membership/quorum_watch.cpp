@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/ids.h"
+#include "group/membership/carried_state.h"
+#include "group/membership/discovery_rules.h"
 #include "group/membership/founders.h"
 #include "group/membership/hubs.h"
-#include "group/membership/inheritance.h"
-#include "group/membership/outsiders.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
@@ -177,7 +177,7 @@ bool QuorumWatch::is_alive(MemberId id) const {
     if (id == context_.self) return true;
     if (peers_.is_dead(id)) return false;
     const Nanos election_max = context_.timing().election_max;
-    if (group_.leads()) return detection_.last_heard_at(id) + election_max >= context_.now();
+    if (group_.leads()) return failure_detector_.last_heard_at(id) + election_max >= context_.now();
     // A follower hears only the leader. While it has a quorum, it assumes that a member is alive
     // until the leader evicts it.
     if (has_confirmed_quorum()) return true;

@@ -1,5 +1,5 @@
 // The `membership` module implements discovery, founding, joining, failure detection and leaving.
-// Leader election is in src/raft, and the failure detector is in detection.h.
+// Leader election is in src/raft, and the failure detector is in failure_detector.h.
 //
 // QuorumWatch reports changes of the leader and the quorum to the component. It also decides when
 // this member must abandon its incarnation (docs/internals/protocol.md, Lost quorum).
@@ -17,7 +17,7 @@
 #include <string>
 
 #include "group/core/context.h"
-#include "group/membership/detection.h"
+#include "group/membership/failure_detector.h"
 
 namespace quorate::group {
 
@@ -25,12 +25,12 @@ class QuorumWatch {
 public:
     using WhyElected = std::function<ElectionTrigger(MemberId leader, raft::Term term)>;
     QuorumWatch(Context& context, const GroupState& group, Peers& peers, const FrameSender& sender,
-                const Detection& detection, WhyElected why_elected)
+                const FailureDetector& failure_detector, WhyElected why_elected)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
-          detection_(detection),
+          failure_detector_(failure_detector),
           why_elected_(std::move(why_elected)) {}
 
     /// Keeps sending Hellos to the members, or only to the hubs, however long they are silent. The
@@ -123,7 +123,7 @@ private:
     const GroupState& group_;
     Peers& peers_;
     const FrameSender& sender_;
-    const Detection& detection_;
+    const FailureDetector& failure_detector_;
     WhyElected why_elected_;
     /// State that is reset when this member leaves its incarnation.
     struct Seen {

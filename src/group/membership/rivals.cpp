@@ -1,5 +1,5 @@
 #include "group/membership/rivals.h"
-#include "group/membership/outsiders.h"
+#include "group/membership/discovery_rules.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {

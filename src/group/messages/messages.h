@@ -26,8 +26,8 @@ namespace quorate::group {
 
 class Messages {
 public:
-    /// Receives the messages that other classes handle: questions and answers (questions.h), and
-    /// published messages (news.h).
+    /// Receives the messages that other classes handle: questions and answers (request_response.h),
+    /// and published messages (pub_sub.h).
     using TakeOther = std::function<void(MemberId from, const wire::AppMessage&)>;
     Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
              TakeOther take_other);

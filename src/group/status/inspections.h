@@ -15,14 +15,14 @@
 #include "group/core/frame_sender.h"
 #include "group/log/proposer.h"
 #include "group/status/election_recorder.h"
-#include "group/voting/poll_recorder.h"
+#include "group/voting/recent_polls.h"
 
 namespace quorate::group {
 
 class Inspections {
 public:
     Inspections(Context& context, const GroupState& group, FrameSender& sender, Proposer& proposer,
-                const ElectionRecorder& elections, const PollRecorder& polls,
+                const ElectionRecorder& elections, const RecentPolls& polls,
                 std::function<GroupStatus()> status)
         : context_(context),
           group_(group),
@@ -81,7 +81,7 @@ private:
     FrameSender& sender_;
     Proposer& proposer_;
     const ElectionRecorder& elections_;
-    const PollRecorder& polls_;
+    const RecentPolls& polls_;
     std::function<GroupStatus()> status_;
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;

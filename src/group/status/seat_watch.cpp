@@ -100,7 +100,7 @@ bool SeatWatch::judges() const {
 bool SeatWatch::answers(MemberId id, bool judges) const {
     if (group_.raft->is_disk_stalled(id)) return false;
     if (id == context_.self) return !context_.leaving;
-    if (!group_.has(id) || peers_.is_dead(id) || detection_.suspects(id)) return false;
+    if (!group_.has(id) || peers_.is_dead(id) || failure_detector_.suspects(id)) return false;
     if (!judges) return watch_.has_confirmed_quorum() || watch_.is_alive(id);
     // Only Raft responses to this leader prove that the voter is alive, because a Hello may be old
     // or forged. The voter must also have acknowledged an entry: otherwise it may have no state

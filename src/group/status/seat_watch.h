@@ -25,8 +25,12 @@ Seats count_seats(const raft::Configuration& committed, const raft::Configuratio
 class SeatWatch {
 public:
     SeatWatch(Context& context, const GroupState& group, const Peers& peers,
-              const Detection& detection, const QuorumWatch& watch)
-        : context_(context), group_(group), peers_(peers), detection_(detection), watch_(watch) {}
+              const FailureDetector& failure_detector, const QuorumWatch& watch)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          failure_detector_(failure_detector),
+          watch_(watch) {}
 
     /// Recounts the voters. Posts a Seats event if this member has joined and the counts have
     /// changed. Call whenever the status may have changed.
@@ -48,7 +52,7 @@ private:
     Context& context_;
     const GroupState& group_;
     const Peers& peers_;
-    const Detection& detection_;
+    const FailureDetector& failure_detector_;
     const QuorumWatch& watch_;
     /// The log index of the configuration that this member used when it last counted the voters as
     /// leader.

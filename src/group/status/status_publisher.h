@@ -12,8 +12,8 @@
 #pragma once
 
 #include "group/core/frame_sender.h"
-#include "group/log/replica.h"
-#include "group/membership/leadership.h"
+#include "group/lease/leadership.h"
+#include "group/log/raft_driver.h"
 #include "group/membership/quorum_watch.h"
 #include "group/status/seat_watch.h"
 #include "io/mailbox.h"

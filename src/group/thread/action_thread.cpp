@@ -8,7 +8,7 @@
 #include <tuple>
 
 #include "consensus/state_machine.h"
-#include "group/thread/memory_limits.h"
+#include "group/memory/memory_limits.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "io/timespec.h"

@@ -9,7 +9,7 @@
 
 #include "base/group_time.h"
 #include "group/core/wall_clock.h"
-#include "group/thread/shared_value.h"
+#include "group/lock_free/multi_reader_value.h"
 #include "group/thread/system_clock.h"
 #include "io/alarm.h"
 
@@ -69,12 +69,12 @@ public:
     }
 
     /// The worker stores each new estimate here.
-    SharedValue<base::MajorityTime> majority_time;
+    MultiReaderValue<base::MajorityTime> majority_time;
 
 private:
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
 
-    SharedValue<base::GroupTime> newest_;
+    MultiReaderValue<base::GroupTime> newest_;
     mutable std::atomic<std::int64_t> shown_{0};  ///< the highest result of read()
     // The component's last reading is stored as an offset from Moment::elapsed, so that the two
     // values still fit together if two threads have written them.

@@ -14,7 +14,7 @@
 #include <deque>
 #include <utility>
 
-#include "group/thread/latest_value.h"
+#include "group/lock_free/single_reader_value.h"
 #include "io/clients.h"
 #include "registry/tree.h"
 
@@ -66,7 +66,7 @@ private:
         registry::Tree tree;
         std::uint64_t changed_at = 0;
     };
-    LatestValue<PublishedTree> shown_;
+    SingleReaderValue<PublishedTree> shown_;
     std::atomic<std::size_t> changes_{0};  ///< registry changes sent but not yet consumed
     /// The updates that the component has received but follow() has not passed on yet. Only the
     /// component's thread uses them.

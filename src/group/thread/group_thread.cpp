@@ -14,12 +14,13 @@
 #include "base/large_blocks.h"
 #include "base/recycling.h"
 #include "group/loop/group_loop.h"
-#include "group/thread/memory_limits.h"
+#include "group/memory/memory_limits.h"
 #include "group/thread/real_time_throttle.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "group/thread/write_delay.h"
 #include "io/machine_refusals.h"
+#include "io/real_time_policy.h"
 #include "net/transport/tcp_transport.h"
 #include "quorate/address.h"
 #include "storage/open_directory.h"
@@ -130,7 +131,7 @@ public:
         // Timers as exact as they get: by default the kernel rounds sleeps up by 50 us.
         prctl(PR_SET_TIMERSLACK, 1UL, 0, 0, 0);
         auto scheduled = schedule_this_thread(scheduling_, "group");
-        if (is_real_time()) throttle_.emplace(read_monotonic());
+        if (io::is_real_time()) throttle_.emplace(read_monotonic());
         return scheduled;
     }
 

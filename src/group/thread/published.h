@@ -14,12 +14,12 @@
 #include <vector>
 
 #include "base/time.h"
+#include "group/lock_free/multi_reader_value.h"
+#include "group/lock_free/single_reader_value.h"
+#include "group/machines/replication_feed.h"
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
 #include "group/thread/event_queue.h"
-#include "group/thread/latest_value.h"
-#include "group/thread/replication_feed.h"
-#include "group/thread/shared_value.h"
 #include "io/mutex.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
@@ -114,7 +114,7 @@ public:
 
     SharedGroupTime& group_time() { return group_time_; }
     const SharedGroupTime& group_time() const { return group_time_; }
-    LatestValue<registry::Tree>& registry() { return registry_; }
+    SingleReaderValue<registry::Tree>& registry() { return registry_; }
     /// For whoever serves clients from the registry.
     ClientsFeed& clients() { return clients_; }
     ReplicationFeed& replication() { return replication_; }
@@ -214,18 +214,18 @@ public:
 
 private:
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
-    SharedValue<StatusSummary> summary_;
+    MultiReaderValue<StatusSummary> summary_;
     RetiredValues retired_;
     std::atomic<std::uint64_t> commit_index_{0};
     std::atomic<std::int64_t> last_lateness_{0};
     std::atomic<std::int64_t> greatest_lateness_{0};
     SharedGroupTime group_time_;
-    LatestValue<registry::Tree> registry_;
+    SingleReaderValue<registry::Tree> registry_;
     ClientsFeed clients_;
     ReplicationFeed replication_;
     ReturnedBatches returned_batches_;
     PublishedSession session_;
-    LatestValue<std::vector<std::string>> watched_paths_;
+    SingleReaderValue<std::vector<std::string>> watched_paths_;
     std::atomic<std::int64_t> silent_since_{0};
     std::atomic<bool> watched_{false};
     std::atomic<bool> news_{false};

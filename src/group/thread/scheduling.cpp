@@ -90,11 +90,6 @@ Result<> schedule_this_thread(const ThreadOptions& options, const std::string& t
     return set_policy(options, thread, probe);
 }
 
-bool is_real_time() {
-    const int policy = sched_getscheduler(0);
-    return policy == SCHED_FIFO || policy == SCHED_RR;
-}
-
 Result<> try_thread(const ThreadOptions& options, const std::string& thread) {
     Result<> outcome = Done{};
     try {

@@ -18,9 +18,6 @@ enum class SeccompProbe { run, skip };
 Result<> schedule_this_thread(const ThreadOptions& options, const std::string& thread,
                               SeccompProbe probe = SeccompProbe::run);
 
-/// Whether the calling thread goes before all ordinary ones.
-bool is_real_time();
-
 /// The same on a thread made for this trial alone. Errors: not_permitted; also where there is no
 /// thread to be had.
 Result<> try_thread(const ThreadOptions& options, const std::string& thread);

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "group/thread/append_only_list.h"
+#include "group/lock_free/append_only_list.h"
 #include "io/descriptor.h"
 #include "io/mutex.h"
 

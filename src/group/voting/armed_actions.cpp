@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "group/voting/poll_log.h"
+#include "group/voting/poll_audit_log.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::group {
@@ -55,7 +55,7 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
     context_.wall_clocks.has_seen_action = true;
     if (!base::is_among(context_.self, action.electorate)) return;
     const consensus::ActionTerms& terms = action.terms;
-    if (was_settled(action.poll, terms)) return PollLog(context_).settled_before(action);
+    if (was_settled(action.poll, terms)) return PollAuditLog(context_).settled_before(action);
     recorder_.record_outcome(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
         return miss(
@@ -91,13 +91,13 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
 void ArmedActions::miss(const consensus::Action& action, const std::string& why,
                         std::optional<Nanos> lateness) {
     recorder_.record_outcome(action, ActionFate::missed, lateness, why);
-    PollLog(context_).missed(action, why);
+    PollAuditLog(context_).missed(action, why);
     ++context_.measurements.values().actions.missed;
     settled_.report(ActionMissed{action.poll, action.topic.str(), action.terms.shown_at(), why});
 }
 
 void ArmedActions::report_cancelled(PollId poll, const Payload& topic, Nanos at) {
-    PollLog(context_).cancelled(poll, topic);
+    PollAuditLog(context_).cancelled(poll, topic);
     settled_.report(ActionCancelled{poll, topic.str(), at});
 }
 
@@ -111,7 +111,7 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
         case Found::in_time:
             context_.measurements.values().actions.lateness.add(lateness);
             recorder_.record_outcome(action, ActionFate::done, lateness);
-            PollLog(context_).performed(action, lateness);
+            PollAuditLog(context_).performed(action, lateness);
             if (!armed.mapped().is_imminent) settled_.changed();
             context_.outbox.post(ActionDue{action.poll, action.topic.str(), action.terms.shown_at(),
                                            woke.actual + action.terms.origin});
@@ -160,7 +160,7 @@ void ArmedActions::disarm_all(const std::string& why) {
 
 void ArmedActions::suspend_all() {
     for (auto armed = armed_.begin(); armed != armed_.end(); ++armed) {
-        if (cancel_alarm(armed)) PollLog(context_).suspended(armed->second.action);
+        if (cancel_alarm(armed)) PollAuditLog(context_).suspended(armed->second.action);
     }
     next_check_ = base::never;
 }

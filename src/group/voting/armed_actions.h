@@ -23,7 +23,7 @@
 #include "consensus/state_machine.h"
 #include "group/core/context.h"
 #include "group/voting/action_clocks.h"
-#include "group/voting/poll_recorder.h"
+#include "group/voting/recent_polls.h"
 #include "group/voting/request_clocks.h"
 #include "group/voting/settled_actions.h"
 #include "io/alarm.h"
@@ -34,7 +34,7 @@ namespace quorate::group {
 class ArmedActions {
 public:
     ArmedActions(Context& context, const ActionClocks& clocks, io::Alarm& alarm,
-                 PollRecorder& recorder)
+                 RecentPolls& recorder)
         : context_(context), clocks_(clocks), alarm_(alarm), recorder_(recorder) {}
 
     /// Sets the alarm for `action` if this member is in its electorate. If the action needs the
@@ -123,7 +123,7 @@ private:
     Context& context_;
     const ActionClocks& clocks_;
     io::Alarm& alarm_;
-    PollRecorder& recorder_;
+    RecentPolls& recorder_;
     Nanos acted_before_ = base::long_ago;
     std::optional<std::vector<PollId>> settled_before_;
     RequestClocks request_clocks_;

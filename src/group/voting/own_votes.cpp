@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/ids.h"
-#include "group/voting/poll_log.h"
+#include "group/voting/poll_audit_log.h"
 
 namespace quorate::group {
 
@@ -184,7 +184,7 @@ void OwnVotes::restored() {
 }
 
 void OwnVotes::post_result(VoteResult result) {
-    PollLog(context_).closed(result);
+    PollAuditLog(context_).closed(result);
     context_.outbox.post(std::move(result));
 }
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "group/component/served.h"
+#include "group/component/server_interface.h"
 #include "quorate/group.h"
 #include "quorate/zookeeper.h"
 #include "zookeeper/server/sockets.h"
@@ -21,7 +21,7 @@
 
 namespace quorate::serving {
 
-class ServedRegistry final : public group::Served {
+class ServedRegistry final : public group::ServerInterface {
 public:
     /// `name` is the group's name and `component` is this member's name, as shown in log records.
     ServedRegistry(group::ServingBackend group, std::string name, std::string component,

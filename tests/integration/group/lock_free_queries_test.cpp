@@ -11,8 +11,8 @@
 #include <thread>
 
 #include "../steady/allocations.h"
+#include "group/lock_free/multi_reader_value.h"
 #include "group/thread/published.h"
-#include "group/thread/shared_value.h"
 #include "members.h"
 
 namespace quorate::testing {
@@ -24,9 +24,9 @@ bool is_torn(const EqualWords& words) {
     return std::ranges::count(words, words[0]) != std::ssize(words);
 }
 
-TEST(SharedValue, ReaderSeesCompleteValuesInOrder) {
+TEST(MultiReaderValue, ReaderSeesCompleteValuesInOrder) {
     constexpr std::uint64_t last = 200'000;
-    group::SharedValue<EqualWords> value;
+    group::MultiReaderValue<EqualWords> value;
     const std::jthread writer([&] {
         EqualWords words{};
         for (std::uint64_t number = 1; number <= last; ++number) {
@@ -44,8 +44,8 @@ TEST(SharedValue, ReaderSeesCompleteValuesInOrder) {
 
 // A signal handler on the writer's thread simulates a reader that has preempted it. If the
 // reader waited for the store to finish, this test would hang.
-TEST(SharedValue, ReaderDoesNotWaitForAnInterruptedWriter) {
-    static group::SharedValue<EqualWords> value;
+TEST(MultiReaderValue, ReaderDoesNotWaitForAnInterruptedWriter) {
+    static group::MultiReaderValue<EqualWords> value;
     static std::atomic<int> reads;
     static std::atomic<int> torn;
     reads = 0;

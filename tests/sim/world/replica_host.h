@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "group/component/replicas.h"
+#include "group/machines/replicas.h"
 #include "tests/sim/rules/replicas_agree.h"
 #include "tests/sim/rules/rule_broken.h"
 #include "tests/sim/world/world.h"

@@ -5,9 +5,9 @@
 #include <deque>
 #include <functional>
 
+#include "group/machines/replication_feed.h"
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
-#include "group/thread/replication_feed.h"
 #include "io/event_budget.h"
 #include "io/mailbox.h"
 #include "testing/sim/names.h"

@@ -110,7 +110,7 @@ Command random_command(base::Random& random) {
 }
 
 /// Formats an effect as a string for comparison.
-struct LatestValue {
+struct SingleReaderValue {
     std::string operator()(const RosterJoined& e) const { return "joined " + e.member.id.hex(); }
     std::string operator()(const RosterLeft& e) const { return "left " + e.member.id.hex(); }
     std::string operator()(const RosterMoved& e) const { return "moved " + e.member.id.hex(); }
@@ -160,7 +160,7 @@ struct LatestValue {
 
 std::vector<std::string> show(const Effects& effects) {
     std::vector<std::string> lines;
-    for (const Effect& effect : effects) lines.push_back(std::visit(LatestValue{}, effect));
+    for (const Effect& effect : effects) lines.push_back(std::visit(SingleReaderValue{}, effect));
     return lines;
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "group/core/frame_sender.h"
-#include "group/membership/promises.h"
+#include "group/lease/election_hold_off.h"
 #include "group/membership/quorum_watch.h"
 #include "tests/unit/group/one_member.h"
 
@@ -141,8 +141,8 @@ struct AmongOthers : OneMember {
     GroupState known;
     Peers peers{100};
     FrameSender post{context, known, peers, transport};
-    Promises promises;
-    Detection detection{context, known, peers, post, transport, [](MemberId) {}};
+    ElectionHoldOff promises;
+    FailureDetector detection{context, known, peers, post, transport, [](MemberId) {}};
     QuorumWatch watch{context, known,     peers,
                       post,    detection, [](MemberId, raft::Term) { return ElectionTrigger{}; }};
 };

@@ -2,8 +2,8 @@
 // reproducing them as soon as the code changes.
 #include <gtest/gtest.h>
 
-#include "group/component/machine_replica.h"
 #include "group/log/syncs.h"
+#include "group/machines/machine_replica.h"
 #include "tests/unit/group/one_member.h"
 
 namespace quorate::group {

@@ -1,5 +1,5 @@
 // The DiskChanged events that a component receives.
-#include "group/log/replica.h"
+#include "group/log/raft_driver.h"
 
 #include <gtest/gtest.h>
 

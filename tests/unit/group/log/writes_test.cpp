@@ -1,5 +1,5 @@
 // Commits and acknowledgements wait for the disk writes that they depend on.
-#include "group/log/replica.h"
+#include "group/log/raft_driver.h"
 
 #include <gtest/gtest.h>
 

@@ -14,14 +14,14 @@ using namespace std::chrono_literals;
 struct Linked : AmongOthers {
     Linked() : AmongOthers(3) { enter(3); }
 
-    Sizes sizes{context, known};
+    ResizeTracker sizes{context, known};
     Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
-    Introductions introductions{context,  known,     peers, post,  transport,
+    PeerDiscovery introductions{context,  known,     peers, post,  transport,
                                 promises, detection, watch, sizes, joining};
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
     ElectionRecorder elections{{[](MemberId) { return std::string(); }, [] { return Nanos(0); }}};
     Proposer proposer{context, known, watch};
-    PollRecorder polls{context, known};
+    RecentPolls polls{context, known};
     Inspections inspections{
         context, known, post, proposer, elections, polls, [] { return GroupStatus(); }};
     Links links{context,       known,    peers,   post,       transport,

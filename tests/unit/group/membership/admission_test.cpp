@@ -46,7 +46,7 @@ struct Leader : AmongOthers {
     }
 
     std::vector<consensus::Command> proposed;
-    Sizes sizes{context, known};
+    ResizeTracker sizes{context, known};
     std::optional<Admission> admission;
 };
 

@@ -42,7 +42,7 @@ struct Asked : AmongOthers {
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [](std::uint64_t) {}};
     Proposer proposer{context, known, watch};
-    PollRecorder recorder{context, known};
+    RecentPolls recorder{context, known};
     Inspections inspections{context, known, post, proposer, elections, recorder, [] {
                                 GroupStatus status;
                                 status.term = 7;

@@ -30,7 +30,7 @@ struct Acting : OneMember {
     }
     NotingAlarm alarm;
     GroupState known;
-    PollRecorder recorder{context, known};
+    RecentPolls recorder{context, known};
     ArmedActions armed{context, clocks, alarm, recorder};
 };
 

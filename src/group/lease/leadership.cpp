@@ -1,0 +1,104 @@
+#include "group/lease/leadership.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+
+Nanos Leadership::hung_at() const {
+    const Nanos timeout = context_.options.member.component_timeout;
+    if (timeout == Nanos{0}) return base::never;
+    // While the component is waiting for events, it does not count as silent. It could still hang
+    // in its next handler, so the timeout then counts from now.
+    return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
+}
+
+/// A replica that only lacks a sync does not make its member decline. No replica has one after a
+/// lost quorum, and declining would delay the election.
+void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
+    replicas_ready_ = replicas_current_ = true;
+    for (const io::LocalReplica& replica : replicas) {
+        if (!replica.required_for_lease || replica.closed) continue;
+        replicas_ready_ &= replica.ready && replica.member == context_.self;
+        replicas_current_ &= synced != 0 && replica.current_in == synced;
+    }
+}
+
+void Leadership::on_turn() {
+    if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
+        hung_ = hung;
+        context_.log_info(hung ? "declining leadership: the component is unresponsive "
+                                 "(component_timeout has expired)"
+                               : "the component is responsive again");
+    }
+    declines_ = hung_ || !replicas_ready_ || context_.now() < resigned_until_;
+    report_lease();  // The lease may have expired.
+    update_raft();
+}
+
+void Leadership::release() {
+    kept_until_ = base::long_ago;
+    update_raft();
+}
+
+void Leadership::resign(Nanos pause) {
+    resigned_until_ = context_.now() + pause;
+    declines_ = true;  // Decline for this loop iteration even if `pause` is zero.
+    release();
+}
+
+void Leadership::update_raft() const {
+    if (!group_.raft) return;
+    // A leaving member reports priority 0, so that its successor does not transfer leadership back.
+    // A leaving leader keeps its priority until the transfer has begun.
+    const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
+    group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
+    group_.raft->keep_lease_until(kept_until_);
+}
+
+Nanos Leadership::lease_until() const {
+    if (!group_.leads() || declines_ || !replicas_current_) return base::long_ago;
+    const Raft& raft = *group_.raft;
+    // A leader must see the current registry before it acts. That requires being in the roster and
+    // having applied everything that earlier leaders committed.
+    if (!context_.joined || !raft.is_up_to_date()) return base::long_ago;
+    // With keeps_lease, a leadership transfer must wait until the published lease has expired. So
+    // stop renewing the lease when a transfer is pending or about to begin. With waits_for_resign,
+    // a running lease is renewed, which postpones a transfer to a preferred member until resign().
+    const MemberOptions& member = context_.options.member;
+    const bool postpones = member.waits_for_resign && is_kept() && reported_.held;
+    const bool yields = member.keeps_lease && (context_.leaving || raft.handing_on() ||
+                                               (!postpones && raft.preferred(context_.time)));
+    return yields ? base::long_ago : raft.lease_until();
+}
+
+MemberId Leadership::successor() const {
+    if (!context_.options.member.waits_for_resign || !group_.leads() || declines_) return {};
+    return group_.raft->preferred(context_.time);
+}
+
+void Leadership::shown(Nanos until) {
+    shown_until_ = until;
+    if (context_.options.member.keeps_lease) kept_until_ = std::max(kept_until_, until);
+    report_lease();
+}
+
+void Leadership::report_lease() {
+    const bool held = context_.time.elapsed < shown_until_;
+    if (held == reported_.held) return;
+    reported_ = held ? LeaseChanged{true, group_.epoch(), group_.term()}
+                     : LeaseChanged{false, reported_.epoch, reported_.term};
+    context_.outbox.post(reported_);
+}
+
+/// Only a leader needs an exact deadline. A follower can wait for its next heartbeat.
+Nanos Leadership::next_deadline() const {
+    if (!group_.leads()) return base::never;
+    Nanos next = hung_ ? base::never : hung_at();
+    if (reported_.held || is_kept()) {
+        const Nanos end = reported_.held ? shown_until_ : kept_until_;
+        next = std::min(next, context_.now() + (end - context_.time.elapsed));
+    }
+    return next;
+}
+
+}  // namespace quorate::group

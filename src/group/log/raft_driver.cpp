@@ -1,0 +1,272 @@
+#include "group/log/raft_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/snapshot_image.h"
+
+namespace quorate::group {
+
+namespace {
+
+/// Returns the bytes of log entries or snapshot data that `message` carries.
+std::size_t log_bytes_in(const raft::Message& message) {
+    std::size_t bytes = 0;
+    if (const auto* append = std::get_if<raft::Append>(&message)) {
+        for (const raft::Entry& entry : append->entries) bytes += entry.data.size();
+    } else if (const auto* install = std::get_if<raft::InstallSnapshot>(&message)) {
+        bytes = install->snapshot->state.size();
+    }
+    return bytes;
+}
+
+}  // namespace
+
+RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& proposer,
+                       SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write,
+                       Steps steps)
+    : context_(context),
+      group_(group),
+      proposer_(proposer),
+      sync_handler_(sync_handler),
+      steps_(std::move(steps)),
+      writes_(*group.raft, store, last_write, steps_.send),
+      may_apply_(context.options.applied_a_turn),
+      may_send_(context.options.sent_a_turn),
+      applied_index_(group.raft->handed_out()) {}
+
+void RaftDriver::process_output() {
+    // A busy member frees compacted entries only as fast as it applies new ones, which then reuse
+    // their memory. Otherwise malloc would return it to the system, and fault it in again.
+    constexpr std::size_t freed_per_call = 512;
+    constexpr Nanos idle_after = std::chrono::milliseconds(10);
+    if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
+        free_compacted(freed_per_call, 0);
+    }
+    while (may_send_ > 0) {
+        steps_.before_output();
+        raft::Output output =
+            group_.raft->take_output(context_.time, std::move(used_output_), may_apply_);
+        const bool idle = output.idle();
+        // While a disk write is pending, Raft expects a persisted() call for every output, so
+        // process even an empty one.
+        if (!idle || writes_.under_way()) carry_out(output);
+        // Release the contents, but keep the vectors' memory for the next output.
+        output.entries.clear();
+        output.committed.clear();
+        output.send_now.clear();
+        output.send_after_persist.clear();
+        output.reads_ready.clear();
+        output.reads_lost.clear();
+        used_output_ = std::move(output);
+        if (idle) return;
+    }
+}
+
+void RaftDriver::carry_out(raft::Output& output) {
+    steps_.before_sending();
+    steps_.send(output.send_now);
+    for (const raft::Outgoing& outgoing : output.send_now) {
+        may_send_ -= std::min(may_send_, log_bytes_in(outgoing.message));
+    }
+    writes_.add(context_.time, output);
+    sync_handler_.answer(output);
+    if (output.snapshot) {
+        applied_index_ = output.snapshot->index;
+        steps_.take_state(*output.snapshot);
+    }
+    if (output.committed.empty()) return;
+    std::size_t bytes = 0;
+    for (const raft::Entry& entry : output.committed) {
+        __builtin_prefetch(entry.data.view().data());  // overlaps the cache misses of apply()
+        bytes += entry.data.size();
+    }
+    may_apply_ -= std::min(may_apply_, bytes);
+    applied_at_ = context_.now();
+    for (const raft::Entry& entry : output.committed) apply(entry);
+    free_compacted(output.committed.size(), bytes);
+    compact_log(output.committed.back().index);
+}
+
+void RaftDriver::apply(const raft::Entry& entry) {
+    if (context_.options.probe.applied) context_.options.probe.applied(entry.index, entry);
+    applied_index_ = entry.index;
+    first_term_ = std::min(first_term_, group_.term());
+    if (entry.term > applied_term_) {
+        applied_term_ = entry.term;
+        proposer_.term_began(entry.term);
+    }
+    const bool command =
+        entry.kind == raft::EntryKind::command || entry.kind == raft::EntryKind::application;
+    if (!command) context_.request_seat_check();
+    if (entry.kind == raft::EntryKind::configuration) context_.status_changed();
+    if (!codec::changes_state(entry, context_.options.member.role)) return;
+    applied_bytes_ += entry.data.size();
+    for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data)) {
+        steps_.take_effect(effect);
+    }
+}
+
+void RaftDriver::compact_log(raft::Index applied) {
+    Raft& raft = *group_.raft;
+    const raft::Log& log = raft.log();
+    const CompactionLimits& limits = context_.options.compaction;
+    const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
+    // When a user state machine gets a large new snapshot, the log's snapshot still holds the old
+    // one and its commands. Compacting frees them, and spares a newcomer their transfer.
+    const std::uint64_t replacing =
+        group_.machine->user_machines().snapshot_bytes_since(log.snapshot()->index);
+    if (!is_long && applied_bytes_ < limits.after_bytes && replacing <= limits.after_bytes / 4)
+        return;
+    // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
+    // amount to a quarter of the registry and user state machines, so that the write is worth its
+    // cost.
+    const bool writes = context_.options.spec.durable;
+    const std::size_t state_bytes =
+        group_.machine->registry().tree().bytes() +
+        static_cast<std::size_t>(group_.machine->user_machines().bytes());
+    const std::size_t snapshot_threshold = writes ? state_bytes / 4 : 0;
+    // The byte limit on the entries kept for lagging followers. In a durable group it grows with
+    // the state, because more entries accumulate while a larger snapshot is transferred.
+    const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
+    if (applied_bytes_ + replacing < snapshot_threshold) return;
+    const raft::Index needed_after = raft.needed_after(context_.time);
+    std::size_t keep = 0;
+    std::size_t bytes = 0;
+    auto entry = log.find(applied + 1);
+    for (raft::Index index = applied; index >= log.first_index(); --index) {
+        const bool needed = index > needed_after;
+        bytes += (--entry)->data.size();
+        if (keep >= (needed ? limits.keep_entries_needed : limits.keep_entries)) break;
+        if (bytes > (needed ? most_needed : limits.keep_bytes)) break;
+        ++keep;
+    }
+    applied_bytes_ = 0;
+    compacted_.push_back(raft.compact(
+        applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep));
+    writes_.compact(log.snapshot());
+}
+
+void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
+    if (compacted_.empty()) return;
+    raft::Entries& oldest = compacted_.front();
+    // Limits the pause if the applied entries are large and the compacted ones small.
+    constexpr std::size_t most_extra = 4096;
+    const std::size_t most = std::min(count + most_extra, oldest.size());
+    std::size_t freed = 0;
+    for (auto entry = oldest.end(); freed < most && (freed < count || bytes > 0); ++freed) {
+        const Payload& data = (--entry)->data;
+        __builtin_prefetch(data.owner().get());  // its reference count left the cache long ago
+        bytes -= std::min(bytes, data.size());
+    }
+    oldest.shorten_to(oldest.size() - freed);
+    if (oldest.empty()) compacted_.erase(compacted_.begin());
+}
+
+// ---- disk writes ----
+
+void Writes::begin(base::Moment now, MemberId self, IncarnationId incarnation) {
+    if (store_ == nullptr) return;
+    store_->write(++number_, {.self = self,
+                              .hard_state = raft::HardState{},
+                              .received = raft_.log().snapshot(),
+                              .incarnation = incarnation});
+    raft_.begins_unsaved(now);
+    waiting_.push_back({number_, raft_.log().last_index(), 0, {}});
+}
+
+void Writes::add(base::Moment now, raft::Output& output) {
+    const bool persists = output.persists();
+    if (store_ == nullptr || (!persists && waiting_.empty())) {
+        if (persists) raft_.persisted(now, output.last_persisting);
+        return send_(output.send_after_persist);
+    }
+    if (!persists && output.send_after_persist.empty()) {
+        ++waiting_.back().outputs;
+        return;
+    }
+    if (persists) {
+        const raft::Index applied_index =
+            output.committed.empty() ? raft_.handed_out() : output.committed.front().index - 1;
+        store_->write(++number_, {.hard_state = output.hard_state,
+                                  .received = output.snapshot,
+                                  .truncate_from = output.truncate_from,
+                                  .entries = std::move(output.entries),
+                                  .applied = applied_index});
+    }
+    waiting_.push_back({number_, output.last_persisting, raft_.term(),
+                        std::exchange(output.send_after_persist, {})});
+}
+
+void Writes::persist_applied(raft::Index applied) {
+    if (store_ != nullptr) store_->write(++number_, {.applied = applied});
+}
+
+void Writes::note_act(base::Nanos moment, raft::Index applied, PollId performed) {
+    if (store_ != nullptr)
+        store_->write(++number_, {.applied = applied, .acted = moment, .performed = performed});
+}
+
+void Writes::done(base::Moment now, const io::Written& written) {
+    while (!waiting_.empty() && waiting_.front().number <= written.number) {
+        const Waiting done = std::move(waiting_.front());
+        waiting_.pop_front();
+        for (std::size_t i = 0; i < done.outputs; ++i)
+            raft_.persisted(now, done.last_persisting, done.term);
+        send_(done.after);
+    }
+}
+
+bool DiskWatch::take(const io::Written& written) {
+    if (written.failure) {
+        has_failed_ = true;
+        report(DiskState::failed,
+               "cannot write to the data directory: " + written.failure->message);
+        return false;
+    }
+    if (std::exchange(is_full_, written.full) == written.full) return true;
+    context_.status_changed();
+    if (!written.full) {
+        report(DiskState::usable, "the data directory is writable again");
+    } else if (written.no_descriptor) {
+        report(DiskState::full,
+               "cannot write to the data directory: the process has no free file descriptor; this "
+               "member resumes when one is available");
+    } else {
+        report(DiskState::full,
+               "the disk is full, or a disk quota is exceeded: this member resumes when space is "
+               "available");
+    }
+    return true;
+}
+
+void DiskWatch::check_progress(Raft* raft) {
+    // By then every request that needs the write has timed out.
+    constexpr Nanos stalled_after = std::chrono::seconds(5);
+    if (is_full_) full_at_ = context_.now();
+    const Nanos since = raft != nullptr ? raft->writing_since() : base::never;
+    // If the whole process was stopped, the disk thread had no time to finish the write.
+    const Nanos resumed_at = is_stalled_ ? base::long_ago : context_.stall_ended_at;
+    const bool is_stalled =
+        std::max({since, full_at_, resumed_at}) <= context_.now() - stalled_after;
+    if (raft != nullptr) raft->set_disk_stalled(is_stalled);
+    context_.measurements.values().disk_stalled = is_stalled;
+    if (std::exchange(is_stalled_, is_stalled) == is_stalled || is_full_) return;
+    if (is_stalled) {
+        report(DiskState::stalled,
+               "a write to the data directory has been pending for 5 s, so this member cannot vote "
+               "or store entries: check or replace its disk");
+    } else {
+        report(DiskState::usable, "the data directory is writable again");
+    }
+}
+
+void DiskWatch::report(DiskState state, const std::string& what) {
+    context_.outbox.post(DiskChanged{state, what});
+    context_.log_info(what);
+    if (context_.logs(LogModule::group, LogLevel::error)) {
+        context_.log(LogModule::group, LogLevel::error, what);
+    }
+}
+
+}  // namespace quorate::group

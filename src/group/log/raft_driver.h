@@ -1,0 +1,182 @@
+// Drives this member's Raft replica: persists and sends Raft's output, applies committed entries,
+// and compacts the log.
+//
+//   replica.begin_turn();
+//   replica.process_output();    // until Raft is idle or the budget is spent
+//   if (!disk.take(written)) …   // a write failed, so this member must stop
+//   replica.written(written);    // a write completed: send the messages that waited for it
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "group/core/context.h"
+#include "group/log/proposer.h"
+#include "group/log/syncs.h"
+#include "io/log_store.h"
+#include "raft/raft.h"
+
+namespace quorate::group {
+
+/// Tracks pending disk writes. A message that depends on a write is sent when the write completes,
+/// and only then does the leader's own copy of an entry count towards a commit. A volatile member
+/// writes nothing, so nothing waits. Raft::give_out_messages() decides which messages must wait. If
+/// the disk is slow, Raft also sends early replies that acknowledge only the entries already on
+/// disk. Lives as long as an incarnation.
+class Writes {
+public:
+    using Send = std::function<void(const std::vector<raft::Outgoing>&)>;
+
+    /// `store` is null for a volatile member. The write counter `number` continues across
+    /// incarnations, so that the late completion of an old write is not mistaken for that of a new
+    /// one.
+    Writes(raft::Raft& raft, io::LogStore* store, std::uint64_t& number, Send send)
+        : raft_(raft), store_(store), number_(number), send_(std::move(send)) {}
+
+    /// Writes this member's id and the initial snapshot. Call it first after founding or joining an
+    /// incarnation, but not after recovering one from disk.
+    void begin(base::Moment now, MemberId self, IncarnationId incarnation);
+
+    void add(base::Moment now, raft::Output& output);
+    /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
+    void persist_applied(raft::Index applied);
+    /// Persists the applied index and the time `moment` of a timed action, so that actions
+    /// scheduled up to that time do not run after a restart.
+    void note_act(base::Nanos moment, raft::Index applied, PollId performed);
+    void done(base::Moment now, const io::Written& written);
+    /// Passes `state`, the snapshot that replaces the compacted entries, to the store.
+    void compact(std::shared_ptr<const raft::Snapshot> state) {
+        if (store_ != nullptr) store_->compact(std::move(state));
+    }
+    bool under_way() const { return !waiting_.empty(); }
+
+private:
+    struct Waiting {
+        std::uint64_t number = 0;  ///< The number of the write that must complete first.
+        raft::Index last_persisting = 0;
+        raft::Term term = 0;
+        std::vector<raft::Outgoing> after;
+        std::size_t outputs =
+            1;  ///< This output, and the following ones that have nothing to write or send.
+    };
+    raft::Raft& raft_;
+    io::LogStore* store_;
+    std::uint64_t& number_;
+    Send send_;
+    std::deque<Waiting> waiting_;
+};
+
+/// Tracks the state of a durable member's disk and reports changes to the component.
+class DiskWatch {
+public:
+    explicit DiskWatch(Context& context) : context_(context) {}
+
+    /// Handles the result of a write. Returns false if the disk has failed; the member must then
+    /// stop, because its votes and acknowledgements would not be durable.
+    bool take(const io::Written& written);
+    /// Returns whether the disk is full. The member then takes no part in Raft, as if it were
+    /// partitioned, because its replies would only queue up behind the blocked writes.
+    bool is_full() const { return is_full_; }
+    /// Reports a write of `raft`, which may be null, that has been pending for too long, and its
+    /// completion. Call it every heartbeat.
+    void check_progress(Raft* raft);
+    bool is_stalled() const { return is_stalled_; }
+    bool is_usable() const { return !is_full_ && !has_failed_; }
+
+private:
+    void report(DiskState state, const std::string& what);
+
+    Context& context_;
+    bool is_full_ = false;
+    bool is_stalled_ = false;
+    Nanos full_at_ = base::long_ago;
+    bool has_failed_ = false;
+};
+
+/// Processes the output of the Raft core. Lives as long as an incarnation.
+class RaftDriver {
+public:
+    struct Steps {
+        std::function<void()> before_output;  ///< Called before Raft builds its outgoing messages.
+        /// Called before messages are sent, so that the lease can be withdrawn before a message
+        /// lets another member become the leader.
+        std::function<void()> before_sending;
+        Writes::Send send;
+        /// Handles an effect of an applied entry; may move from it.
+        std::function<void(consensus::Effect&)> take_effect;
+        /// Installs a snapshot from the leader.
+        std::function<void(const raft::Snapshot&)> take_state;
+    };
+    /// `store` and `last_write` are passed to the constructor of Writes.
+    RaftDriver(Context& context, const GroupState& group, Proposer& proposer,
+               SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write,
+               Steps steps);
+
+    /// Persists the initial state. Call it first after founding or joining an incarnation, but not
+    /// after recovering one from disk.
+    void begin() { writes_.begin(context_.time, context_.self, group_.incarnation()); }
+    void note_reboot() { first_term_ = ~raft::Term{0}; }
+
+    void begin_turn() {
+        may_apply_ = context_.options.applied_a_turn;
+        may_send_ = context_.options.sent_a_turn;
+    }
+    void process_output();
+    /// Returns whether process_output() should run again at once: committed entries remain to be
+    /// applied, or this loop iteration has used up its budget for sending.
+    bool has_more() const {
+        return may_send_ == 0 || group_.raft->handed_out() < group_.raft->commit_index();
+    }
+    void written(const io::Written& written) { writes_.done(context_.time, written); }
+    /// Persists the applied index. Call it before the member stops.
+    void persist_applied() { writes_.persist_applied(applied_index_); }
+    /// Persists `moment` as a high-water mark: timed actions scheduled at or before it must not run
+    /// after a restart. Has no effect on a volatile member.
+    void note_act(Nanos moment, PollId performed = {}) {
+        writes_.note_act(moment, group_.machine->applied(), performed);
+    }
+
+    raft::Index applied_index() const { return applied_index_; }
+    /// Returns the term of the last entry that this RaftDriver applied, or 0 if it has applied
+    /// none. Installing a snapshot does not change it.
+    raft::Term applied_term() const { return applied_term_; }
+    /// Returns whether the entry that is being applied may predate the host's last reboot.
+    bool is_before_start() const { return applied_term_ < first_term_; }
+
+private:
+    void carry_out(raft::Output& output);
+    void apply(const raft::Entry& entry);
+    void compact_log(raft::Index applied);
+    /// Frees `count` compacted entries, and further ones until their data totals `bytes`.
+    void free_compacted(std::size_t count, std::size_t bytes);
+
+    Context& context_;
+    const GroupState& group_;
+    Proposer& proposer_;
+    SyncHandler& sync_handler_;
+    const Steps steps_;
+    Writes writes_;
+    raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
+    std::size_t may_apply_ = 0;  ///< The bytes of entries that this loop iteration may still apply.
+    /// The bytes of entries and snapshots that this loop iteration may still send.
+    std::size_t may_send_ = 0;
+    Nanos applied_at_ = base::long_ago;
+    raft::Index applied_index_ = 0;
+    raft::Term applied_term_ = 0;
+    /// Entries with a lower term than this may predate the host's last reboot. It is 0 unless
+    /// note_reboot() was called. That call sets it to the maximum value, and applying the next
+    /// entry lowers it to Raft's current term.
+    raft::Term first_term_ = 0;
+    std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
+    /// Entries that compaction has removed from the log but that are not freed yet. Freeing 200,000
+    /// at once takes longer than a lease in the timing profile `rt`.
+    std::vector<raft::Entries> compacted_;
+};
+
+}  // namespace quorate::group

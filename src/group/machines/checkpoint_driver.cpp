@@ -1,0 +1,308 @@
+#include "group/machines/checkpoint_driver.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "group/machines/checkpoint_rules.h"
+
+namespace quorate::group {
+
+namespace {
+
+using consensus::Checkpoint;
+using consensus::UserMachine;
+
+/// The minimum wait for other replicas' reports, and the minimum pause after a failed checkpoint.
+constexpr Nanos checkpoint_timeout = std::chrono::seconds(1);
+/// The minimum time without progress after which another replica abandons an upload.
+constexpr Nanos upload_timeout = std::chrono::seconds(5);
+
+/// Returns up to `bytes` bytes of `snapshot` from `offset` on. The result owns nothing.
+Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::size_t bytes) {
+    const auto at = static_cast<std::size_t>(offset);
+    const std::size_t state_bytes = snapshot.state.size();
+    return {at < state_bytes ? snapshot.state.view().substr(at, bytes)
+                             : snapshot.replies.view().substr(at - state_bytes, bytes),
+            nullptr};
+}
+
+/// Returns whether more than half of the attached replicas have reported the checksum of `own`,
+/// or an older version.
+bool agrees_with_majority(const UserMachine::Control& control,
+                          const consensus::SnapshotReport& own) {
+    const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
+        return each.checksum == own.checksum || each.version < own.version;
+    });
+    return 2 * static_cast<std::size_t>(agreeing) > control.replicas.size();
+}
+
+}  // namespace
+
+void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
+    seen_ = group_.machine->user_machines().control_changed_at();
+    if (replicas.empty() && progress_.empty()) return;
+    if (!context_.joined || context_.leaving || !group_.leader() ||
+        !supports_machines(group_, peers_))
+        return;
+    detach_removed(replicas);
+    for (const io::LocalReplica& replica : replicas) {
+        if (replica.closed || replica.signals->removed) continue;
+        if (replica.version != 0 && !supports_machine_versions(group_, peers_)) continue;
+        if (replica.member == context_.self) drive(replica, progress_[replica.name]);
+    }
+}
+
+void CheckpointDriver::before_command(RequestId request, std::string_view data,
+                                      std::span<const io::LocalReplica> replicas) {
+    const auto command = consensus::AddressedCommand::read(data);
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    if (!command || !context_.joined || machines.find(command->machine) != nullptr) return;
+    const bool is_removal = command->machine.empty();
+    const std::string name(is_removal ? command->command : command->machine);
+    const auto replica = std::ranges::find(replicas, name, &io::LocalReplica::name);
+    Progress& progress = progress_[name];
+    if (is_removal) {
+        if (replica == replicas.end()) return;
+        progress.remover = replica->signals;
+        progress.removal = request;
+        progress.removal_until = context_.now() + request_timeout;
+    } else if (replica == replicas.end() ? !progress.replica : may_create(*replica, progress)) {
+        // Unlike an Attach, this does not make checkpoints wait for a replica that has not started.
+        propose_(consensus::ControlMachine{context_.self, name, Step::open});
+    }
+}
+
+void CheckpointDriver::on_removal(RequestId request) {
+    for (const auto& [name, progress] : progress_) {
+        if (progress.remover && progress.removal == request) progress.remover->removed = true;
+    }
+}
+
+bool CheckpointDriver::may_create(const io::LocalReplica& replica, const Progress& progress) const {
+    return !replica.signals->removed && progress.replica != replica.signals &&
+           (progress.remover != replica.signals || context_.now() >= progress.removal_until);
+}
+
+/// Keeps a destroyed replica's progress until its Detach has taken effect. It also waits for a step
+/// that is still on its way, because an Attach or Report would attach the replica again.
+void CheckpointDriver::detach_removed(std::span<const io::LocalReplica> replicas) {
+    for (auto entry = progress_.begin(); entry != progress_.end();) {
+        auto& [name, progress] = *entry;
+        const auto replica = std::ranges::find(replicas, name, &io::LocalReplica::name);
+        const bool removed = replica == replicas.end() || replica->closed;
+        const UserMachine* const machine =
+            removed ? group_.machine->user_machines().find(name) : nullptr;
+        if (machine != nullptr && machine->control->has_replica(context_.self)) {
+            const std::uint64_t id = machine->control->checkpoint.id;
+            if (should_propose(Step::detach, id, progress)) {
+                propose_(consensus::ControlMachine{context_.self, name, Step::detach, id});
+            }
+        } else if (removed && context_.now() - progress.proposed_at >= request_timeout) {
+            entry = progress_.erase(entry);
+            continue;
+        }
+        ++entry;
+    }
+}
+
+void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress) {
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    const UserMachine* const machine = machines.find(replica.name);
+    if (progress.replica == replica.signals &&
+        (machine == nullptr || machine->control->created_at != progress.created_at) &&
+        group_.machine->level() >= consensus::level_of_machine_versions) {
+        replica.signals->removed = true;
+        return;
+    }
+    if (machine == nullptr) {
+        if (!may_create(replica, progress)) return;
+        if (!machines.check_name(replica.name) && should_propose(Step::attach, 0, progress)) {
+            propose_(consensus::ControlMachine{context_.self, replica.name, Step::attach});
+        }
+        return;
+    }
+    progress.replica = replica.signals;
+    progress.created_at = machine->control->created_at;
+    const Checkpoint& checkpoint = machine->control->checkpoint;
+    const std::tuple stage(checkpoint.id, checkpoint.phase, machine->upload.size(),
+                           checkpoint.phase == Checkpoint::Phase::collecting &&
+                               checkpoint.has_report_of(context_.self));
+    if (std::exchange(progress.stage, stage) != stage || progress.stage_since == base::never) {
+        progress.stage_since = progress.proposed_at = context_.now();
+    }
+    progress.pin.update(context_, group_, peers_, replica.snapshot, *machine);
+    auto step = next_step(replica, *machine, context_.now() - progress.stage_since);
+    if (step == Step::upload && progress.pin.is_active()) step = Step::abandon;
+    if (step == Step::upload) return upload(replica, *machine, progress);
+    if (!step || !should_propose(*step, checkpoint.id, progress)) return;
+    consensus::ControlMachine command{context_.self, replica.name, *step, checkpoint.id};
+    if (step == Step::report) {
+        command.report = replica.snapshot.report;
+        command.report.leads = group_.leads();
+        if (must_abstain(replica.snapshot, *machine)) command.report.has_snapshot = false;
+    }
+    propose_(std::move(command));
+}
+
+MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
+                                             const UserMachine::Control& control) const {
+    for (const io::FailedCommand& command : own.failed) {
+        if (std::ranges::binary_search(control.waived, command.index)) continue;
+        // A member of protocol level 4 never adds to `waived`, but its report shows whether it has
+        // the same state.
+        const MemberRecord* const sender = group_.find(command.sender);
+        const consensus::SnapshotReport* const report =
+            control.checkpoint.report_of(command.sender);
+        const bool agrees =
+            sender != nullptr && sender->level < consensus::level_of_machine_versions &&
+            report != nullptr && report->has_snapshot && report->checksum == own.report.checksum;
+        if (!agrees) return command.sender;
+    }
+    return {};
+}
+
+bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
+                                    const UserMachine& machine) const {
+    const UserMachine::Control& control = *machine.control;
+    // An observer whose state never changes probably runs a stub machine, only to submit commands.
+    const bool is_placeholder = own.inert && context_.options.member.role == Role::observer &&
+                                (control.checkpoint.offset > 0 || own.report.state_bytes == 0);
+    const bool may_hide_state =
+        !is_urgent(machine) || control.snapshot_report.state_bytes > own.report.state_bytes;
+    return (is_placeholder && may_hide_state) || is_outdated(own, control) ||
+           must_yield(own, context_.self, machine) || find_acknowledger(own, control);
+}
+
+/// `waited` is the time since the checkpoint last advanced.
+std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::LocalReplica& replica,
+                                                                  const UserMachine& machine,
+                                                                  Nanos waited) const {
+    const Checkpoint& checkpoint = machine.control->checkpoint;
+    const bool has_snapshot = replica.snapshot.checkpoint == checkpoint.id;
+    const Nanos election_max = context_.timing().election_max;
+    if (checkpoint.phase == Checkpoint::Phase::collecting) {
+        if (!checkpoint.has_report_of(context_.self)) {
+            if (has_snapshot) {
+                // Wait for the submitter of a failed command, which may still add it to
+                // Control::waived. It does so before it reports.
+                const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
+                const bool may_waive =
+                    group_.has(submitter) && !checkpoint.has_report_of(submitter);
+                if (may_waive && waited < checkpoint_timeout) return std::nullopt;
+                return Step::report;
+            }
+            const bool blocks = !replica.valid && machine.control->has_replica(context_.self);
+            return blocks ? std::optional(Step::detach) : std::nullopt;
+        }
+        // Without a majority, a faulty replica could overwrite the state of slow ones. But hung
+        // replicas must not make the group reject commands.
+        const Nanos timeout =
+            std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
+        // An unverified replica always leaves the verified ones time to report.
+        if (replica.is_unverified() && waited < timeout) return std::nullopt;
+        return is_urgent(machine) ||
+                       (waited >= timeout &&
+                        agrees_with_majority(*machine.control, replica.snapshot.report))
+                   ? std::optional(Step::decide)
+                   : std::nullopt;
+    }
+    if (checkpoint.phase == Checkpoint::Phase::uploading) {
+        if (checkpoint.chosen->replica == context_.self) {
+            // The snapshot is gone if the component has replaced its replica since the report.
+            const io::LocalSnapshot& own = replica.snapshot;
+            const bool has_bytes =
+                has_snapshot && own.report.checksum == checkpoint.chosen->checksum &&
+                own.state.size() == checkpoint.chosen->state_bytes &&
+                own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
+            return has_bytes && may_upload(own, machine) ? Step::upload : Step::abandon;
+        }
+        const bool stalled = waited >= std::max(upload_timeout, 4 * election_max);
+        return stalled ? std::optional(Step::abandon) : std::nullopt;
+    }
+    if (!replica.valid || replica.passed < checkpoint.id) return std::nullopt;
+    if (!machine.control->has_replica(context_.self)) return Step::attach;
+    return is_due(replica, machine, waited) ? std::optional(Step::open) : std::nullopt;
+}
+
+bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
+                              Nanos waited) const {
+    const Checkpoint& checkpoint = machine.control->checkpoint;
+    // While CompactionPin defers compaction, only new commands count towards the next checkpoint.
+    // Above CompactionPin::max_bytes, that checkpoint begins at once, so that no command is
+    // rejected.
+    std::uint64_t new_bytes = machine.commands.size();
+    if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
+        checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {
+        if (machine.commands.size() > CompactionPin::max_bytes) return true;
+        new_bytes = machine.commands.end() - checkpoint.offset;
+    }
+    // If snapshots keep failing, spend at most a tenth of the component's time on them.
+    if (checkpoint.phase == Checkpoint::Phase::abandoned &&
+        checkpoint.id != replica.replayed_after &&
+        waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
+        return false;
+    }
+    if (replica.wants_checkpoint) return true;
+    // A snapshot would drop the commands that a replica needs after its restore().
+    const UserMachine::Control& control = *machine.control;
+    if (std::ranges::any_of(control.notes, &consensus::ReplicaNote::restoring) &&
+        machine.commands.size() < machine.command_limit() / 2) {
+        return false;
+    }
+    // An older replica is waiting for a snapshot of the commands that it must not apply.
+    const auto is_too_old = [&](const auto& note) {
+        return note.version < control.required_version();
+    };
+    if (std::ranges::any_of(control.notes, is_too_old)) return true;
+    const std::size_t snapshot_bytes = machine.control->snapshot.size();
+    if (new_bytes >= std::max(replica.snapshot_after_bytes, snapshot_bytes / 2)) return true;
+    const auto mebibytes = static_cast<std::int64_t>(snapshot_bytes >> 20);
+    return machine.commands.size() > 0 && replica.snapshot_interval > Nanos::zero() &&
+           waited >= replica.snapshot_interval * (1 + mebibytes);
+}
+
+bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,
+                                      Progress& progress) const {
+    const std::tuple proposal(step, checkpoint, group_.term());
+    const bool timed_out = context_.now() - progress.proposed_at >= context_.timing().election_max;
+    if (progress.proposed == proposal && !timed_out) return false;
+    progress.proposed = proposal;
+    progress.proposed_at = context_.now();
+    return true;
+}
+
+void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine& machine,
+                              Progress& progress) {
+    const Checkpoint& checkpoint = machine.control->checkpoint;
+    const std::uint64_t uploaded = machine.upload.size();
+    if (should_propose(Step::upload, checkpoint.id, progress)) progress.upload_end = 0;
+    progress.upload_end = std::max(progress.upload_end, uploaded);
+    // A small window keeps the latency of commands low. It grows if the upload falls behind twice
+    // the rate of commands, so that the upload ends before they reach their limit.
+    const std::size_t chunk_bytes = context_.options.compaction.chunk_bytes;
+    const std::uint64_t pace = 2 * (machine.commands.end() - checkpoint.offset);
+    const std::uint64_t window =
+        std::min<std::uint64_t>(8 * chunk_bytes + (pace - std::min(pace, uploaded)),
+                                context_.options.member.uncommitted_bytes / 4);
+    const std::uint64_t end = std::min(uploaded + window, checkpoint.chosen->total_bytes);
+    while (progress.upload_end < end && !context_.copy_budget.is_spent()) {
+        const Payload chunk = chunk_of(replica.snapshot, progress.upload_end, chunk_bytes);
+        const CopyBudget budget = context_.copy_budget;
+        if (!propose_(consensus::ControlMachine{context_.self,
+                                                replica.name,
+                                                Step::upload,
+                                                checkpoint.id,
+                                                {},
+                                                progress.upload_end,
+                                                chunk})) {
+            // Refund the rejected chunk. A spent budget starts the next iteration at once, so the
+            // loop would spin until the leadership transfer ends or the log has room.
+            context_.copy_budget = budget;
+            return;
+        }
+        progress.upload_end += chunk.size();
+    }
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,103 @@
+// Proposes the checkpoint steps for this member's replicas of user state machines
+// (docs/internals/replicas.md, User state machines).
+//
+// The driver derives each step from the replicated state and from what the component has published.
+// It proposes a step again until the state reflects it, so it needs no outcomes, and uses none of
+// the component's requests. Lives as long as an incarnation.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <tuple>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/core/peers.h"
+#include "group/machines/compaction_pin.h"
+#include "io/machine_exchange.h"
+
+namespace quorate::group {
+
+/// Returns whether the group can use state machines.
+inline bool supports_machines(const GroupState& group, const Peers& peers) {
+    return supports_level(group, peers, consensus::level_of_machines);
+}
+
+/// Returns whether the group can use versions of state machines, and remove them.
+inline bool supports_machine_versions(const GroupState& group, const Peers& peers) {
+    return supports_level(group, peers, consensus::level_of_machine_versions);
+}
+
+class CheckpointDriver {
+public:
+    /// Returns false if the command could not be appended or forwarded.
+    using Propose = std::function<bool(consensus::Command)>;
+
+    CheckpointDriver(Context& context, const GroupState& group, const Peers& peers, Propose propose)
+        : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
+
+    void on_turn(std::span<const io::LocalReplica> replicas);
+    /// Creates the machine for a new replica's command, or records a removal. Call it before
+    /// proposing `data`, which is a consensus::AddressedCommand.
+    void before_command(RequestId request, std::string_view data,
+                        std::span<const io::LocalReplica> replicas);
+    /// Stops the replica whose removal `request` has been applied.
+    void on_removal(RequestId request);
+    /// Returns whether a checkpoint has advanced since the last on_turn().
+    bool has_work() const {
+        return !progress_.empty() && group_.machine->user_machines().control_changed_at() != seen_;
+    }
+
+private:
+    using Step = consensus::ControlMachine::Step;
+    /// What this member has observed and proposed for one machine.
+    struct Progress {
+        /// The checkpoint's id and phase, the uploaded bytes, and whether this member has reported.
+        std::tuple<std::uint64_t, consensus::Checkpoint::Phase, std::uint64_t, bool> stage;
+        Nanos stage_since = base::never;
+        /// The last step that was proposed, its checkpoint and the Raft term.
+        std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
+        Nanos proposed_at{};
+        std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
+        /// The last replica that has coexisted with the machine, and the machine's `created_at`.
+        std::shared_ptr<const io::ReplicaSignals> replica;
+        std::uint64_t created_at = 0;
+        /// The last replica that has requested a removal, its request, and the request's deadline.
+        std::shared_ptr<io::ReplicaSignals> remover;
+        RequestId removal = 0;
+        Nanos removal_until = base::long_ago;
+        CompactionPin pin;
+    };
+
+    /// Returns false if the replica's machine is missing because of a removal, or is being removed.
+    bool may_create(const io::LocalReplica& replica, const Progress& progress) const;
+    void detach_removed(std::span<const io::LocalReplica> replicas);
+    void drive(const io::LocalReplica& replica, Progress& progress);
+    std::optional<Step> next_step(const io::LocalReplica& replica,
+                                  const consensus::UserMachine& machine, Nanos waited) const;
+    /// Returns a submitter that may have acknowledged a command for which this replica's apply()
+    /// threw, or no member if there is none.
+    MemberId find_acknowledger(const io::LocalSnapshot& own,
+                               const consensus::UserMachine::Control& control) const;
+    bool must_abstain(const io::LocalSnapshot& own, const consensus::UserMachine& machine) const;
+    bool is_due(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                Nanos waited) const;
+    /// Returns whether `step` is new, or must be proposed again because it may have been lost.
+    bool should_propose(Step step, std::uint64_t checkpoint, Progress& progress) const;
+    void upload(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                Progress& progress);
+
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    const Propose propose_;
+    std::map<std::string, Progress> progress_;
+    std::uint64_t seen_ = 0;  ///< UserMachines::control_changed_at() in the last on_turn()
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,186 @@
+#include "group/machines/checkpoint_rules.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+
+namespace {
+
+bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& other) {
+    if (!other.has_snapshot || other.checksum == own.report.checksum ||
+        other.version < own.report.version || other.failures != own.report.failures) {
+        return false;
+    }
+    if (own.inert && own.report.state_bytes == 0) return !own.reply_digests.empty();
+    const auto digest = own.reply_digests.find(other.replica);
+    return other.own_replies != 0 && digest != own.reply_digests.end() &&
+           digest->second.value() != other.own_replies;
+}
+
+/// Returns whether an absent replica may be unable to read `own`. That does not count if a present
+/// replica of the same version has diverged, because only a snapshot repairs it.
+bool excludes_absent_replica(const io::LocalSnapshot& own,
+                             const consensus::UserMachine::Control& control) {
+    const auto has_diverged = [&](const consensus::SnapshotReport& other) {
+        return other.version == own.report.version && other.checksum != own.report.checksum;
+    };
+    return own.report.version >
+               std::max(control.oldest_absent(), control.snapshot_report.version) &&
+           std::ranges::none_of(control.checkpoint.reports, has_diverged);
+}
+
+/// Returns the number of waived commands of `submitter` before the checkpoint.
+std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitter) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    std::size_t count = 0;
+    for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
+        const auto record = consensus::CommandRecord::read(machine.commands.from(at).data());
+        if (control.waived.empty() || record.index > control.waived.back()) break;
+        if (at < control.checkpoint.offset && record.sender == submitter &&
+            std::ranges::binary_search(control.waived, record.index)) {
+            ++count;
+        }
+        at += record.size();
+    }
+    return count;
+}
+
+/// Returns whether `member` has a verified replica that has offered a snapshot, or still may.
+bool is_verified_replica(const consensus::UserMachine& machine, MemberId member) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    const consensus::ReplicaNote* const note = control.note_of(member);
+    if (note != nullptr && note->unverified) return false;
+    if (const auto* const report = control.checkpoint.report_of(member))
+        return report->has_snapshot;
+    // A replica that hangs must not make the group reject commands.
+    if (is_urgent(machine)) return false;
+    return note == nullptr || note->current || note->restoring || note->cursor;
+}
+
+}  // namespace
+
+bool is_urgent(const consensus::UserMachine& machine) {
+    return machine.commands.size() > machine.command_limit() / 4 * 3;
+}
+
+bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control) {
+    return own.downgraded || own.report.version < control.before_checkpoint.submitter;
+}
+
+bool must_yield(const io::LocalSnapshot& own, MemberId self,
+                const consensus::UserMachine& machine) {
+    if (own.round_trip == io::RoundTrip::exact) return false;
+    if (own.round_trip == io::RoundTrip::shorter) return true;
+    const consensus::UserMachine::Control& control = *machine.control;
+    const auto is_verified = [&](MemberId id) {
+        return id != self && is_verified_replica(machine, id);
+    };
+    // A forced decision detaches a slow replica, but keeps its note.
+    return std::ranges::any_of(control.replicas, is_verified) ||
+           std::ranges::any_of(control.notes, is_verified, &consensus::ReplicaNote::replica);
+}
+
+std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
+                                        const consensus::Checkpoint& checkpoint) {
+    if (!own.report.has_snapshot) return own.dispute;
+    std::size_t agreeing = 0;
+    for (const consensus::SnapshotReport& other : checkpoint.reports) {
+        if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
+        if (other.checksum == own.report.checksum) ++agreeing;
+    }
+    // An earlier dispute lasts until the replica that contradicted `own` offers a snapshot again.
+    // After a restart it may have another id, so the dispute also ends once as many replicas agree
+    // as had reported then.
+    if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
+    const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
+    return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
+}
+
+MemberId find_unmet_claim(const io::LocalSnapshot& own,
+                          const consensus::UserMachine::Control& control) {
+    if (own.report.version != 0 || own.report.all_replies == 0) return {};
+    // A ReplyClaim covers only replies, which may depend on the host even if the states are equal.
+    // So a mismatch counts only if a second replica has the replies of `own`, if the states differ
+    // as well, or if it counted at the last checkpoint.
+    std::size_t equal_replies = 0;
+    bool states_differ = false;
+    for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
+        if (report.all_replies == own.report.all_replies) ++equal_replies;
+        states_differ |= report.all_replies != 0 && report.checksum != own.report.checksum;
+    }
+    if (equal_replies < 2 && !states_differ && !own.has_unmet_claim) return {};
+    for (const consensus::ReplyClaim& claim : control.claims) {
+        const auto digest = own.reply_digests.find(claim.submitter);
+        if (digest == own.reply_digests.end() || !digest->second.contradicts(claim.digest))
+            continue;
+        const consensus::SnapshotReport* const report =
+            control.checkpoint.report_of(claim.submitter);
+        if (report == nullptr || !report->has_snapshot ||
+            report->own_replies == digest->second.value()) {
+            return claim.submitter;
+        }
+    }
+    return {};
+}
+
+std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
+                                                  const consensus::UserMachine& machine) {
+    // With versions, is_outdated() already keeps older replicas from compacting the commands. After
+    // an exception (all_replies is 0), compaction must not wait, because the replicas need a
+    // snapshot to become current.
+    if (own.report.version != 0 || own.report.all_replies == 0) return {};
+    const consensus::UserMachine::Control& control = *machine.control;
+    std::vector<MemberId> submitters;
+    for (const auto& [submitter, digest] : own.reply_digests) {
+        if (digest.value() == 0 || control.checkpoint.has_report_of(submitter)) continue;
+        const auto claim =
+            std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
+        const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
+        // find_unmet_claim() needs a second replica to evaluate a contradiction.
+        const bool is_undecided =
+            control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
+        const std::size_t unclaimed = digest.lead_over(claimed);
+        if (is_undecided || (unclaimed > 0 && unclaimed > count_waived(machine, submitter))) {
+            submitters.push_back(submitter);
+        }
+    }
+    return submitters;
+}
+
+MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoint& checkpoint) {
+    if (own.report.all_replies == 0) return {};
+    for (const consensus::SnapshotReport& other : checkpoint.reports) {
+        if (other.has_snapshot && other.version == own.report.version && other.all_replies != 0 &&
+            other.all_replies != own.report.all_replies && other.checksum != own.report.checksum) {
+            return other.replica;
+        }
+    }
+    return {};
+}
+
+bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
+    if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
+    if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
+    // A snapshot in a new format cannot be checked against the stored one. So keep the stored one
+    // if the restore may have lost data, or while an older replica needs it. Upload anyway after an
+    // exception, or once the commands exceed half of their limit.
+    const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
+        const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
+        // A replica of 0.2.0 ignores absent replicas, so it may refuse commands that others would
+        // apply.
+        if (!other.awaits_absent &&
+            other.problem.find("stored commands need version") != std::string::npos)
+            return false;
+        return other.version < own.report.version &&
+               other.version >=
+                   std::max(control.snapshot_report.version, control.required_version()) &&
+               (report == nullptr || report->checksum != own.report.checksum);
+    };
+    return own.report.failures > 0 || machine.commands.size() > machine.command_limit() / 2 ||
+           (own.round_trip != io::RoundTrip::altered && !excludes_absent_replica(own, control) &&
+            std::ranges::none_of(control.notes, needs_stored_snapshot));
+}
+
+}  // namespace quorate::group

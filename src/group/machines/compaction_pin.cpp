@@ -1,0 +1,79 @@
+#include "group/machines/compaction_pin.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "group/machines/checkpoint_rules.h"
+
+namespace quorate::group {
+
+namespace {
+
+/// Returns whether `member` still responds, so that its replica is merely stalled. Its worker has
+/// then proposed a reply digest (consensus::ReplyClaim) for its applied commands. Returns false for
+/// a member that has restarted, because a worker proposes no digest for an earlier process.
+bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
+                        const consensus::UserMachine::Control& control, MemberId member) {
+    const MemberRecord* const record = group.find(member);
+    if (record == nullptr || record->run > 1) return false;
+    const consensus::ReplicaNote* const note = control.note_of(member);
+    const Peer* const peer = peers.find(member);
+    return note != nullptr && (note->current || note->cursor) && peer != nullptr && !peer->dead &&
+           peer->heard_at + context.timing().election_min > context.now();
+}
+
+/// Returns whether the group is complete, and all of its full members have reported a snapshot. A
+/// restarted submitter is then among them, whatever its id.
+bool all_members_have_reported(const Context& context, const GroupState& group,
+                               const consensus::Checkpoint& checkpoint) {
+    const auto count = std::ranges::count_if(group.roster(), [&](const MemberRecord& member) {
+        const consensus::SnapshotReport* const report = checkpoint.report_of(member.id);
+        return member.role == Role::witness ||
+               (member.role == Role::member && report != nullptr && report->has_snapshot);
+    });
+    return std::cmp_greater_equal(count, context.options.spec.size);
+}
+
+}  // namespace
+
+void CompactionPin::update(const Context& context, const GroupState& group, const Peers& peers,
+                           const io::LocalSnapshot& own, const consensus::UserMachine& machine) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    if (snapshot_ != control.snapshot_id) *this = {};
+    snapshot_ = control.snapshot_id;
+    max_replicas_ = std::max(max_replicas_, control.replicas.size());
+    if (!checkpoint.chosen || own.checkpoint != checkpoint.id || snapshot_ == checkpoint.id) return;
+    if (std::exchange(checkpoint_, checkpoint.id) == checkpoint.id) return;
+
+    std::vector<MemberId> submitters = find_unconfirmed_submitters(own, machine);
+    std::erase_if(submitters, [&](MemberId id) {
+        return !std::ranges::binary_search(submitters_, id) &&
+               is_stalled_replica(context, group, peers, control, id);
+    });
+    const bool has_dissenter = static_cast<bool>(find_dissenter(own, checkpoint));
+    if (has_dissenter || !std::ranges::includes(submitters_, submitters)) {
+        until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
+    }
+    submitters_ = std::move(submitters);
+    // Only the number of replicas shows whether an observer has returned.
+    const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
+                                   all_members_have_reported(context, group, checkpoint);
+    // A replica whose exception has recurred in a replay is not current until it gets a snapshot.
+    const bool needs_snapshot = std::ranges::any_of(checkpoint.reports, [](const auto& report) {
+        return report.failures > 0 && !report.needs_confirmation;
+    });
+    const bool is_released = !has_dissenter && (all_have_replayed || needs_snapshot);
+    const bool was_active = is_active_;
+    is_active_ = !submitters_.empty() && !is_released && context.now() < until_ &&
+                 machine.commands.size() <= max_bytes;
+    if (is_active_ && !was_active && checkpoint.chosen->replica == context.self) {
+        context.log_info("state machine \"" + std::string(machine.name()) +
+                         "\": deferring compaction, because member " +
+                         submitters_.front().hex().substr(0, 8) +
+                         " has not confirmed the replies to its last commands");
+    }
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,529 @@
+#include "group/machines/machine_replica.h"
+
+#include <algorithm>
+#include <chrono>
+#include <exception>
+#include <memory>
+#include <utility>
+
+namespace quorate::group {
+
+namespace {
+
+using consensus::Checkpoint;
+using consensus::CommandRecord;
+
+/// The minimum pause before a snapshot that restore() has rejected is tried again.
+constexpr base::Nanos restore_pause = std::chrono::seconds(1);
+/// Further errors are dropped until the handler has run. That bounds the memory if apply() throws
+/// for every command of a long backlog.
+constexpr std::size_t max_pending_errors = 64;
+/// The attempts of one replica to get a machine's first snapshot stored while no commands arrive.
+constexpr std::uint64_t max_first_snapshots = 3;
+
+}  // namespace
+
+std::optional<std::string> exception_of(const std::function<void()>& call) {
+    try {
+        call();
+        return std::nullopt;
+    } catch (const std::exception& exception) {
+        return exception.what();
+    } catch (...) {
+        // Thread cancellation is not a C++ exception, and glibc aborts if its unwinding stops.
+        if (!std::current_exception()) throw;
+        return "an exception that is not a std::exception";
+    }
+}
+
+MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
+                               StateMachine& machine, const ReplicatedOptions& options)
+    : backend_(backend),
+      machine_(&machine),
+      compares_snapshots_(options.compare_snapshots),
+      status_{std::move(name), options.snapshot_after_bytes, options.snapshot_interval, {}} {
+    status_.version = options.version;
+    status_.required_for_lease = options.required_for_lease;
+    status_.signals = std::make_shared<io::ReplicaSignals>();
+}
+
+io::LocalReplica MachineReplica::closed_status() const {
+    io::LocalReplica status = status_;
+    status.member = submitter_;
+    status.last_own = last_own_;
+    status.snapshot = {};
+    status.retries_restore = false;
+    status.closed = true;
+    return status;
+}
+
+void MachineReplica::succeed(io::LocalReplica previous) {
+    submitter_ = previous.member;
+    last_own_ = previous.last_own;
+    status_.waived = std::move(previous.waived);
+}
+
+/// Returns this machine in the current view, or an empty machine if the group has none yet.
+const consensus::UserMachine& MachineReplica::stored() const {
+    static const UserMachine* const empty =
+        new UserMachine{std::make_shared<const UserMachine::Control>()};
+    const UserMachine* const found = backend_.feed.view().machines.find(name());
+    return found != nullptr ? *found : *empty;
+}
+
+void MachineReplica::report(ErrorCode code, const std::string& what, bool persists) {
+    Error error{code, "state machine \"" + name() + "\": " + what};
+    if (persists) {
+        status_.last_error = problem_ = error;
+        status_.problem = what;
+        ++status_.errors;
+        status_changed_ = true;
+    }
+    if (errors_.size() < max_pending_errors) errors_.push_back(std::move(error));
+}
+
+void MachineReplica::clear_problem() {
+    problem_.reset();
+    status_.problem.clear();
+    status_changed_ = true;
+}
+
+void MachineReplica::reject(Error error) {
+    problem_ = error;
+    errors_.push_back(std::move(error));
+    machine_ = nullptr;
+    accepts_commands_ = false;
+}
+
+void MachineReplica::stop() {
+    machine_ = nullptr;
+    pending_from_ = nothing_pending;
+    on_current = nullptr;
+    on_error = nullptr;
+}
+
+void MachineReplica::member_left() {
+    status_.member = {};
+    status_.valid = status_.ready = false;
+    status_.current_in = 0;
+    status_.snapshot = {};
+    status_changed_ = true;
+    synced_ = 0;
+    current_in_ = 0;
+}
+
+void MachineReplica::inspect_view() {
+    if (machine_ == nullptr) {
+        pending_from_ = nothing_pending;
+        return;
+    }
+    const io::MachineView& view = backend_.feed.view();
+    if (!view.member) {
+        pending_from_ = nothing_pending;
+        if (!can_run_) return;
+        if (const auto why = backend_.never()) {
+            can_run_ = false;
+            report(why->code, why->message);
+        }
+        return;
+    }
+    if (view.member != status_.member) follow_member(view);
+    if (was_removed(view)) {
+        report(ErrorCode::lost,
+               "the machine has been removed from the group, so this replica has stopped");
+        invalidate();
+        signals().removed = true;
+        status_.closed = true;
+        status_.retries_restore = false;
+        status_.snapshot = {};
+        accepts_commands_ = can_run_ = false;
+        machine_ = nullptr;
+        pending_from_ = nothing_pending;
+        return;
+    }
+    check_support(view);
+    const UserMachine& machine = stored();
+    seen_snapshot_ = {machine.control->snapshot_id, machine.commands.begin()};
+    seen_checkpoint_ = {machine.control->checkpoint.id, machine.control->checkpoint.offset};
+    // The cursor is past the end only if a faulty leader has sent an inconsistent Raft snapshot.
+    if (cursor_ < machine.commands.begin() || cursor_ > machine.commands.end()) invalidate();
+    if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
+        caught_up_at_ = machine.commands.end();
+        current_in_ = 0;
+    }
+    const bool restoring = !status_.valid && !status_.retries_restore && may_restore(machine);
+    status_changed_ |= std::exchange(status_.restoring, restoring) != restoring;
+    if (status_.version != 0) {
+        common_version_ = view.synced != 0
+                              ? std::min({status_.version, machine.control->common_version(),
+                                          machine.control->oldest_absent()})
+                              : 0;
+    }
+}
+
+bool MachineReplica::was_removed(const io::MachineView& view) {
+    if (signals().removed) return true;
+    const UserMachine* const machine = view.machines.find(name());
+    if (machine != nullptr && !created_at_) created_at_ = machine->control->created_at;
+    return created_at_ && view.supports_versions &&
+           (machine == nullptr || machine->control->created_at != *created_at_);
+}
+
+void MachineReplica::check_support(const io::MachineView& view) {
+    std::optional<Error> refusal =
+        view.supported ? view.machines.check_name(name()) : io::machines_unsupported();
+    if (!refusal && status_.version != 0 && !view.supports_versions) {
+        refusal = io::machine_versions_unsupported();
+    }
+    if (const std::uint32_t required = stored().control->required_version();
+        status_.version < required) {
+        refusal = Error{ErrorCode::machine_failed,
+                        "the stored commands need version " + std::to_string(required) +
+                            ", but this replica has version " + std::to_string(status_.version) +
+                            ": run a replica of the newer version"};
+        invalidate();
+        accepts_commands_ = false;
+    }
+    if (std::exchange(can_run_, !refusal) != !refusal) {
+        refusal ? report(refusal->code, refusal->message) : clear_problem();
+    }
+}
+
+/// Starts over under a new member id. The new member's log may differ from the old one's even in
+/// the same incarnation, for example after a restore from backups, so the state is always rebuilt.
+void MachineReplica::follow_member(const io::MachineView& view) {
+    if (view.incarnation != incarnation_ && !is_carried_over(view)) {
+        furthest_ = {};
+        report(ErrorCode::lost,
+               "the group was reset and may have lost commands, so this replica's state will be "
+               "replaced; a durable group keeps its state");
+    }
+    if (std::exchange(incarnation_, view.incarnation) != view.incarnation) {
+        created_at_.reset();
+        snapshots_taken_ = 0;
+        dispute_.reset();
+        is_disputed_ = has_common_origin_ = false;
+        difference_ = Difference::none;
+    }
+    if (std::exchange(submitter_, view.member) != view.member) {
+        last_own_ = 0;
+        status_.waived.clear();
+    }
+    status_.member = view.member;
+    status_.valid = untouched_;
+    status_.ready = false;
+    status_.passed = 0;
+    status_.snapshot = {};
+    status_changed_ = true;
+    cursor_ = awaited_snapshot_ = replayed_through_ = 0;
+    retry_at_ = base::long_ago;
+    awaits_verdict_ = has_replayed_ = false;
+    replies_ = RecentReplies(view.member, backend_.max_outstanding());
+    digests_ = ReplyDigests(view.member);
+    has_submitted_ = false;
+    signals().claim = 0;
+}
+
+void MachineReplica::invalidate() {
+    status_changed_ |= std::exchange(status_.valid, false);
+    status_.ready = false;
+    current_in_ = 0;
+}
+
+/// Returns true if the new incarnation in `view` is known to include all commands that this replica
+/// has had. Indexes alone cannot show that, because the founder may have carried over the machines
+/// of an older incarnation. Returns false if an unknown snapshot has replaced those commands.
+bool MachineReplica::is_carried_over(const io::MachineView& view) const {
+    if (furthest_.index == 0) return true;
+    if (furthest_.index > view.machines.index_base()) return false;
+    const UserMachine& machine = stored();
+    const UserMachine::Control& control = *machine.control;
+    if (furthest_.index <= control.snapshot_id) {
+        const std::pair snapshot(control.snapshot_id, machine.commands.begin());
+        return snapshot == seen_snapshot_ || snapshot == seen_checkpoint_;
+    }
+    for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
+        const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
+        if (record.index == furthest_.index) {
+            return record.sender == furthest_.sender &&
+                   record.timestamp_ns == furthest_.timestamp_ns;
+        }
+        at += record.size();
+    }
+    return false;
+}
+
+void MachineReplica::capture_initial_state() {
+    started_ = true;
+    if (const auto what = exception_of([this] { initial_state_ = machine_->snapshot(); })) {
+        report(ErrorCode::machine_failed, "snapshot() threw for the initial state: " + *what);
+    }
+}
+
+std::size_t MachineReplica::advance(std::size_t& budget) {
+    inspect_view();
+    if (machine_ == nullptr || !status_.member) return 0;
+    if (!started_) capture_initial_state();
+    const std::size_t before = budget;
+    const UserMachine& machine = stored();
+    const bool was_valid = status_.valid;
+    // The user's functions may destroy the Replicated, so check machine_ after each of them.
+    if (machine_ != nullptr && !status_.valid && budget > 0 && may_restore(machine)) {
+        --budget;
+        restore(machine);
+    }
+    while (machine_ != nullptr && status_.valid) {
+        pass_checkpoints(machine);
+        if (machine_ == nullptr || !status_.valid) break;
+        if (budget == 0 || cursor_ == machine.commands.end()) break;
+        --budget;
+        apply_next(machine);
+    }
+    // An unverified replica is restored after most checkpoints. Doing that in the same dispatch
+    // keeps it current.
+    if (was_valid && !status_.valid && status_.is_unverified()) {
+        advance(budget);
+    } else if (machine_ != nullptr) {
+        update_status(machine);
+    }
+    return before - budget;
+}
+
+bool MachineReplica::may_restore(const UserMachine& stored) const {
+    const Checkpoint& checkpoint = stored.control->checkpoint;
+    if (status_.version < stored.control->required_version()) return false;
+    if (checkpoint.id == awaited_snapshot_ && checkpoint.is_running()) return false;
+    return stored.control->snapshot_id != rejected_snapshot_ || backend_.monotonic() >= retry_at_;
+}
+
+void MachineReplica::restore(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const std::string_view bytes = control.snapshot.view();
+    const auto state_bytes = static_cast<std::size_t>(control.snapshot_report.state_bytes);
+    const base::Nanos began = backend_.monotonic();
+    untouched_ = downgraded_ = is_placeholder_ = false;
+    const io::RoundTrip previous = std::exchange(status_.round_trip, io::RoundTrip::exact);
+    std::optional<std::string> failure;
+    if (control.snapshot_id != 0) {
+        failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
+        // The user's state now includes these commands, even if the verification fails.
+        if (!failure && stored.commands.begin() > 0 && control.snapshot_id > furthest_.index) {
+            furthest_ = {control.snapshot_id, {}};
+        }
+        if (!failure && machine_ != nullptr) failure = verify_restore(stored);
+    } else if (initial_state_) {
+        failure = exception_of([&] { machine_->restore(*initial_state_); });
+    } else {
+        failure = "the initial state is not available";
+    }
+    accepts_commands_ = !failure;
+    status_.restoring = false;
+    status_.retries_restore = failure.has_value();
+    status_changed_ = true;
+    if (failure) {
+        const bool is_repeated =
+            std::exchange(rejected_snapshot_, control.snapshot_id) == control.snapshot_id &&
+            retry_at_ != base::long_ago;
+        const base::Nanos now = backend_.monotonic();
+        retry_at_ = now + std::max(restore_pause, 10 * (now - began));
+        if (is_repeated) return;
+        return report(ErrorCode::machine_failed,
+                      "restore() rejected the snapshot at index " +
+                          std::to_string(control.snapshot_id) + ": " + *failure +
+                          "; this replica applies no commands until it accepts a snapshot");
+    }
+    replies_.merge(bytes.substr(state_bytes));
+    cursor_ = stored.commands.begin();
+    failed_.clear();
+    digests_.restart(control.snapshot_id);
+    has_common_origin_ = control.snapshot_id != 0;
+    if (control.snapshot_id > status_.passed) {
+        dispute_.reset();
+        is_disputed_ = has_unmet_claim_ = false;
+        difference_ = Difference::none;
+    }
+    retry_at_ = base::long_ago;
+    awaits_verdict_ = false;
+    status_.valid = true;
+    status_.passed = control.snapshot_id;
+    status_.snapshot = {.took = status_.snapshot.took};
+    if (has_doubtful_restore()) {
+        if (!problem_ || status_.round_trip != previous) report_doubtful_restore();
+    } else if (is_trusted()) {
+        clear_problem();
+    }
+}
+
+std::optional<CommandRecord> MachineReplica::next_record(const UserMachine& stored) const {
+    if (cursor_ == stored.commands.end()) return std::nullopt;
+    const std::string_view bytes = stored.commands.from(cursor_);
+    if (bytes.size() < CommandRecord::header_bytes) return std::nullopt;
+    const CommandRecord record = CommandRecord::read(bytes.data());
+    if (record.command_bytes > bytes.size() || record.size() > bytes.size()) return std::nullopt;
+    return record;
+}
+
+void MachineReplica::apply_next(const UserMachine& stored) {
+    const std::optional<CommandRecord> next = next_record(stored);
+    if (!next) return invalidate();  // An inconsistent Raft snapshot has moved the records.
+    const CommandRecord& record = *next;
+    const std::string_view bytes = stored.commands.from(cursor_);
+    struct {
+        std::string_view command;
+        CommandInfo info;
+        RecentReplies::Reply reply;
+    } call{
+        bytes.substr(CommandRecord::header_bytes, static_cast<std::size_t>(record.command_bytes)),
+        {record.index, record.sender, record.timestamp_ns},
+        {}};
+    untouched_ = false;
+    cursor_ += record.size();
+    if (record.index > furthest_.index) furthest_ = record;
+    const io::MachineView& view = backend_.feed.view();
+    const bool is_first_attempt = record.sender == status_.member && record.index > last_own_ &&
+                                  record.index - view.machines.index_base() > view.restarted_at;
+    if (is_first_attempt) last_own_ = record.index;
+    has_submitted_ |= is_first_attempt;
+    signals().cursor.store(cursor_, std::memory_order_relaxed);
+    // With only two captures, the std::function does not allocate.
+    const auto what =
+        exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
+    if (compares_snapshots_) digests_.add(record, call.reply.text, what.has_value());
+    if (what) {
+        failed_.push_back({record.index, record.sender});
+        if (is_first_attempt) status_.waived.push_back(record.index);
+        current_in_ = 0;
+        report(ErrorCode::machine_failed, "apply() threw for the committed command at index " +
+                                              std::to_string(record.index) + ": " + *what);
+        call.reply = {problem_->message, true};
+    }
+    replies_.add(record, std::move(call.reply));
+}
+
+bool MachineReplica::is_trusted() const {
+    return can_run_ && status_.valid && failed_.empty() && !is_disputed_ && !is_placeholder_ &&
+           difference_ != Difference::recurred;
+}
+
+void MachineReplica::update_status(const UserMachine& stored) {
+    // Initial states stay different until a snapshot is stored, so retry the first checkpoint. The
+    // count keeps a replica that cannot offer a snapshot from retrying for ever.
+    const bool lacks_first_snapshot =
+        stored.control->snapshot_id == 0 && snapshots_taken_ < max_first_snapshots &&
+        stored.control->checkpoint.phase == Checkpoint::Phase::abandoned;
+    const bool wants_checkpoint =
+        status_.valid && !awaits_verdict_ &&
+        (!failed_.empty() || dispute_ || difference_ != Difference::none || lacks_first_snapshot);
+    status_changed_ |=
+        std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;
+    if (!status_.valid) {
+        pending_from_ = may_restore(stored) ? 0 : nothing_pending;
+    } else if (cursor_ == stored.commands.end()) {
+        pending_from_ = nothing_pending;
+    } else {
+        // A command that was carried over from an earlier incarnation has no log index.
+        const std::uint64_t index = next_record(stored).value_or(CommandRecord{}).index;
+        pending_from_ = index - std::min(index, backend_.feed.view().machines.index_base());
+    }
+    const bool current = is_trusted() && cursor_ >= caught_up_at_;
+    const std::uint64_t period = current ? synced_ : 0;
+    if (current_in_.load(std::memory_order_relaxed) != period) current_in_ = period;
+    const bool ready = period != 0 || (status_.ready && is_trusted());
+    status_changed_ |= std::exchange(status_.ready, ready) != ready;
+    status_changed_ |= std::exchange(status_.current_in, period) != period;
+    signals().cursor.store(cursor_, std::memory_order_relaxed);
+    publish_claim();
+    // The command that creates a machine has the index of the first checkpoint, but follows it.
+    status_.waived.erase(status_.waived.begin(),
+                         std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
+}
+
+/// Passes the digest of the replies to this member's commands (consensus::ReplyClaim) to the
+/// worker. A replica with a version needs none, because is_outdated() already keeps older replicas
+/// from compacting its commands.
+void MachineReplica::publish_claim() {
+    if (!has_submitted_ || status_.version != 0) return;
+    if (signals().claim_snapshot != digests_.snapshot()) {
+        signals().claim = 0;
+        signals().claim_snapshot = digests_.snapshot();
+    }
+    // Replies from a state that may lack data must not keep the others from storing a snapshot.
+    const bool is_valid = is_trusted() && digests_.is_complete() && !has_doubtful_restore();
+    signals().claim.store(is_valid ? digests_.claim() : 0, std::memory_order_release);
+}
+
+bool MachineReplica::is_current() const {
+    const std::uint64_t period = current_in_.load();
+    return period != 0 && period == backend_.feed.synced();
+}
+
+std::size_t MachineReplica::notify() {
+    // A handler may replace itself or stop the replica, so call a copy. It may also cause a nested
+    // call through await().
+    std::size_t handled = 0;
+    if (current_in_ == 0 && std::exchange(notified_current_, false) && on_current) {
+        ++handled;
+        std::function{on_current}(false);
+    }
+    while (!errors_.empty()) {
+        const Error error = std::move(errors_.front());
+        errors_.pop_front();
+        if (!on_error) continue;
+        ++handled;
+        std::function{on_error}(error);
+    }
+    if (current_in_ != 0 && !std::exchange(notified_current_, true) && on_current) {
+        ++handled;
+        std::function{on_current}(true);
+    }
+    return handled;
+}
+
+void MachineReplica::fill_reply(RequestDone& done) {
+    const bool was_reset = io::tagged_member(done) != status_.member;
+    done.poll = {};
+    done.data = {};
+    if (was_reset) {
+        done.error = Error{ErrorCode::lost,
+                           "the command was committed, but the group was reset before this replica "
+                           "applied it: check whether the new state includes it"};
+        return;
+    }
+    done.index += backend_.feed.view().machines.index_base();
+    std::optional<RecentReplies::Reply> reply = replies_.take(done.index);
+    if (!reply) {
+        if (done.index > last_own_) {
+            status_.waived.push_back(last_own_ = done.index);
+            status_changed_ = true;
+        }
+        done.error = Error{
+            ErrorCode::reply_lost,
+            "the command was committed at index " + std::to_string(done.index) +
+                ", but its reply is not available, because " +
+                (status_.valid ? "a snapshot has replaced it" : "this replica has no valid state") +
+                ": do not submit it again"};
+    } else if (reply->failed) {
+        done.error = Error{ErrorCode::machine_failed, std::move(reply->text)};
+    } else if (std::ranges::binary_search(status_.waived, done.index)) {
+        done.error = Error{ErrorCode::machine_failed,
+                           "the command is committed, but an earlier attempt to apply it failed: "
+                           "do not submit it again"};
+    } else if (!reply->text.empty()) {
+        done.data = Payload(std::move(reply->text));
+    }
+}
+
+std::optional<Error> MachineReplica::fault() const {
+    if (status_.closed) return problem_;
+    if (machine_ == nullptr) {
+        return Error{ErrorCode::machine_failed,
+                     "the Replicated was destroyed before its sync completed"};
+    }
+    if (is_trusted()) return std::nullopt;
+    if (!can_run_ && problem_) return problem_;
+    return Error{ErrorCode::machine_failed, "the replica of \"" + name() +
+                                                "\" has no valid state: wait until it is current" +
+                                                (problem_ ? " (" + problem_->message + ")" : "")};
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,213 @@
+// One replica of a user state machine. It follows the worker's view of the stored snapshot and
+// commands, calls the user's functions, and checks its state against the other replicas at each
+// checkpoint. The component's thread owns it.
+//
+// Invariant: while the replica is valid, the user's state is the result of applying all commands
+// before `cursor_`. Only an exception from apply() or a non-deterministic apply() can break that,
+// and the next checkpoint detects both.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "group/machines/recent_replies.h"
+#include "group/machines/replication_feed.h"
+#include "group/machines/reply_digests.h"
+#include "quorate/state_machine.h"
+
+namespace quorate::group {
+
+/// A replica's access to its group.
+struct ReplicaBackend {
+    ReplicationFeed& feed;
+    std::function<void()> wake_worker;
+    std::function<void()> wake;  ///< triggers a dispatch on the component's thread
+    /// Returns an error if this member can never hold a state machine, and nullopt otherwise.
+    std::function<std::optional<Error>()> never;
+    std::function<std::size_t()> max_outstanding;  ///< returns MemberOptions::mailbox_commands
+    std::function<std::string(MemberId)> name_of;
+    std::function<base::Nanos()> monotonic;
+};
+
+class MachineReplica {
+public:
+    MachineReplica(const ReplicaBackend& backend, std::string name, StateMachine& machine,
+                   const ReplicatedOptions& options);
+
+    /// Determines from the current view whether the replica is still valid and current. Calls none
+    /// of the user's functions.
+    void inspect_view();
+    /// Restores the state if necessary, and applies commands from the current view. Each restore
+    /// and each command takes one from `budget`. Returns how many there were.
+    std::size_t advance(std::size_t& budget);
+    /// Runs the handlers of pending errors and of a change of is_current(). Returns how many ran.
+    std::size_t notify();
+    /// Records that the member has left the group. The state stays readable.
+    void member_left();
+    /// Stops all further calls to the machine and the handlers.
+    void stop();
+    /// Reports `error` and stops the replica before it has started.
+    void reject(Error error);
+    /// Returns the status that outlasts this replica's destruction.
+    io::LocalReplica closed_status() const;
+    /// Takes over from this member's previous replica of the machine. Call it before
+    /// inspect_view().
+    void succeed(io::LocalReplica previous);
+
+    /// Returns whether advance() has work left in the current view for entries up to `log_index`.
+    bool is_behind(std::uint64_t log_index) const { return pending_from_ <= log_index; }
+    bool has_backlog() const { return pending_from_ != nothing_pending; }
+    /// Replaces the tag in the outcome of a submitted command with the reply, or with an error.
+    void fill_reply(RequestDone& done);
+    /// Returns an error if the state may not reflect all commands that advance() has reached.
+    std::optional<Error> fault() const;
+
+    const std::string& name() const { return status_.name; }
+    const io::LocalReplica& status() const { return status_; }
+    /// Returns whether status() has changed since the last call.
+    bool take_status_change() { return std::exchange(status_changed_, false); }
+    const std::optional<Error>& problem() const { return problem_; }
+
+    // Any thread may call these functions while the group exists.
+    io::ReplicaSignals& signals() const { return *status_.signals; }
+    std::uint32_t common_version() const { return common_version_.load(std::memory_order_relaxed); }
+    bool is_current() const;
+    /// Returns false if the replica could not apply a new command.
+    bool accepts_commands() const { return accepts_commands_.load(std::memory_order_relaxed); }
+
+    std::function<void(bool)> on_current;
+    std::function<void(const Error&)> on_error;
+
+private:
+    static constexpr std::uint64_t nothing_pending = ~std::uint64_t{0};
+    using UserMachine = consensus::UserMachine;
+
+    const UserMachine& stored() const;
+    void follow_member(const io::MachineView& view);
+    bool is_carried_over(const io::MachineView& view) const;
+    bool was_removed(const io::MachineView& view);
+    void check_support(const io::MachineView& view);
+    void capture_initial_state();
+    bool may_restore(const UserMachine& stored) const;
+    void restore(const UserMachine& stored);
+    /// Returns whether the state is usable: it is valid and not a stub's, and has no unverified
+    /// exception or recurring disagreement with another replica.
+    bool is_trusted() const;
+    /// Returns the record at the cursor, or nullopt if there is no whole record.
+    std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
+    void apply_next(const UserMachine& stored);
+    void invalidate();
+    void update_status(const UserMachine& stored);
+    void publish_claim();
+    /// Queues an error for the handler. If it `persists`, problem() returns it too.
+    void report(ErrorCode code, const std::string& what, bool persists = true);
+    void clear_problem();
+
+    // machine_replica_checks.cpp
+    void pass_checkpoints(const UserMachine& stored);
+    void take_snapshot(std::uint64_t checkpoint);
+    void check_verdict(const UserMachine& stored);
+    void compare_with(const consensus::SnapshotReport& chosen,
+                      const consensus::Checkpoint& checkpoint);
+    void report_others(const consensus::SnapshotReport& chosen,
+                       const consensus::Checkpoint& checkpoint);
+    std::string describe_difference(const consensus::SnapshotReport& chosen) const;
+    void handle_abandoned(const UserMachine& stored);
+    void accept_waived_failures(const UserMachine::Control& control);
+    void adopt_first_snapshot(const UserMachine& stored);
+    /// Returns the reason if the state that restore() has produced must not be used.
+    /// Otherwise sets LocalReplica::round_trip.
+    std::optional<std::string> verify_restore(const UserMachine& stored);
+    /// Returns whether the last restore may have lost data, which problem() then reports.
+    bool has_doubtful_restore() const { return status_.round_trip > io::RoundTrip::reordered; }
+    void report_doubtful_restore();
+
+    const ReplicaBackend& backend_;
+    StateMachine* machine_;  ///< null once stopped
+    const bool compares_snapshots_;
+    io::LocalReplica status_;
+    bool status_changed_ = true;
+
+    // ---- the position in the group's history ----
+    bool started_ = false;
+    /// The state before the first command, to which a reset group returns. Nullopt if snapshot()
+    /// threw.
+    std::optional<std::string> initial_state_;
+    bool untouched_ = true;      ///< true until the first apply() or restore()
+    IncarnationId incarnation_;  ///< of the commands that were applied
+    std::uint64_t cursor_ = 0;   ///< the offset of the next record in UserMachine::commands
+    /// The latest command that the state has included since the last report of lost commands. Only
+    /// its index is set if the state got it from a snapshot.
+    consensus::CommandRecord furthest_;
+    /// The id and the offset of the stored snapshot, and of the latest checkpoint, in the last
+    /// view. That checkpoint may finish in the uncommitted entries that a founder carries over.
+    std::pair<std::uint64_t, std::uint64_t> seen_snapshot_;
+    std::pair<std::uint64_t, std::uint64_t> seen_checkpoint_;
+    /// The lowest log index for which advance() has work left; 0 if it must restore.
+    std::uint64_t pending_from_ = 0;
+    RecentReplies replies_;
+    /// The last command of `submitter_` that any of its replicas in this process has applied.
+    std::uint64_t last_own_ = 0;
+    MemberId submitter_;
+    std::optional<std::uint64_t> created_at_;  ///< of the machine, once a view has contained it
+
+    // ---- verification ----
+    std::vector<io::FailedCommand> failed_;  ///< exceptions that are not yet verified
+    ReplyDigests digests_;
+    std::optional<io::Dispute> dispute_;
+    /// True if `dispute_` is set and was already set at the checkpoint before.
+    bool is_disputed_ = false;
+    bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
+    /// True once this replica has applied a command of its member that no earlier replica or
+    /// process of that member can have acknowledged.
+    bool has_submitted_ = false;
+    /// True while snapshot() has only ever returned the initial state.
+    bool inert_ = true;
+    bool downgraded_ = false;      ///< see io::LocalSnapshot
+    bool is_placeholder_ = false;  ///< true for an observer whose restore() keeps nothing
+    /// Tracks a mismatch with other replicas while CompactionPin defers compaction: `replayed` once
+    /// it has caused a replay, and `recurred` if the state then still differs from the chosen one.
+    enum class Difference : std::uint8_t { none, replayed, recurred };
+    Difference difference_ = Difference::none;
+    bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
+    /// The checkpoint and checksum of the last snapshot taken while `has_common_origin_` was false.
+    /// Set only if `compares_snapshots_` is false.
+    std::pair<std::uint64_t, std::uint64_t> first_snapshot_;
+    std::uint64_t snapshots_taken_ = 0;  ///< in this incarnation
+    /// The earliest time of another replay for the same fault, and the pause that led to it.
+    base::Nanos replay_at_ = base::long_ago;
+    base::Nanos replay_pause_{};
+    /// Exceptions up to this index have occurred in a replay too.
+    std::uint64_t replayed_through_ = 0;
+    bool has_replayed_ = false;    ///< true from such a replay until the next comparison
+    bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
+    /// The checkpoint whose snapshot will replace a state that was found to be wrong.
+    std::uint64_t awaited_snapshot_ = 0;
+    /// After restore() threw: the snapshot's id, and the time at which to try it again.
+    std::uint64_t rejected_snapshot_ = 0;
+    base::Nanos retry_at_ = base::long_ago;
+
+    // ---- what the user sees ----
+    std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
+    std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
+    bool can_run_ = true;             ///< false while this replica cannot run in the group
+    /// The value of MachineView::synced for which the replica is current; 0 if it is not.
+    std::atomic<std::uint64_t> current_in_{0};
+    std::atomic<bool> accepts_commands_{true};
+    std::atomic<std::uint32_t> common_version_{0};
+    bool notified_current_ = false;
+    std::optional<Error> problem_;
+    std::deque<Error> errors_;  ///< not yet passed to on_error
+};
+
+/// Calls `call`. Returns the description of the exception that it threw, or nullopt if none.
+std::optional<std::string> exception_of(const std::function<void()>& call);
+
+}  // namespace quorate::group

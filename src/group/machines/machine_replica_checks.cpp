@@ -1,0 +1,361 @@
+// A replica's part in checkpoints: it takes a snapshot at the checkpoint's position, and compares
+// the checksum with the one that the group chooses.
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include "group/machines/checkpoint_rules.h"
+#include "group/machines/machine_replica.h"
+
+namespace quorate::group {
+
+namespace {
+
+static_assert(max_snapshot_bytes + RecentReplies::max_encoded_bytes ==
+              consensus::UserMachines::max_snapshot_bytes);
+
+/// The bounds of the pause between replays for the same fault. It doubles with each replay.
+constexpr base::Nanos min_replay_pause = std::chrono::seconds(1);
+constexpr base::Nanos max_replay_pause = std::chrono::seconds(16);
+
+std::string_view stored_state(const consensus::UserMachine::Control& control) {
+    return control.snapshot.view().substr(
+        0, static_cast<std::size_t>(control.snapshot_report.state_bytes));
+}
+
+/// Returns false if the replica does not compare snapshots.
+bool has_checksum(const consensus::SnapshotReport& report) {
+    return report.checksum != report.failures;
+}
+
+/// Classifies `state`, which differs from the snapshot `source` from which it was restored.
+io::RoundTrip classify_round_trip(std::string_view source, std::string_view state,
+                                  bool is_initial) {
+    if (state.size() < source.size()) return io::RoundTrip::shorter;
+    if (is_initial) return io::RoundTrip::altered;
+    if (state.size() > source.size()) return io::RoundTrip::longer;
+    const auto histogram = [](std::string_view bytes) {
+        std::array<std::size_t, 256> counts{};
+        for (const char byte : bytes) ++counts[static_cast<unsigned char>(byte)];
+        return counts;
+    };
+    return histogram(source) == histogram(state) ? io::RoundTrip::reordered
+                                                 : io::RoundTrip::altered;
+}
+
+}  // namespace
+
+/// A slow replica can reach a checkpoint that has already finished. It then compares its state with
+/// the stored snapshot.
+void MachineReplica::pass_checkpoints(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    if (status_.snapshot.checkpoint != 0) check_verdict(stored);
+    if (!has_common_origin_ && control.snapshot_id != 0) adopt_first_snapshot(stored);
+    if (status_.valid && status_.passed < control.snapshot_id &&
+        cursor_ == stored.commands.begin()) {
+        take_snapshot(control.snapshot_id);
+        check_verdict(stored);
+    }
+    if (machine_ == nullptr || !status_.valid) return;
+    digests_.rebase(control.snapshot_id);
+    if (status_.passed >= checkpoint.id || cursor_ != checkpoint.offset) return;
+    if (checkpoint.is_running()) {
+        take_snapshot(checkpoint.id);
+        // An upload that is under way may come from an earlier replica of this member, whose bytes
+        // must not be mixed with these.
+        if (checkpoint.chosen) status_.snapshot.state = status_.snapshot.replies = {};
+        check_verdict(stored);
+    } else {
+        status_.passed = checkpoint.id;
+        status_changed_ = true;
+    }
+}
+
+/// Without checksums, only restoring the same snapshot ensures that the replicas start out equal.
+void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    // Compare checksums, not member ids: an earlier replica of this member may have uploaded the
+    // snapshot.
+    const bool is_own = first_snapshot_.first == control.snapshot_id &&
+                        first_snapshot_.second == keyed_checksum(stored_state(control));
+    has_common_origin_ = compares_snapshots_ || is_own ||
+                         (stored.commands.begin() == 0 && initial_state_ == stored_state(control));
+    if (!has_common_origin_) invalidate();
+}
+
+std::optional<std::string> MachineReplica::verify_restore(const UserMachine& stored) {
+    const consensus::SnapshotReport& source = stored.control->snapshot_report;
+    if (source.version < status_.version) return std::nullopt;
+    const bool is_newer = source.version > status_.version;
+    const bool must_match = compares_snapshots_ && has_checksum(source);
+    const bool replaces_initial =
+        !compares_snapshots_ && !has_common_origin_ && stored.commands.begin() == 0;
+    if (!is_newer && !must_match && !replaces_initial) return std::nullopt;
+
+    std::string state;
+    if (const auto what = exception_of([&] { state = machine_->snapshot(); })) {
+        return "snapshot() threw for the restored state: " + *what;
+    }
+    inert_ = inert_ && state == initial_state_;
+    const bool matches = state == stored_state(*stored.control);
+    if (is_newer) {
+        downgraded_ = !matches;
+    } else if (replaces_initial) {
+        // Equal states may give different bytes, so only the size is evidence.
+        if (initial_state_ && state.size() != initial_state_->size()) {
+            report(ErrorCode::diverged,
+                   "this replica's initial state differs from that of " +
+                       backend_.name_of(source.replica) +
+                       " and has been replaced: import data through a command");
+        }
+    } else if (!matches && inert_ && backend_.feed.view().is_observer) {
+        is_placeholder_ = true;
+        report(ErrorCode::machine_failed,
+               "restore() kept nothing of the snapshot, so this observer "
+               "can submit commands, but is not current");
+    } else if (!matches && status_.version == 0) {
+        status_.round_trip =
+            classify_round_trip(stored_state(*stored.control), state, state == initial_state_);
+    } else if (!matches) {
+        return "the restored state (" + std::to_string(state.size()) +
+               " bytes) differs from the snapshot (" + std::to_string(source.state_bytes) +
+               " bytes), so correct restore(), or raise "
+               "the machine's version if the format has changed";
+    }
+    return std::nullopt;
+}
+
+void MachineReplica::report_doubtful_restore() {
+    report(ErrorCode::diverged,
+           status_.round_trip == io::RoundTrip::shorter
+               ? "the restored state is smaller than its snapshot, so this replica stores no "
+                 "snapshot, and commands may accumulate up to their limit: correct restore(), or "
+                 "raise the machine's version if the format has changed"
+               : "the restored state gives other bytes than its snapshot, so this replica is "
+                 "unverified: check restore(), raise the machine's version if the format has "
+                 "changed, or turn compare_snapshots off if equal states can give other bytes");
+}
+
+void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
+    const base::Nanos began = backend_.monotonic();
+    io::LocalSnapshot snapshot{.checkpoint = checkpoint};
+    snapshot.failed = failed_;
+    snapshot.reply_digests = digests_.mark(checkpoint);
+    snapshot.dispute = dispute_;
+    snapshot.has_unmet_claim = has_unmet_claim_;
+    snapshot.downgraded = downgraded_;
+    snapshot.round_trip = status_.round_trip;
+    snapshot.report.version = status_.version;
+    snapshot.report.failures = failed_.size();
+    // One replay suffices. Otherwise a steady stream of commands that throw would keep a lone
+    // replica from ever storing a snapshot.
+    snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
+    const char* const consequence =
+        "; the group stores all further commands until a snapshot succeeds, up to a limit";
+    std::string state;
+    if (const auto what = exception_of([&] { state = machine_->snapshot(); })) {
+        report(ErrorCode::machine_failed, "snapshot() threw: " + *what + consequence);
+    } else if (state.size() > max_snapshot_bytes) {
+        report(ErrorCode::too_large,
+               "the snapshot of " + std::to_string(state.size()) +
+                   " bytes exceeds the limit of 512 MiB, so shrink the state" + consequence);
+    } else if (!is_placeholder_) {
+        snapshot.inert = inert_ = inert_ && state == initial_state_;
+        snapshot.report.own_replies = inert_ ? 0 : digests_.claim();
+        snapshot.report.all_replies = digests_.total();
+        std::string replies = replies_.encode();
+        // A snapshot of 0 bytes would be stored without an upload, which its replica may decline.
+        if (state.empty() && replies.empty()) replies.push_back('\0');
+        snapshot.state = Payload(std::move(state));
+        snapshot.replies = Payload(std::move(replies));
+        snapshot.report.has_snapshot = true;
+        // Without checksums, replicas still agree or disagree on their number of exceptions.
+        snapshot.report.checksum =
+            compares_snapshots_ ? keyed_checksum(snapshot.state.view()) : failed_.size();
+        if (!compares_snapshots_ && !has_common_origin_)
+            first_snapshot_ = {checkpoint, keyed_checksum(snapshot.state.view())};
+        snapshot.report.state_bytes = snapshot.state.size();
+        snapshot.report.total_bytes = snapshot.state.size() + snapshot.replies.size();
+    }
+    snapshot.took = backend_.monotonic() - began;
+    awaits_verdict_ = true;
+    ++snapshots_taken_;
+    status_.passed = checkpoint;
+    status_.snapshot = std::move(snapshot);
+    status_changed_ = true;
+}
+
+/// Compares the last snapshot once the group has chosen one, and frees it unless it is being
+/// uploaded.
+void MachineReplica::check_verdict(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    const std::uint64_t id = status_.snapshot.checkpoint;
+    const bool is_latest = checkpoint.id == id;
+    // The chosen replica can still decline until its upload has begun. An unverified replica is
+    // expected to differ, so it keeps running until it can restore the new snapshot.
+    if (is_latest && checkpoint.is_running() &&
+        (stored.upload.size() == 0 || status_.is_unverified()))
+        return;
+    if (std::exchange(awaits_verdict_, false)) {
+        if (is_latest && checkpoint.phase == consensus::Checkpoint::Phase::abandoned) {
+            handle_abandoned(stored);
+        } else if (is_latest && checkpoint.chosen) {
+            compare_with(*checkpoint.chosen, checkpoint);
+        } else if (control.snapshot_id == id) {
+            compare_with(control.snapshot_report, {});
+        }
+    }
+    if (is_latest && checkpoint.is_running() && checkpoint.chosen->replica == status_.member)
+        return;
+    status_.snapshot = {.took = status_.snapshot.took};
+    status_changed_ = true;
+}
+
+/// The group has kept its snapshot and commands. A replica whose state is in doubt replays them, in
+/// case the fault was transient.
+void MachineReplica::handle_abandoned(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    const io::LocalSnapshot& own = status_.snapshot;
+    const bool was_disputed = is_disputed_;
+    dispute_ = find_dispute(own, checkpoint);
+    is_disputed_ = dispute_ && own.dispute;
+    if (is_disputed_ && !was_disputed) {
+        report(ErrorCode::diverged, "this replica lacks the result of a command that " +
+                                        backend_.name_of(dispute_->claimant) +
+                                        " has applied, so the group keeps all commands: "
+                                        "run the same program on all members");
+    }
+    if (was_disputed && is_trusted()) clear_problem();
+    const MemberId claimant = find_unmet_claim(own, control);
+    has_unmet_claim_ = static_cast<bool>(claimant);
+    if (claimant && !problem_) {
+        report(ErrorCode::diverged,
+               "this replica's replies differ from those that " + backend_.name_of(claimant) +
+                   " received, so the group keeps all commands: run that member's program on all "
+                   "members, or set the machine's version to accept this state");
+    }
+    const auto is_newer = [this](const auto& note) { return note.version > status_.version; };
+    if (!problem_ && is_outdated(own, control) && std::ranges::none_of(control.notes, is_newer)) {
+        report(
+            ErrorCode::machine_failed,
+            "version " + std::to_string(status_.version) +
+                " must not replace the data of a newer version, so commands accumulate up to their "
+                "limit: run a replica of the newer version, or raise the machine's version");
+    }
+
+    const auto& chosen = checkpoint.chosen;
+    if (!chosen) accept_waived_failures(control);
+    const bool differs = chosen && own.report.has_snapshot && failed_.empty() &&
+                         chosen->failures == 0 && chosen->version == status_.version &&
+                         chosen->checksum != own.report.checksum && !status_.is_unverified();
+    if (chosen && dispute_ && !own.dispute && !differs) report_others(*chosen, checkpoint);
+    const MemberId dissenter = find_dissenter(own, checkpoint);
+    const bool is_held =
+        (dissenter || differs) && !find_unconfirmed_submitters(own, stored).empty();
+    const bool is_contested = dissenter && is_held;
+    // In a tie, the transient fault may be in the chosen replica, so that one replays too.
+    const bool is_alone =
+        is_contested && std::ranges::count(checkpoint.reports, own.report.checksum,
+                                           &consensus::SnapshotReport::checksum) < 2;
+    if (chosen && own.report.has_snapshot && difference_ != Difference::none) {
+        const bool had_recurred = difference_ == Difference::recurred;
+        difference_ = is_alone ? Difference::replayed : Difference::none;
+        if (differs && is_held) difference_ = Difference::recurred;
+        if (had_recurred && is_trusted()) clear_problem();
+    }
+    if (is_contested && !problem_) {
+        report(ErrorCode::diverged,
+               "this replica's state and replies differ from those of " +
+                   backend_.name_of(dissenter) +
+                   ", and a submitter is absent, so the group keeps all commands: "
+                   "run the same program on all members",
+               differs || is_alone);
+    } else if (differs && difference_ == Difference::recurred && !problem_) {
+        report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
+    }
+    if (failed_.empty() && !differs && !is_alone && !is_disputed_) return;
+    const bool is_new = !failed_.empty() && failed_.back().index > replayed_through_;
+    if (!is_new && backend_.monotonic() < replay_at_) return;
+    replay_pause_ = std::clamp(2 * replay_pause_, min_replay_pause, max_replay_pause);
+    replay_at_ = backend_.monotonic() + replay_pause_;
+    if (is_held && difference_ == Difference::none) difference_ = Difference::replayed;
+    if (differs && !is_disputed_ && !is_contested && difference_ != Difference::recurred)
+        report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
+    if (!failed_.empty()) {
+        replayed_through_ = failed_.back().index;
+        if (!std::exchange(has_replayed_, true)) status_.replayed_after = checkpoint.id;
+    }
+    invalidate();
+}
+
+/// Clears the exceptions of a replica with RoundTrip::shorter, which offers no snapshot and so
+/// cannot verify them by comparison. All must have recurred in a replay, and their submitters must
+/// have declared that they will never acknowledge those commands.
+void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
+    const auto is_waived = [&](const io::FailedCommand& command) {
+        return command.index <= replayed_through_ &&
+               std::ranges::binary_search(control.waived, command.index);
+    };
+    if (status_.round_trip != io::RoundTrip::shorter || failed_.empty() ||
+        !std::ranges::all_of(failed_, is_waived)) {
+        return;
+    }
+    failed_.clear();
+    report_doubtful_restore();
+}
+
+std::string MachineReplica::describe_difference(const consensus::SnapshotReport& chosen) const {
+    return " differs from that of " + backend_.name_of(chosen.replica) + " at index " +
+           std::to_string(status_.snapshot.checkpoint) +
+           " and will be replaced: check that all replicas start in the same state, and that "
+           "apply() and snapshot() are deterministic";
+}
+
+/// `checkpoint` provides the other replicas' reports, if they are still known.
+void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
+                                  const consensus::Checkpoint& checkpoint) {
+    const consensus::SnapshotReport own = status_.snapshot.report;
+    const std::uint64_t id = status_.snapshot.checkpoint;
+    has_replayed_ = is_disputed_ = has_unmet_claim_ = false;
+    dispute_.reset();
+    difference_ = Difference::none;
+    replay_at_ = base::long_ago;
+    replay_pause_ = {};
+    // Without checksums, equal numbers of exceptions do not show that the same commands failed.
+    const bool is_unverifiable =
+        !compares_snapshots_ && chosen.replica != status_.member && own.failures > 0;
+    if (own.has_snapshot && own.checksum == chosen.checksum && !is_unverifiable) {
+        failed_.erase(failed_.begin(), failed_.begin() + static_cast<std::ptrdiff_t>(own.failures));
+        downgraded_ = !compares_snapshots_ && own.version < chosen.version;
+        status_.round_trip = io::RoundTrip::exact;
+        if (is_trusted()) clear_problem();
+    } else if (own.has_snapshot || own.failures > 0) {
+        // An exception, another version or a reported restore explains the difference.
+        if (own.failures == 0 && own.version == chosen.version && !has_doubtful_restore()) {
+            report(ErrorCode::diverged, "this replica's state" + describe_difference(chosen));
+        }
+        invalidate();
+        awaited_snapshot_ = id;
+        if (!status_.is_unverified()) accepts_commands_ = false;
+        return;
+    }
+    report_others(chosen, checkpoint);
+}
+
+void MachineReplica::report_others(const consensus::SnapshotReport& chosen,
+                                   const consensus::Checkpoint& checkpoint) {
+    for (const consensus::SnapshotReport& other : checkpoint.reports) {
+        if (other.has_snapshot && other.failures == 0 && other.version == chosen.version &&
+            other.checksum != chosen.checksum) {
+            report(ErrorCode::diverged,
+                   "the state of " + backend_.name_of(other.replica) + describe_difference(chosen),
+                   false);
+        }
+    }
+}
+
+}  // namespace quorate::group

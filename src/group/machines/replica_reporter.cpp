@@ -1,0 +1,229 @@
+#include "group/machines/replica_reporter.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::group {
+
+namespace {
+
+constexpr Nanos replica_lag_limit = std::chrono::seconds(2);
+constexpr Nanos time_to_announce = std::chrono::seconds(10);
+constexpr std::string_view stalled_replica =
+    "stalled: committed commands have been waiting for over 2 s; check that the component calls "
+    "dispatch()";
+/// A repair takes milliseconds, so monitoring would otherwise never see a divergence.
+constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
+constexpr std::string_view repaired_replica =
+    "diverged from the other replicas within the last minute, and was restored";
+constexpr std::size_t max_waivers_per_entry = 8192;
+/// The minimum time between proposals of a ReplyClaim. A checkpoint waits twice as long for a
+/// stalled submitter.
+constexpr Nanos claim_interval = std::chrono::milliseconds(500);
+
+/// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.
+std::string printable_problem(std::string_view text) {
+    std::string problem(text.substr(0, consensus::ReplicaNote::max_problem_bytes));
+    if (base::count_printable(problem)) return problem;
+    std::ranges::replace_if(
+        problem, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+    return problem;
+}
+
+}  // namespace
+
+void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
+    if (!context_.joined || !group_.leader()) return;
+    for (const io::LocalReplica& replica : replicas) {
+        Tracked& tracked = tracked_[replica.name];
+        if (tracked.signals != replica.signals) {
+            tracked = {};
+            tracked.signals = replica.signals;
+            tracked.note = {context_.self, replica.version};
+            tracked.note.observer = context_.options.member.role == Role::observer;
+            tracked.note.awaits_absent = true;
+            withdrawal_due_ = base::long_ago;
+        }
+        log_errors(replica, tracked);
+        const auto* const machine = group_.machine->user_machines().find(replica.name);
+        if (machine == nullptr || replica.signals->removed) continue;
+        if (replica.member == context_.self) {
+            propose_waivers(replica, *machine->control, tracked);
+            propose_claim(replica, *machine->control, tracked);
+        }
+        if (replica.closed) {
+            if (!std::exchange(tracked.is_closed, true)) withdrawal_due_ = base::long_ago;
+            continue;
+        }
+        update_note(replica, *machine, tracked);
+        limit_absent(*machine, tracked);
+        const consensus::ReplicaNote* const known = machine->control->note_of(context_.self);
+        if ((known != nullptr && *known == tracked.note) || !take_attempt(tracked.note_due))
+            continue;
+        consensus::ControlMachine command = annotation(replica.name);
+        command.note = tracked.note;
+        propose_(std::move(command));
+    }
+    if (tracked_.size() > replicas.size() || take_attempt(withdrawal_due_))
+        withdraw_notes(replicas);
+}
+
+void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
+                               std::uint64_t restarted_at) {
+    if (!context_.joined) return;
+    for (auto& [name, tracked] : tracked_) tracked.claim_due = base::long_ago;
+    on_turn(replicas);
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    for (const io::LocalReplica& replica : replicas) {
+        if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
+            continue;
+        // Until a sync, commands of an earlier process may follow `restarted_at`.
+        if (restarted_at != 0 && !replica.ready) continue;
+        if (replica.signals->rest_taken.exchange(true)) continue;
+        const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
+        consensus::ControlMachine command = annotation(replica.name);
+        command.waived_from = std::max(last_own, machines.index_base() + restarted_at) + 1;
+        propose_(std::move(command));
+    }
+}
+
+void ReplicaReporter::warn(const std::string& text) const {
+    if (!context_.logs(LogModule::group, LogLevel::warning)) return;
+    context_.log(LogModule::group, LogLevel::warning, text);
+}
+
+void ReplicaReporter::log_errors(const io::LocalReplica& replica, Tracked& tracked) {
+    if (replica.errors == tracked.logged_errors || !take_attempt(tracked.log_due)) return;
+    tracked.logged_errors = replica.errors;
+    warn(printable_problem(replica.last_error->message));
+    if (replica.last_error->code == ErrorCode::diverged) {
+        tracked.diverged_until = context_.now() + divergence_shown_for;
+    }
+}
+
+void ReplicaReporter::update_note(const io::LocalReplica& replica,
+                                  const consensus::UserMachine& machine, Tracked& tracked) {
+    consensus::ReplicaNote& note = tracked.note;
+    const bool follows = replica.member == context_.self;
+    const std::uint64_t cursor =
+        follows ? replica.signals->cursor.load(std::memory_order_relaxed) : 0;
+    const std::uint64_t end = machine.commands.end();
+    if (cursor >= tracked.target || context_.now() >= tracked.target_due) {
+        note.cursor = cursor < tracked.target ? std::optional(cursor) : std::nullopt;
+        tracked.target = end;
+        tracked.target_due = context_.now() + replica_lag_limit;
+    }
+    if (follows && replica.restoring) tracked.restored_at = end;
+    const bool restoring =
+        follows && (replica.restoring || (replica.valid && cursor < tracked.restored_at));
+    if (restoring && !note.restoring) tracked.note_due = base::long_ago;
+    note.restoring = restoring;
+    // Other replicas must know this before they see this replica's next report.
+    if (std::exchange(note.unverified, replica.is_unverified()) != replica.is_unverified())
+        tracked.note_due = base::long_ago;
+    note.current = follows && replica.ready && !note.cursor;
+    note.version =
+        replica.version != 0 && supports_machine_versions(group_, peers_) ? replica.version : 0;
+
+    std::string_view problem = replica.problem;
+    if (problem.empty() && note.cursor) {
+        problem = restoring ? "restoring the state has taken over 2 s" : stalled_replica;
+    }
+    if (problem.empty() && context_.now() < tracked.diverged_until) problem = repaired_replica;
+    if (problem == tracked.problem) return;
+    tracked.problem = problem;
+    note.problem = printable_problem(problem);
+    if (problem == stalled_replica) {
+        warn("state machine \"" + replica.name + "\": " + note.problem);
+    }
+}
+
+/// Proposes the indexes of LocalReplica::waived that the group lacks. Each proposal starts at the
+/// first missing index, so if the group has the last index, it has all of them.
+void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
+                                      const consensus::UserMachine::Control& control,
+                                      Tracked& tracked) {
+    const auto is_missing = [&](std::uint64_t index) {
+        return index >= control.snapshot_id && !std::ranges::binary_search(control.waived, index);
+    };
+    if (replica.waived.empty() || !is_missing(replica.waived.back())) return;
+    if (!take_attempt(tracked.waivers_due) && tracked.last_waived == replica.waived.back()) return;
+    tracked.last_waived = replica.waived.back();
+    consensus::ControlMachine command = annotation(replica.name);
+    for (const std::uint64_t index : replica.waived) {
+        if (is_missing(index)) command.waived.push_back(index);
+        if (command.waived.size() == max_waivers_per_entry) break;
+    }
+    propose_(std::move(command));
+}
+
+/// Proposes the digest of this member's replies once it has been unchanged for a heartbeat, so that
+/// the proposal does not compete with the member's commands. A leaving member does not wait.
+void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
+                                    const consensus::UserMachine::Control& control,
+                                    Tracked& tracked) {
+    const io::ReplicaSignals& signals = *replica.signals;
+    if (control.replicas.size() < 2 || signals.claim_snapshot != control.snapshot_id) return;
+    // The component is never ahead of the worker, so `claim_snapshot` cannot change any more.
+    const consensus::ReplyClaim claim{context_.self, signals.claim};
+    if (std::exchange(tracked.claim, claim.digest) != claim.digest && !context_.leaving) {
+        tracked.claim_due =
+            std::max(tracked.claim_due, context_.now() + context_.timing().heartbeat);
+    }
+    if (claim.digest == 0 || context_.now() < tracked.claim_due ||
+        std::ranges::count(control.claims, claim) > 0) {
+        return;
+    }
+    tracked.claim_due = context_.now() + claim_interval;
+    consensus::ControlMachine command = annotation(replica.name);
+    command.claim = claim.digest;
+    command.claim_snapshot = control.snapshot_id;
+    propose_(std::move(command));
+}
+
+/// Proposes that the machine expect no more absent replicas than members are missing. A running
+/// member that announces no replica within `time_to_announce` is assumed to have none.
+void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);
+    if (control.oldest_absent() >= tracked.note.version) return;
+    const std::uint32_t missing = group_.machine->places() - group_.machine->deployed();
+    if (control.unseen == 0 && control.absent.size() <= missing) return;
+    tracked.expects_too_many_since = std::min(since, context_.now());
+    if (context_.now() < tracked.expects_too_many_since + time_to_announce ||
+        !take_attempt(tracked.note_due))
+        return;
+    consensus::ControlMachine command = annotation(machine.name());
+    command.max_absent = static_cast<std::uint16_t>(missing);
+    propose_(std::move(command));
+}
+
+void ReplicaReporter::withdraw_notes(std::span<const io::LocalReplica> replicas) {
+    const auto find = [&](std::string_view name) {
+        return std::ranges::find(replicas, name, &io::LocalReplica::name);
+    };
+    std::erase_if(tracked_, [&](const auto& entry) { return find(entry.first) == replicas.end(); });
+    for (const consensus::UserMachine& machine : group_.machine->user_machines().all()) {
+        if (machine.control->note_of(context_.self) == nullptr) continue;
+        const auto replica = find(machine.name());
+        if (replica != replicas.end() && !replica->closed) continue;
+        consensus::ControlMachine command = annotation(machine.name());
+        command.closed = true;
+        propose_(std::move(command));
+    }
+}
+
+consensus::ControlMachine ReplicaReporter::annotation(std::string_view machine) const {
+    return {context_.self, std::string(machine), consensus::ControlMachine::Step::abandon};
+}
+
+bool ReplicaReporter::take_attempt(Nanos& due) const {
+    if (context_.now() < due) return false;
+    due = context_.now() + context_.timing().election_max;
+    return true;
+}
+
+}  // namespace quorate::group

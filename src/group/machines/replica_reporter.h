@@ -1,0 +1,79 @@
+// Logs the problems of this member's replicas, and proposes three kinds of information about them
+// (docs/internals/replicas.md, User state machines):
+// - A *note* holds a replica's version, lag and problem.
+// - A *waiver* names a command of this member that it will never acknowledge to its user.
+// - A *claim* is a digest of the replies to this member's commands since the stored snapshot.
+//
+// Like CheckpointDriver, it repeats a proposal until the replicated state reflects it. A replica
+// that keeps up and submits nothing causes no proposals. Lives as long as an incarnation.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "group/machines/checkpoint_driver.h"
+
+namespace quorate::group {
+
+class ReplicaReporter {
+public:
+    ReplicaReporter(Context& context, const GroupState& group, const Peers& peers,
+                    CheckpointDriver::Propose propose)
+        : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
+
+    /// Proposes the notes, waivers and claims that the replicated state lacks. Also call it before
+    /// handling the component's requests, so that a replica's version precedes its commands, and
+    /// its waivers precede the member's Leave.
+    void on_turn(std::span<const io::LocalReplica> replicas);
+    /// Proposes the last claims, and waives the commands that destroyed replicas have not applied.
+    /// Call it when the member begins to leave. `restarted_at` is MachineView::restarted_at.
+    void on_leave(std::span<const io::LocalReplica> replicas, std::uint64_t restarted_at);
+
+private:
+    struct Tracked {
+        std::shared_ptr<const io::ReplicaSignals> signals;
+        consensus::ReplicaNote note;  ///< the note that the group should have
+        std::string problem;          ///< note.problem before it was made printable
+        bool is_closed = false;
+        Nanos note_due = base::long_ago;
+        std::uint64_t last_waived = 0;  ///< the last index in the last proposal of waivers
+        Nanos waivers_due = base::long_ago;
+        std::uint64_t restored_at = 0;  ///< the end of the commands when restore() returned
+        /// The replica lags if it has not reached the offset `target` at the time `target_due`.
+        std::uint64_t target = 0;
+        Nanos target_due = base::long_ago;
+        std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
+        Nanos claim_due = base::long_ago;
+        /// The time since which the machine has expected more replicas than members are missing.
+        Nanos expects_too_many_since = base::never;
+        std::uint64_t logged_errors = 0;
+        Nanos log_due = base::long_ago;
+        Nanos diverged_until = base::long_ago;
+    };
+
+    void warn(const std::string& text) const;
+    void log_errors(const io::LocalReplica& replica, Tracked& tracked);
+    void update_note(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                     Tracked& tracked);
+    void propose_waivers(const io::LocalReplica& replica,
+                         const consensus::UserMachine::Control& control, Tracked& tracked);
+    void propose_claim(const io::LocalReplica& replica,
+                       const consensus::UserMachine::Control& control, Tracked& tracked);
+    void limit_absent(const consensus::UserMachine& machine, Tracked& tracked);
+    void withdraw_notes(std::span<const io::LocalReplica> replicas);
+    consensus::ControlMachine annotation(std::string_view machine) const;
+    /// Returns whether the time `due` has come, and if so, sets it to that of the next attempt.
+    bool take_attempt(Nanos& due) const;
+
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    const CheckpointDriver::Propose propose_;
+    std::map<std::string, Tracked> tracked_;
+    Nanos withdrawal_due_ = base::never;  ///< never until this member has had a replica
+};
+
+}  // namespace quorate::group

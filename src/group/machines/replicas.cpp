@@ -1,0 +1,186 @@
+#include "group/machines/replicas.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::group {
+
+namespace {
+
+std::optional<Error> check_replicated_options(const ReplicatedOptions& options) {
+    if (options.snapshot_after_bytes < 1 || options.snapshot_after_bytes > 16 << 20) {
+        return Error{ErrorCode::bad_argument, "invalid snapshot_after_bytes " +
+                                                  std::to_string(options.snapshot_after_bytes) +
+                                                  ": expected 1 byte to 16 MiB"};
+    }
+    if (options.snapshot_interval < Duration::zero() ||
+        options.snapshot_interval > std::chrono::hours(24)) {
+        return Error{ErrorCode::bad_argument, "invalid snapshot_interval " +
+                                                  base::in_milliseconds(options.snapshot_interval) +
+                                                  " ms: expected 0 to 24 h"};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+/// A handler may own its Replicated, whose destructor then calls remove().
+void Replicas::stop_all() {
+    for (const auto& replica : std::exchange(replicas_, {})) replica->stop();
+}
+
+std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& machine,
+                                              const ReplicatedOptions& options) {
+    std::optional<Error> problem = consensus::UserMachines{}.check_name(name);
+    if (!problem) problem = check_replicated_options(options);
+    if (!problem && find(name) != nullptr) {
+        problem = Error{ErrorCode::bad_argument,
+                        "this member already has a replica of the state machine \"" + name +
+                            "\": destroy that Replicated first, or use another name"};
+    }
+    // A rejected replica has no name, so that neither find() nor the worker sees it.
+    auto replica = std::make_shared<MachineReplica>(backend_, problem ? "" : std::move(name),
+                                                    machine, options);
+    if (problem) replica->reject(std::move(*problem));
+    if (auto previous = closed_.extract(replica->name())) {
+        take_rest(previous.mapped());
+        replica->succeed(std::move(previous.mapped()));
+    }
+    replicas_.push_back(replica);
+    was_used_ = true;
+    publish();
+    due_ = true;
+    backend_.wake();
+    return replica;
+}
+
+void Replicas::remove(MachineReplica& replica) {
+    std::erase_if(replicas_, [&](const auto& each) { return each.get() == &replica; });
+    if (!replica.name().empty() && !replica.signals().removed) {
+        closed_[replica.name()] = replica.closed_status();
+    }
+    publish();
+    replica.stop();
+}
+
+void Replicas::remove_all() {
+    while (!empty()) {
+        const std::shared_ptr<MachineReplica> replica = replicas_.back();
+        remove(*replica);
+    }
+}
+
+MachineReplica* Replicas::find(std::string_view name) const {
+    const auto found = std::ranges::find(replicas_, name, &MachineReplica::name);
+    return found == replicas_.end() ? nullptr : found->get();
+}
+
+void Replicas::publish() {
+    std::vector<io::LocalReplica> statuses;
+    for (const auto& replica : replicas_) {
+        replica->take_status_change();
+        if (!replica->name().empty()) statuses.push_back(replica->status());
+    }
+    for (const auto& [name, closed] : closed_) statuses.push_back(closed);
+    backend_.feed.publish_replicas(statuses);
+    backend_.wake_worker();
+}
+
+void Replicas::prune_closed() {
+    const io::MachineView& view = backend_.feed.view();
+    const auto is_obsolete = [&](const auto& entry) {
+        if (view.machines.find(entry.first) != nullptr) return false;
+        take_rest(entry.second);
+        return true;
+    };
+    if (std::erase_if(closed_, is_obsolete) > 0) publish();
+}
+
+void Replicas::take_rest(const io::LocalReplica& closed) {
+    if (closed.signals->rest_taken.exchange(true)) waived_on_leave_.insert(closed.name);
+}
+
+void Replicas::waive(const RequestDone& tagged) {
+    const io::MachineView& view = backend_.feed.view();
+    const auto found = closed_.find(tagged.data.str());
+    if (found == closed_.end() || io::tagged_member(tagged) != view.member) return;
+    io::LocalReplica& closed = found->second;
+    const std::uint64_t index = view.machines.index_base() + tagged.index;
+    if (closed.member != view.member || index <= closed.last_own) return;
+    closed.waived.push_back(closed.last_own = index);
+    publish();
+}
+
+std::size_t Replicas::run(std::size_t& budget) {
+    if (advancing_ || !was_used_) return 0;
+    // Do this even after the last replica is gone, so that its view and snapshot are freed.
+    backend_.feed.follow();
+    backend_.feed.release_replicas();
+    prune_closed();
+    if (empty()) return 0;
+    due_ = true;  // in case a handler throws
+    std::size_t handled = 0;
+    // The user's functions may add and remove replicas, and a handler may cause a nested call.
+    const base::RecyclingVector<std::shared_ptr<MachineReplica>> all(replicas_.begin(),
+                                                                     replicas_.end());
+    const std::size_t first = first_;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        MachineReplica* const replica = all[(first + i) % all.size()].get();
+        // Handlers run first, so that they see the state that a restore is about to replace.
+        replica->inspect_view();
+        if (replica->take_status_change()) publish();  // before a restore() that may take long
+        handled += replica->notify();
+        const bool had_budget = budget > 0;
+        {
+            struct ClearAtEnd {
+                bool& flag;
+                ~ClearAtEnd() { flag = false; }
+            } const clear_at_end{advancing_ = true};
+            handled += replica->advance(budget);
+        }
+        if (had_budget && budget == 0) first_ = first + i + 1;
+        if (replica->take_status_change()) publish();
+        handled += replica->notify();
+    }
+    due_ = std::ranges::any_of(replicas_, &MachineReplica::has_backlog);
+    return handled;
+}
+
+bool Replicas::holds_back(const Event& event) const {
+    if (advancing_) return true;
+    const auto* done = std::get_if<RequestDone>(&event);
+    if (done == nullptr || done->index == 0) return false;
+    if (done->index > backend_.feed.view().applied && backend_.feed.has_newer_view()) return true;
+    return std::ranges::any_of(
+        replicas_, [&](const auto& replica) { return replica->is_behind(done->index); });
+}
+
+RequestDone Replicas::with_reply(const RequestDone& tagged) {
+    RequestDone done{tagged.request, {}, tagged.index, tagged.poll};
+    MachineReplica* const replica = find(tagged.data.view());
+    if (replica != nullptr && !waived_on_leave_.contains(tagged.data.view())) {
+        replica->fill_reply(done);
+        if (replica->take_status_change()) publish();
+        return done;
+    }
+    waive(tagged);
+    done.poll = {};
+    done.error = Error{ErrorCode::reply_lost,
+                       "the command was committed, but its Replicated was destroyed before it "
+                       "could produce the reply: do not submit the command again"};
+    return done;
+}
+
+void Replicas::member_left() {
+    backend_.feed.reset();
+    prune_closed();
+    waived_on_leave_.clear();
+    if (empty()) return;
+    for (const auto& replica : replicas_) replica->member_left();
+    due_ = true;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,75 @@
+// The replicas of user state machines that a component runs in one group. It keeps them in step
+// with the group's events: the outcome of a request at some log index is delivered only after the
+// replicas have applied all commands up to that index. The component's thread owns it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "group/machines/machine_replica.h"
+
+namespace quorate::group {
+
+class Replicas {
+public:
+    explicit Replicas(ReplicaBackend backend) : backend_(std::move(backend)) {}
+    ~Replicas() { stop_all(); }
+    Replicas(const Replicas&) = delete;
+    Replicas& operator=(const Replicas&) = delete;
+
+    /// Adds a replica. If an argument is invalid, the replica only reports that error.
+    std::shared_ptr<MachineReplica> add(std::string name, StateMachine& machine,
+                                        const ReplicatedOptions& options);
+    void remove(MachineReplica& replica);
+    /// Calls remove() for every replica. A leaving worker then *waives* this member's unapplied
+    /// commands: it announces that the member will never acknowledge them.
+    void remove_all();
+    /// Removes all replicas. None of them calls its machine or its handlers again.
+    void stop_all();
+    bool empty() const { return replicas_.empty(); }
+
+    /// Switches to the worker's latest view, advances the replicas within `budget`, and runs their
+    /// handlers. Returns the number of commands, restores and handlers. Does nothing if it is
+    /// called from a function of a user's machine.
+    std::size_t run(std::size_t& budget);
+    /// Returns whether run() has work to do.
+    bool has_work() const { return has_backlog() || (!empty() && backend_.feed.has_newer_view()); }
+    /// Returns whether the last run() has left work undone.
+    bool has_backlog() const { return !empty() && due_; }
+    bool is_advancing() const { return advancing_; }
+    /// Returns whether `event` must wait for another run().
+    bool holds_back(const Event& event) const;
+    /// Returns the outcome that the user gets for an outcome with io::is_tagged().
+    RequestDone with_reply(const RequestDone& tagged);
+    /// Call when the worker has ended.
+    void member_left();
+
+private:
+    MachineReplica* find(std::string_view name) const;
+    void publish();
+    void prune_closed();
+    /// Reserves the commands that `closed` has not applied for the next replica. If the worker has
+    /// already waived them, adds the machine to `waived_on_leave_` instead.
+    void take_rest(const io::LocalReplica& closed);
+    /// Waives the command of an outcome whose replica has been destroyed.
+    void waive(const RequestDone& tagged);
+
+    const ReplicaBackend backend_;
+    std::vector<std::shared_ptr<MachineReplica>> replicas_;
+    /// The destroyed replicas by name. Each is kept until it has a successor or its machine is
+    /// gone.
+    std::map<std::string, io::LocalReplica> closed_;
+    /// The machines whose unapplied commands the worker has waived, because the member is leaving.
+    std::set<std::string, std::less<>> waived_on_leave_;
+    bool was_used_ = false;   ///< true once a replica has been added
+    bool due_ = false;        ///< true if run() has work even without a newer view
+    bool advancing_ = false;  ///< true while a user's machine may be running
+    std::size_t first_ = 0;   ///< the replica with which the next run() starts
+};
+
+}  // namespace quorate::group

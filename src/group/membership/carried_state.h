@@ -1,0 +1,47 @@
+// Carries a volatile group's registry over to its next incarnation (docs/internals/protocol.md,
+// Inheritance). User state machines are treated as part of the registry.
+//
+// A full member without a quorum offers its registry, and is then called an "heir". The heir with
+// the most up-to-date log founds the next incarnation, and puts the registry in the initial
+// snapshot. QuorumWatch decides whether and when there is a next incarnation.
+#pragma once
+
+#include <optional>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/core/peers.h"
+
+namespace quorate::group {
+
+/// Returns whether the registry was ever changed, or may be changed by an unapplied entry. This
+/// member must be in an incarnation.
+bool holds_state(const GroupState& group);
+
+/// Returns whether a quorum would be impossible even if no voter had left voluntarily. This member
+/// must be in an incarnation.
+bool majority_has_crashed(const GroupState& group, const Peers& peers);
+
+/// Returns whether the next incarnation should start from this one's registry. That is false only
+/// if crashes have made a quorum impossible within refound_after of its loss, and no member asks to
+/// keep the registry regardless. This member must be in an incarnation.
+bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
+
+/// Returns the epoch, last term and last index of the log whose registry this member would carry
+/// over to the next incarnation. Heirs compare these to find the most recent registry. Returns
+/// nullopt if this member has no registry to carry over.
+std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
+                                             const Peers& peers);
+
+/// Returns the state to carry over when this member abandons its incarnation, or nullopt if there
+/// is none. This member must be in an incarnation.
+std::optional<CarriedState> inherit(const Context& context, const GroupState& group,
+                                    const Peers& peers);
+
+/// Returns whether `peer` should found the next incarnation instead of this member, because it
+/// carries over a more up-to-date registry. The smaller id wins a tie. This member must not be in
+/// an incarnation.
+bool has_better_claim(const Context& context, const GroupState& group, MemberId id,
+                      const Peer& peer);
+
+}  // namespace quorate::group

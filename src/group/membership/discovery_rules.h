@@ -1,0 +1,88 @@
+// Helpers for peer discovery: the interval between Hellos, how long a reply stays valid, and which
+// peers are available to found an incarnation.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "group/core/context.h"
+#include "group/core/peers.h"
+
+namespace quorate::group {
+
+/// Returns whether the number of peers exceeds LoopOptions::crowd. In such a large group, a member
+/// limits its discovery traffic.
+inline bool in_a_crowd(const Context& context, const Peers& peers) {
+    return peers.peer_count() > context.options.crowd;
+}
+
+/// Returns the base interval between Hellos to one endpoint, from which
+/// PeerDiscovery::greeting_interval() derives the actual interval. The base is one heartbeat for
+/// three members, and grows with the peers up to a third of election_min: a timing with short
+/// heartbeats and long timeouts is meant for a shared medium. In a large group it is the heartbeat
+/// multiplied by the number of peers, but at most half the time after which a silent peer is
+/// forgotten.
+inline Nanos greeting_beat(const Context& context, const Peers& peers) {
+    const Timing& timing = context.timing();
+    const Nanos for_all = timing.heartbeat * peers.peer_count();
+    if (in_a_crowd(context, peers)) return std::min<Nanos>(for_all, context.forgets_after() / 2);
+    return std::max<Nanos>(timing.heartbeat, std::min<Nanos>(for_all / 2, timing.election_min / 3));
+}
+
+/// Returns how long a HelloReply stays valid: until the next reply is overdue by three heartbeats,
+/// or by a quarter of election_min if that is longer.
+inline Nanos fresh_for(const Context& context, const Peers& peers) {
+    const Timing& timing = context.timing();
+    return greeting_beat(context, peers) +
+           std::max<Nanos>(3 * timing.heartbeat, timing.election_min / 4);
+}
+
+inline bool answers(const Context& context, const Peers& peers, const Peer& peer) {
+    return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
+}
+
+/// Returns whether a peer below level_of_fleets was heard lately. Adopting that level would exclude
+/// it.
+inline bool hears_older_peer(const Context& context, const Peers& peers) {
+    const Nanos since =
+        context.now() - fresh_for(context, peers) - 2 * context.timing().peer_timeout;
+    return std::ranges::any_of(peers.all(), [since](const auto& each) {
+        return each.second.intro.level < consensus::level_of_fleets && !each.second.dead &&
+               each.second.heard_at > since;
+    });
+}
+
+/// Returns whether `peer` can take part in a founding. The peer must be alive and have replied
+/// recently, and must neither be an observer nor have only_joins set. Its spec must match this
+/// member's, except that its group size may be `other_size` instead.
+inline bool may_found(const Context& context, const Peers& peers, const Peer& peer,
+                      std::optional<std::uint32_t> other_size = {}) {
+    return answers(context, peers, peer) && !peer.standing.only_joins &&
+           peer.intro.role != Role::observer &&
+           (peer.same_spec || (peer.same_but_size && peer.size == other_size));
+}
+
+/// Returns the peers that are in no incarnation and can take part in a founding, sorted by id.
+inline std::vector<MemberId> visible_outsiders(const Context& context, const Peers& peers) {
+    std::vector<MemberId> visible;
+    for (const auto& [id, peer] : peers.all()) {
+        if (!peer.standing.incarnation && may_found(context, peers, peer)) visible.push_back(id);
+    }
+    return visible;
+}
+
+/// Returns how many peers are free to found a new incarnation. A peer is free if it is in no
+/// incarnation, or if its incarnation has no quorum and holds no data (QuorumWatch::is_unused).
+/// Counts only peers that pass may_found(), with either this member's group size or `size`.
+inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
+    const auto& all = peers.all();
+    return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
+        const wire::Standing& standing = each.second.standing;
+        const bool nowhere = !standing.incarnation || (standing.unused && !standing.quorum);
+        return nowhere && may_found(context, peers, each.second, size);
+    }));
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,92 @@
+// The failure detector (docs/internals/members.md, Detection). If a peer's connection closes or
+// the peer falls silent, it is only suspected. A peer is declared dead on evidence: a Farewell
+// message, a refused connection (with trust_refusals), or a reply from another member at the peer's
+// endpoint. The last two kinds of evidence can be wrong, which may cost an election but never
+// violates safety.
+//
+//   failure_detector.suspect(id);   // a connection closed, or the peer is silent
+//   failure_detector.on_turn();     // probes until the peer is heard or declared dead
+//   failure_detector.probe_answered(answer);
+//
+// Silence is not evidence of death, but it does lead to eviction: see is_silent(). Owned by a
+// single GroupLoop.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "group/core/frame_sender.h"
+
+namespace quorate::group {
+
+class FailureDetector {
+public:
+    /// `died` is called for each peer that is declared dead. A leaderless group relies on this
+    /// callback, because such a group has no log that reports departures.
+    FailureDetector(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
+                    io::Transport& transport, std::function<void(MemberId)> died)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          sender_(sender),
+          transport_(transport),
+          died_(std::move(died)) {}
+
+    /// Probes `id` repeatedly until it is heard, is declared dead, or peer_timeout has passed. A
+    /// single probe is not enough, because a process that is exiting may still accept connections.
+    /// Does nothing if the endpoint of `id` is unknown.
+    void suspect(MemberId id);
+    bool suspects(MemberId id) const { return suspects_.contains(id); }
+    void on_turn();
+    void probe_answered(const io::ProbeAnswered& answer);
+    /// Declares `id` dead, both in Peers and in Raft, so that followers do not wait for a dead
+    /// leader (Raft::declare_dead). If this member is the leader, Admission then evicts `id`
+    /// through the log. In a leaderless group, LeaderlessGroup removes it.
+    void declare_dead(MemberId id, const std::string& how,
+                      raft::Proof proof = raft::Proof::refusal);
+
+    // ---- correcting false positives, such as a connection that a firewall refused ----
+    /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
+    /// election_max ago, unless it is a volatile member that sent a Farewell.
+    void speaks(MemberId id);
+    /// Records another start of the durable member `id`. The member is then considered alive, even
+    /// if it was declared dead or sent a Farewell.
+    void starts_again(MemberId id, base::Start start);
+    /// Revives peers that are still in the roster 2 * peer_timeout after this member declared them
+    /// dead. The leader has not evicted them, so it must be hearing from them. Peers that sent a
+    /// Farewell stay dead. Call it every heartbeat while there is a leader.
+    void reconsider();
+
+    /// Returns whether `id` has been silent for peer_timeout, and starts probing it after half that
+    /// time. Silence counts only from the latest of `since`, this member's last stall and the last
+    /// timing change. Call it every heartbeat for each monitored peer.
+    bool is_silent(MemberId id, Nanos since = base::long_ago);
+    /// Returns the time of the last frame of any kind from `id`, or long_ago if there was none.
+    Nanos last_heard_at(MemberId id) const;
+
+    void forget(MemberId id) { suspects_.erase(id); }
+    void forget_all() { suspects_.clear(); }
+    Nanos next_deadline() const;
+
+private:
+    void lift(MemberId id);
+
+    struct Suspicion {
+        Nanos since{};
+        Nanos probe_at{};
+        Nanos probed_at = base::long_ago;
+        Nanos pause{};
+        bool asked = false;  ///< True while a probe is in flight.
+    };
+
+    Context& context_;
+    const GroupState& group_;
+    Peers& peers_;
+    FrameSender& sender_;
+    io::Transport& transport_;
+    std::function<void(MemberId)> died_;
+    std::map<MemberId, Suspicion> suspects_;
+};
+
+}  // namespace quorate::group

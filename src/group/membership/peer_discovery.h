@@ -1,0 +1,116 @@
+// Peer discovery: Hello and HelloReply, the exchange of contacts, and the beacon
+// (docs/internals/members.md, Introductions).
+//
+//   discovery.on_turn();
+//   discovery.greeted(from, hello);                  // replies immediately
+//   if (const Peer* peer = discovery.answered(…)) …  // a new or updated peer
+//
+// Owned by a single GroupLoop.
+#pragma once
+
+#include <vector>
+
+#include "group/membership/joining.h"
+#include "group/membership/quorum_watch.h"
+#include "group/reconfiguration/resize_tracker.h"
+
+namespace quorate::group {
+
+class PeerDiscovery {
+public:
+    PeerDiscovery(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
+                  io::Transport& transport, ElectionHoldOff& hold_off,
+                  FailureDetector& failure_detector, const QuorumWatch& watch, ResizeTracker& sizes,
+                  Joining& joining)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          sender_(sender),
+          transport_(transport),
+          hold_off_(hold_off),
+          failure_detector_(failure_detector),
+          watch_(watch),
+          sizes_(sizes),
+          joining_(joining),
+          announced_endpoint_(transport.endpoint()) {}
+
+    void on_turn() {
+        if (started_at_ == base::never) started_at_ = context_.now();
+        if (sender_.own_endpoint() != announced_endpoint_) announce_move();
+        send_hellos();
+        announce();
+    }
+    Nanos next_deadline() const;
+
+    /// Returns when the Hello that `reply` answers was sent, or long_ago if the nonce is unknown.
+    Nanos asked_at(const wire::HelloReply& reply);
+    /// Replies to a Hello from a member whose data directory seems to be a copy.
+    void object(const wire::Header& from, const wire::Hello& hello, wire::Objection objection);
+    /// Returns a Hello with a new nonce and no contacts.
+    wire::Hello make_hello();
+    void greeted(const wire::Header& from, const wire::Hello& hello);
+    /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.
+    const Peer* answered(const wire::Header& from, const wire::HelloReply& reply);
+    void heard_beacon(const wire::Header& from, const wire::Beacon& beacon);
+    /// Sends Hellos to every address of a seed whose host name resolves to several addresses,
+    /// because any single address may be this member's own. Does nothing if this member already has
+    /// a quorum and can reach a leader.
+    void found_several(const io::SeveralAddresses& seed);
+    /// Records the sender's introduction and public key. If the group uses keys, the frame must
+    /// have arrived on an authenticated connection.
+    void introduce(const wire::Header& from, const wire::Introduction& self);
+    /// Returns whether this member must leave because `peer` uses the same group name with a
+    /// conflicting spec. Always returns false unless at least one of the two specs is leaderless.
+    /// See peer_discovery.cpp for the rules that decide which member leaves.
+    bool gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const;
+
+    /// Returns whether discovery can slow down: this member is in the roster and has a leader and a
+    /// quorum, or it has found another member of its leaderless group.
+    bool is_settled() const;
+    bool is_between_leaders() const;
+
+private:
+    /// Notifies all peers that this member's address changed (docs/internals/members.md, Moving).
+    void announce_move();
+    bool reports_new_endpoint(const wire::Header& from, const wire::Introduction& self) const;
+    void look_for(const wire::Header& from, const wire::Introduction& self);
+    void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
+    const std::string& endpoint_to_dial(MemberId id, const wire::Beacon& beacon);
+    void send_hellos();
+    /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
+    void announce();
+    wire::Hello hello_for(HelloTarget& greeting);
+    wire::HelloReply reply_to(const wire::Hello& hello);
+    void write_standing(wire::Standing& standing) const;
+    std::vector<wire::Contact> contacts_for(MemberId to);
+    std::vector<wire::Contact> some_of(const std::vector<MemberRecord>& members, std::size_t most);
+    std::vector<wire::Contact> hubs_and_leader();
+    void learn_contacts(const std::vector<wire::Contact>& contacts);
+    HelloTarget* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
+    void back_off(MemberId id, const std::string& endpoint);
+    void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
+    Nanos leaderless_beat() const;
+    Nanos announcement_interval() const;
+    Nanos greeting_interval(const HelloTarget& greeting) const;
+    bool reaches_leader() const;
+
+    bool is_known(MemberId id) const;
+
+    Context& context_;
+    const GroupState& group_;
+    Peers& peers_;
+    FrameSender& sender_;
+    io::Transport& transport_;
+    ElectionHoldOff& hold_off_;
+    FailureDetector& failure_detector_;
+    const QuorumWatch& watch_;
+    ResizeTracker& sizes_;
+    Joining& joining_;
+    std::string announced_endpoint_;  ///< This member's endpoint, as last announced to its peers.
+    Nanos started_at_ = base::never;
+    Nanos announce_at_{};
+    Nanos knocked_at_ = base::long_ago;
+    wire::Frame announcement_;  ///< The last beacon frame, kept to reuse its memory.
+};
+
+}  // namespace quorate::group

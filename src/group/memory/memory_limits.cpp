@@ -1,0 +1,286 @@
+#include "group/memory/memory_limits.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <malloc.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <string_view>
+#include <vector>
+
+#include "io/descriptor.h"
+#include "io/real_time_policy.h"
+#include "io/thread.h"
+
+namespace quorate::group {
+
+namespace {
+
+constexpr std::uint64_t one_mebibyte = 1 << 20;
+/// This much spare memory is enough for the default bounds, and for a malloc arena for each thread.
+constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
+/// A process that maps this much has a sanitizer, which turns mlockall() into a no-op.
+constexpr std::uint64_t shadow_memory = std::uint64_t{1} << 40;
+/// The least heap with which a member works, and the addition for each reserved request.
+constexpr std::uint64_t least_heap = 11 * one_mebibyte / 4;
+constexpr std::uint64_t heap_per_request = 3072;
+/// The size of a mailbox slot and its hash bucket, rounded up.
+constexpr std::uint64_t mailbox_slot_bytes = 192;
+/// The address space of a malloc arena on a 64-bit system.
+constexpr std::uint64_t arena_bytes = 64 * one_mebibyte;
+/// glibc has fixed its limit on arenas, and ignores M_ARENA_MAX, once more than this many exist.
+constexpr std::size_t max_arenas_before_limit = 9;
+/// The threads besides the worker that may each create an arena: libzmq, beacon, keys, addresses,
+/// disk and actions.
+constexpr std::uint64_t helper_threads = 6;
+/// fit_default_bounds() lowers no option below this value.
+constexpr std::uint64_t least_fitted_bound = 512;
+
+/// Returns the start of a file in /proc/self, or an empty string if it cannot be read.
+std::string read_process_file(const std::string& name) {
+    const std::string path = "/proc/self/" + name;
+    const io::Descriptor file([&] { return open(path.c_str(), O_RDONLY | O_CLOEXEC); });
+    std::string text(4096, '\0');
+    const ssize_t length = file ? read(file.get(), text.data(), text.size()) : 0;
+    text.resize(static_cast<std::size_t>(std::max<ssize_t>(length, 0)));
+    return text;
+}
+
+/// Returns a field of /proc/self/status in bytes, or 0 if it is unknown.
+std::uint64_t process_bytes(const std::string& field) {
+    const std::string status = read_process_file("status");
+    const std::size_t at = status.find(field);
+    if (at == std::string::npos) return 0;
+    return 1024 * std::strtoull(status.c_str() + at + field.size(), nullptr, 10);
+}
+
+/// Returns true if only the calling thread can start a thread.
+bool is_only_application_thread() {
+    DIR* const threads = opendir("/proc/self/task");
+    if (threads == nullptr) return false;
+    const std::string logger = std::string(io::log_thread_name) + '\n';
+    int count = 0;
+    while (const dirent* const thread = readdir(threads)) {
+        const std::string id = thread->d_name;
+        if (id[0] != '.' && read_process_file("task/" + id + "/comm") != logger) ++count;
+    }
+    closedir(threads);
+    return count == 1;
+}
+
+/// Asks the kernel, because CAP_IPC_LOCK has no effect inside a user namespace.
+bool is_lock_limit_enforced(rlim_t limit) {
+    if (limit > SIZE_MAX / 2) return false;
+    const io::Mapping excess = io::reserve_pages(static_cast<std::size_t>(limit) + 1, MAP_LOCKED);
+    return !excess && (errno == EAGAIN || errno == EPERM);
+}
+
+struct MemoryLimit {
+    const char* quantity;
+    const char* remedy;
+    std::uint64_t allowed;
+    std::uint64_t used;
+    std::uint64_t full_stack;   ///< how much of an io::Stack::full counts
+    bool counts_arenas = true;  ///< true if the unused part of an arena counts
+
+    /// Returns how much the member's threads count, including those that start later.
+    std::uint64_t stacks_of(const MemberOptions& member) const {
+        const std::uint64_t full = member.data_dir.empty() ? 2 : 3;  // worker, actions, disk
+        const std::uint64_t small = 4;  // libzmq, beacon, keys, addresses
+        return full * full_stack + small * io::stack_bytes(io::Stack::small);
+    }
+};
+
+/// Returns the finite limits that apply once `member` has joined.
+std::vector<MemoryLimit> memory_limits_for(const MemberOptions& member) {
+    std::vector<MemoryLimit> limits;
+    rlimit limit{};
+    const auto is_finite = [&](auto resource) {
+        return getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+    };
+    const bool is_locked = io::locks_new_memory();
+    if ((is_locked || member.real_time.lock_memory) && is_finite(RLIMIT_MEMLOCK)) {
+        const std::uint64_t used = process_bytes(is_locked ? "VmLck:" : "VmSize:");
+        if (used < shadow_memory && is_lock_limit_enforced(limit.rlim_cur)) {
+            limits.push_back({"locked memory (RealTime::lock_memory)",
+                              "RLIMIT_MEMLOCK (ulimit -l, LimitMEMLOCK=) or grant CAP_IPC_LOCK",
+                              limit.rlim_cur, used, io::locked_stack_bytes()});
+        }
+    }
+    if (is_finite(RLIMIT_AS)) {
+        limits.push_back({"address space", "RLIMIT_AS (ulimit -v, LimitAS=)", limit.rlim_cur,
+                          process_bytes("VmSize:"), io::stack_bytes(io::Stack::full)});
+    }
+    if (is_finite(RLIMIT_DATA)) {
+        limits.push_back({"data memory", "RLIMIT_DATA (ulimit -d, LimitDATA=)", limit.rlim_cur,
+                          process_bytes("VmData:"), io::stack_bytes(io::Stack::full), false});
+    }
+    return limits;
+}
+
+/// Returns how much the tightest limit leaves for the heap, but at most ample_memory.
+std::uint64_t spare_memory_for(const MemberOptions& member) {
+    std::uint64_t spare = ample_memory;
+    for (const MemoryLimit& limit : memory_limits_for(member)) {
+        const std::uint64_t taken = limit.used + limit.stacks_of(member);
+        spare = std::min(spare, limit.allowed - std::min(taken, limit.allowed));
+    }
+    return spare;
+}
+
+std::uint64_t reserved_requests(const MemberOptions& member) {
+    return std::min(member.mailbox_commands, MemberOptions{}.mailbox_commands);
+}
+
+bool has_real_time_thread(const RealTime& options) {
+    return io::is_real_time() || options.group.priority > 0 || options.action.priority > 0;
+}
+
+bool environment_limits_arenas() {
+    const char* const tunables = std::getenv("GLIBC_TUNABLES");
+    return std::getenv("MALLOC_ARENA_MAX") != nullptr ||
+           (tunables != nullptr && std::strstr(tunables, "glibc.malloc.arena_max") != nullptr);
+}
+
+/// Returns true if it is too late for limit_malloc_arenas() to have an effect.
+bool new_threads_create_arenas() {
+    if (sizeof(void*) < 8 || environment_limits_arenas()) return false;
+    char* text = nullptr;
+    std::size_t size = 0;
+    FILE* const stream = open_memstream(&text, &size);
+    if (stream == nullptr) return false;
+    malloc_info(0, stream);
+    std::fclose(stream);
+    const std::string arena = "<heap nr=\"" + std::to_string(max_arenas_before_limit) + '"';
+    const bool exists = std::string_view(text, size).find(arena) != std::string_view::npos;
+    std::free(text);
+    return exists;
+}
+
+/// Returns true if the calling thread could neither create nor share an arena. glibc then maps a
+/// page for each of its allocations.
+bool lacks_arena() {
+    void* const probe = std::malloc(1);
+    const bool is_mapped =
+        probe == nullptr || malloc_usable_size(probe) > io::memory_page_bytes() / 2;
+    std::free(probe);
+    return is_mapped;
+}
+
+}  // namespace
+
+Result<> check_worker_heap(const std::string& user) {
+    for (const MemoryLimit& limit : memory_limits_for({})) {
+        if (!limit.counts_arenas) continue;
+        const bool has_no_heap =
+            limit.used + least_heap > limit.allowed && new_threads_create_arenas();
+        if (!has_no_heap && !lacks_arena()) continue;
+        return Error{ErrorCode::not_permitted,
+                     "cannot join " + user + ": the limit of " +
+                         std::to_string(limit.allowed / one_mebibyte) + " MiB of " +
+                         limit.quantity +
+                         " is too low for a malloc arena of 64 MiB for each of the process's "
+                         "threads; run with MALLOC_ARENA_MAX=1, join before starting other "
+                         "threads, or raise " +
+                         limit.remedy};
+    }
+    return Done{};
+}
+
+Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& demand,
+                             const std::string& user) {
+    for (const MemoryLimit& limit : memory_limits_for(member)) {
+        std::uint64_t added =
+            limit.stacks_of(member) + least_heap + mailbox_slot_bytes * member.mailbox_commands +
+            (demand.bytes_per_request + heap_per_request) * reserved_requests(member);
+        if (demand.starts_libzmq && !is_only_application_thread()) {
+            added += io::stack_bytes(io::Stack::full);
+        }
+        if (limit.used + added <= limit.allowed) continue;
+        // The margin keeps the amount sufficient for the next run, whose usage differs slightly.
+        const std::uint64_t needed = (limit.used + added + one_mebibyte / 4) / one_mebibyte + 1;
+        return Error{ErrorCode::not_permitted,
+                     "cannot join " + user + ": the process needs " + std::to_string(needed) +
+                         " MiB of " + limit.quantity + ", but its limit is " +
+                         std::to_string(limit.allowed / one_mebibyte) +
+                         " MiB and it already uses " + std::to_string(limit.used / one_mebibyte) +
+                         " MiB; raise " + limit.remedy};
+    }
+    return Done{};
+}
+
+void limit_malloc_arenas(const MemberOptions& member) {
+    // An arena reserves 64 MiB, but only 1 MiB on a 32-bit system.
+    if (sizeof(void*) < 8 || environment_limits_arenas()) return;
+    // An arena's lock does not inherit priority, so real-time threads share one only if they must.
+    const bool is_free_to_share =
+        member.real_time.lock_memory && !has_real_time_thread(member.real_time);
+    if (is_free_to_share || spare_memory_for(member) < ample_memory) mallopt(M_ARENA_MAX, 1);
+}
+
+bool locks_whole_stack(const ThreadOptions& action) {
+    return io::locks_new_memory() && has_real_time_thread({.action = action}) &&
+           spare_memory_for({}) == ample_memory;
+}
+
+std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand) {
+    const MemberOptions defaults;
+    std::uint64_t spare = spare_memory_for(member);
+    if (spare == ample_memory) return {};
+    if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
+        new_threads_create_arenas()) {
+        // The other threads' arenas may leave the worker no more than its own.
+        spare = std::max(std::min(spare, arena_bytes),
+                         spare - std::min(spare, helper_threads * arena_bytes));
+    }
+    if (member.mailbox_commands != defaults.mailbox_commands) {
+        spare -= std::min(spare, demand.bytes_per_request * reserved_requests(member));
+    }
+    spare = std::max(spare, least_heap);
+    // The divisors allow for several peers, and for the overhead of each entry, frame and event.
+    static constexpr struct {
+        const char* name;
+        std::size_t MemberOptions::*option;
+        std::uint64_t divisor;
+    } bounds[] = {{"mailbox_commands", &MemberOptions::mailbox_commands, 48 << 10},
+                  {"mailbox_events", &MemberOptions::mailbox_events, 8192},
+                  {"mailbox_bytes", &MemberOptions::mailbox_bytes, 8},
+                  {"link_bytes", &MemberOptions::link_bytes, 32},
+                  {"uncommitted_bytes", &MemberOptions::uncommitted_bytes, 16},
+                  {"kept_entries", &MemberOptions::kept_entries, 4096},
+                  {"kept_bytes", &MemberOptions::kept_bytes, 16}};
+    std::string changes;
+    for (const auto& [name, option, divisor] : bounds) {
+        const auto fitting =
+            static_cast<std::size_t>(std::max(spare / divisor, least_fitted_bound));
+        const bool fits = member.*option != 0 && member.*option <= fitting;  // 0 means no limit
+        if (member.*option != defaults.*option || fits) continue;
+        member.*option = fitting;
+        changes.append(changes.empty() ? "" : ", ").append(name);
+        changes.append(" to ").append(std::to_string(fitting));
+    }
+    if (changes.empty()) return {};
+    return "the process's memory limit leaves " + std::to_string(spare / one_mebibyte) +
+           " MiB: lowered " + changes;
+}
+
+SmallDefaultStack::SmallDefaultStack(const MemberOptions& member) {
+    const bool must_save = member.real_time.lock_memory || spare_memory_for(member) < ample_memory;
+    if (!must_save || !is_only_application_thread()) return;
+    previous_.emplace();
+    io::ThreadAttributes small;
+    pthread_attr_setstacksize(&small.native, io::stack_bytes(io::Stack::small));
+    pthread_setattr_default_np(&small.native);
+}
+
+SmallDefaultStack::~SmallDefaultStack() {
+    if (previous_) pthread_setattr_default_np(&previous_->native);
+}
+
+}  // namespace quorate::group

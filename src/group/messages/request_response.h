@@ -1,0 +1,69 @@
+// Request/response messaging between members. Questions and answers travel as unreplicated
+// messages (messages.h), and a number matches each answer to its question.
+//
+//   questions.ask(command);              // completes with the answer, or times out
+//   questions.answer(command);
+//   questions.arrived(from, message);    // a question, or an answer
+//
+// Used only by the loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+
+#include "group/messages/messages.h"
+
+namespace quorate::group {
+
+class RequestResponse {
+public:
+    RequestResponse(Context& context, const GroupState& group, Messages& messages)
+        : context_(context), group_(group), messages_(messages) {}
+
+    // ---- requests from the component ----
+    void ask(io::Ask& command);
+    void answer(io::Answer& command);
+
+    // ---- messages from other members ----
+    void arrived(MemberId from, const wire::AppMessage& message);
+
+    // ---- timeouts ----
+    /// Fails the questions that have timed out or whose receiver has left the group.
+    void on_heartbeat();
+    /// Fails all outstanding questions and forgets all received questions. Call when this member
+    /// leaves or takes a new id.
+    void end_all(ErrorCode code, const std::string& why);
+    Nanos next_deadline() const { return next_deadline_; }
+
+private:
+    void asked(MemberId from, const wire::AppMessage& message);
+    void answered(MemberId from, const wire::AppMessage& message);
+    bool send(MemberId to, wire::AppMessage::Address address, std::uint32_t number, Payload data);
+
+    /// The limit on received questions that await an answer. The oldest is dropped first.
+    static constexpr std::size_t max_unanswered = 1024;
+    /// A question that this member has sent and that awaits an answer.
+    struct Asked {
+        RequestId request = 0;
+        MemberId to;
+        Nanos until{};
+    };
+    /// A received question that the component has not answered yet.
+    struct Waiting {
+        QuestionId question;
+        MemberId from;
+        std::uint32_t number = 0;
+    };
+
+    Context& context_;
+    const GroupState& group_;
+    Messages& messages_;
+    std::map<std::uint32_t, Asked> asked_;
+    std::uint32_t last_number_ = 0;
+    Nanos next_deadline_ = base::never;
+    std::deque<Waiting> waiting_;  ///< The received questions that await an answer, oldest first.
+};
+
+}  // namespace quorate::group

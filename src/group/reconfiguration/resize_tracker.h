@@ -1,0 +1,94 @@
+// Tracks the group size that this member uses, both during a resize and between incarnations
+// (docs/internals/members.md, Resizing). The current value is context.options.spec.size.
+//
+// A founding needs a majority of the size. So a member must not found with the old size once a
+// larger size may have taken effect, or two incarnations could be active at once. Owned by a single
+// GroupLoop.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "wire/frame.h"
+
+namespace quorate::group {
+
+/// Returns whether the specs are equal apart from their size, which a group can change.
+inline bool differ_in_size_alone(GroupSpec a, const GroupSpec& b) {
+    a.size = b.size;
+    return a == b;
+}
+
+// A joining member recognizes two kinds of refusal by these fragments of JoinReply::reason. Members
+// of other versions rely on them too, so do not change them.
+inline constexpr std::string_view group_full = "group_full: ";
+inline constexpr std::string_view other_specification = " has agreed on another specification: ";
+
+class ResizeTracker {
+public:
+    ResizeTracker(Context& context, const GroupState& group) : context_(context), group_(group) {}
+
+    // ---- in an incarnation ----
+    /// Adopts the size that a restarted durable member has read from its data directory, and saves
+    /// the size from its options in Context::configured_size.
+    void came_back(std::uint32_t size) {
+        context_.configured_size = context_.options.spec.size;
+        context_.set_size(size);
+    }
+    void entered();
+    /// Adopts the size from a snapshot that was just installed.
+    void restored();
+    /// Discards the saved size that this member was admitted with. Called once the roster lists
+    /// this member, because the state machine's size is then at least as recent.
+    void joined() { inside_.came_with = 0; }
+    void agreed(std::uint32_t size);
+    /// Returns the FinishResize with which the leader completes a growth, or nullopt if none is
+    /// due. It is due once the Raft configuration has the new number of seats, and every roster
+    /// member has acknowledged both that configuration and the Resize entry. From then on, no
+    /// member can found with the old size. Returns it at most once per election_max.
+    /// `may_seat_all` is whether the group can have a seat for every member.
+    std::optional<consensus::FinishResize> finish(bool may_seat_all = false);
+    /// Sets this member's size to the largest size that may have taken effect. Called when the
+    /// member abandons its incarnation.
+    void keep_largest_size();
+
+    // ---- outside an incarnation, based on HelloReplies ----
+    /// Adopts the peer's size if it is larger and neither member is in an incarnation, because
+    /// members with different sizes cannot found a group together. The peer must have grown from
+    /// this member's current size, or have the size in Context::configured_size. Does nothing if
+    /// other() is already nonzero.
+    void consider_greater(const wire::HelloReply& reply);
+    /// Switches to the size that the sender's group requires of newcomers, so that this member can
+    /// join it. The sender must be a leader that holds a lease, and the size must be one that this
+    /// member had earlier:
+    /// - other(), the size before a growth that may never have taken effect, or
+    /// - Context::configured_size, which recovery replaced with the size in the data directory.
+    void consider_former(MemberId from, const wire::HelloReply& reply);
+    /// Returns this member's previous size if it has adopted a larger size that the group may never
+    /// have agreed on. Returns 0 otherwise, and always in an incarnation.
+    std::uint32_t other() const { return former_.value_or(0); }
+
+private:
+    /// Adopts a larger size that may never have taken effect, and remembers the former size.
+    void adopt_greater(std::uint32_t size);
+    std::uint32_t largest_known() const;
+    std::uint32_t seats_before_growth(bool may_seat_all) const;
+    std::uint32_t largest_behind_own_join() const;
+
+    Context& context_;
+    const GroupState& group_;
+    /// State that is reset when this member abandons its incarnation.
+    struct Inside {
+        /// The earliest time for the leader to propose FinishResize again.
+        Nanos finish_again_at = base::long_ago;
+        /// The size that this member was admitted with; 0 once the roster lists this member.
+        std::uint32_t came_with = 0;
+    } inside_;
+    /// This member's size before adopt_greater() raised it. Cleared when the member enters an
+    /// incarnation, or adopts the size that a leader requires.
+    std::optional<std::uint32_t> former_;
+};
+
+}  // namespace quorate::group

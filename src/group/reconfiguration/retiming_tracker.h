@@ -1,0 +1,89 @@
+// Tracks this member's timing (heartbeat and timeouts), which the group can change at run time
+// (docs/internals/leases.md, Retiming). The current value is context.timing(). After such a
+// change, a member in an incarnation takes the timing from the state machine, and any other member
+// takes it from its peers' HelloReplies.
+//
+//   timings.follow(index);  // after a Retime is applied or a snapshot is installed
+//   timings.consider(from, reply, is_joining);  // outside an incarnation, for each valid reply
+//   if (auto finish = timings.finish()) propose(*finish);
+//
+// Owned by a single GroupLoop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/lease/election_hold_off.h"
+#include "wire/frame.h"
+
+namespace quorate::group {
+
+/// Returns the peer's spec for comparison with this member's. Two members converge on one timing if
+/// either knows of a run-time timing change, both support such changes, and the group is not
+/// leaderless. The result then has this member's timing, so that a difference does not count as a
+/// mismatch.
+GroupSpec spec_once_retimed(const Context& context, const wire::HelloReply& reply);
+/// Returns whether this member's state or log contains a timing change, committed or not.
+bool is_retimed(const GroupState& group);
+
+class RetimingTracker {
+public:
+    /// `changed` is called after context.timing() has changed.
+    RetimingTracker(Context& context, const GroupState& group, ElectionHoldOff& hold_off,
+                    std::function<void()> changed)
+        : context_(context), group_(group), hold_off_(hold_off), changed_(std::move(changed)) {}
+
+    /// Begins the startup wait: for election_min, this member grants no vote and no lease. Before a
+    /// restart, it may have granted a leader a lease that has not expired yet.
+    void started();
+
+    // ---- in an incarnation ----
+    /// Adopts the timing of the state machine, which reflects the log up to `index`. Does nothing
+    /// if this member knows of no run-time timing change.
+    void follow(raft::Index index);
+    /// Extends the startup wait to the longest election_min in the log, because this member may
+    /// have granted a lease of that length before a restart. Does nothing if the timing was never
+    /// changed. Call it after joining or after recovering from disk.
+    void extend_startup_wait();
+    /// Makes this member, as the new leader, assume that earlier leases may last for the longest
+    /// election_min in its log. An earlier leader may have used a timing that this member has not
+    /// applied yet.
+    void begins_to_lead() { expect_leases_of(longest_in_log()); }
+    /// Returns the FinishRetime for the leader to propose once all leases granted under the
+    /// previous, slower timing have expired, and again every election_max until it is applied.
+    /// Returns nullopt otherwise.
+    std::optional<consensus::FinishRetime> finish();
+
+    // ---- outside an incarnation ----
+    /// Adopts the peer's timing if the peer is a leader that holds a lease, or if its timing is
+    /// newer. While `is_joining`, a newer timing counts only if the peer has a quorum. Also extends
+    /// the startup wait to the peer's election_min. Does nothing if neither member knows of a
+    /// timing change, if either does not support one, or if the specs differ in more than size and
+    /// timing.
+    void consider(MemberId from, const wire::HelloReply& reply, bool is_joining);
+
+private:
+    /// Adopts `timing`. Returns true if it differs from the previous timing.
+    bool take(const Timing& timing, std::uint32_t retimings);
+    void withhold_for(Nanos promise);
+    void expect_leases_of(Nanos longest);
+    Nanos longest_in_log() const;
+
+    Context& context_;
+    const GroupState& group_;
+    ElectionHoldOff& hold_off_;
+    const std::function<void()> changed_;
+    Nanos started_at_{};  ///< The time when this member started (Moment::raw).
+    /// The leader's wait for old leases to expire after the Retime at index `since`.
+    struct Wait {
+        IncarnationId incarnation;
+        raft::Term term = 0;
+        raft::Index since = 0;
+        Nanos until{};  ///< When to propose FinishRetime, or to propose it again (Moment::elapsed).
+    } wait_;
+};
+
+}  // namespace quorate::group

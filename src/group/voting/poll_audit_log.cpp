@@ -1,0 +1,131 @@
+#include "group/voting/poll_audit_log.h"
+
+#include "base/text.h"
+
+namespace quorate::group {
+
+namespace {
+
+/// Returns the start of `topic` in quotes, as printable ASCII, so that it cannot forge a log line.
+std::string escaped_topic(std::string_view topic) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string text = "\"";
+    for (const char each : topic.substr(0, kept_topic_bytes)) {
+        const auto byte = static_cast<unsigned char>(each);
+        if (byte < 0x20 || byte >= 0x7f) {
+            text += {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
+        } else {
+            if (each == '"' || each == '\\') text += '\\';
+            text += each;
+        }
+    }
+    text += '"';
+    if (topic.size() > kept_topic_bytes) text += "... (" + std::to_string(topic.size()) + " bytes)";
+    return text;
+}
+
+std::string member_label(const std::string& name, MemberId id) {
+    return name + " (" + id.hex().substr(0, 8) + ")";
+}
+
+std::string member_label(const consensus::StateMachine& machine, MemberId id) {
+    const consensus::MemberRecord* member = machine.find_member(id);
+    return member_label(member != nullptr ? member->name : "a former member", id);
+}
+
+const char* voted_text(PollAnswer answer) {
+    if (answer == PollAnswer::unsynchronised)
+        return " voted no automatically (clock unsynchronised)";
+    return answer == PollAnswer::yes ? " voted yes" : " voted no";
+}
+
+}  // namespace
+
+PollAnswer answer_on(const consensus::Poll::Ballot& ballot) {
+    using Choice = consensus::Poll::Ballot::Choice;
+    if (ballot.choice == Choice::none) return ballot.gone ? PollAnswer::gone : PollAnswer::none;
+    if (ballot.choice == Choice::yes) return PollAnswer::yes;
+    return ballot.unsynchronised ? PollAnswer::unsynchronised : PollAnswer::no;
+}
+
+void PollAuditLog::write(PollId poll, const std::string& text) const {
+    context_.log(LogModule::group, LogLevel::info, "poll " + poll.hex().substr(0, 8) + ": " + text);
+}
+
+void PollAuditLog::opened(const consensus::Poll& poll,
+                          const consensus::StateMachine& machine) const {
+    if (!is_on() || !context_.joined) return;
+    std::string text = member_label(machine, poll.requester) + " requested a vote on " +
+                       (poll.action ? "the action " : "") + escaped_topic(poll.topic.view()) +
+                       ": " + std::string(to_string(poll.kind)) + " of " +
+                       std::to_string(poll.electorate.size());
+    if (poll.min_yes > 0) text += ", min_yes " + std::to_string(poll.min_yes);
+    if (poll.action) {
+        text += ", due at " + base::in_milliseconds(poll.action->shown_at()) + " ms on the " +
+                std::string(poll.action->origin == Nanos{} ? to_string(poll.action->clock)
+                                                           : "requester's") +
+                " clock";
+    }
+    write(poll.id, text);
+    // A poll from a snapshot may already have votes.
+    for (const auto& [voter, ballot] : poll.electorate) counted(poll.id, voter, ballot, machine);
+}
+
+void PollAuditLog::counted(PollId poll, MemberId voter, const consensus::Poll::Ballot& ballot,
+                           const consensus::StateMachine& machine) const {
+    if (!is_on() || !context_.joined || ballot.choice == consensus::Poll::Ballot::Choice::none)
+        return;
+    write(poll, member_label(machine, voter) + voted_text(answer_on(ballot)));
+}
+
+void PollAuditLog::cancelled_by(PollId poll, MemberId member,
+                                const consensus::StateMachine& machine) const {
+    if (is_on() && context_.joined)
+        write(poll, member_label(machine, member) + " cancelled the action");
+}
+
+void PollAuditLog::voted_late(PollId poll, PollAnswer answer) const {
+    if (!is_on()) return;
+    write(poll, member_label(context_.options.name, context_.self) + voted_text(answer) +
+                    ", too late to be counted");
+}
+
+void PollAuditLog::closed(const VoteResult& result) const {
+    if (!is_on()) return;
+    std::string text = "the outcome of " + escaped_topic(result.topic) + " is " +
+                       std::string(to_string(result.outcome)) + " (" +
+                       std::to_string(result.yes_votes) + " yes and " +
+                       std::to_string(result.no_votes) + " no of " +
+                       std::to_string(result.electorate) + ")";
+    if (result.min_yes_unreachable) text.append(": ").append(min_yes_unreachable_reason);
+    write(result.poll, text);
+}
+
+void PollAuditLog::performed(const consensus::Action& action, Nanos lateness) const {
+    if (!is_on()) return;
+    write(action.poll, "performed the action " + escaped_topic(action.topic.view()) + ", " +
+                           base::in_milliseconds(lateness) + " ms late");
+}
+
+void PollAuditLog::missed(const consensus::Action& action, const std::string& why) const {
+    if (!is_on()) return;
+    write(action.poll, "missed the action " + escaped_topic(action.topic.view()) + ": " + why);
+}
+
+void PollAuditLog::cancelled(PollId poll, const Payload& topic) const {
+    if (is_on()) write(poll, "disarmed the cancelled action " + escaped_topic(topic.view()));
+}
+
+void PollAuditLog::settled_before(const consensus::Action& action) const {
+    if (!is_on()) return;
+    write(action.poll, "not arming the action " + escaped_topic(action.topic.view()) +
+                           " again: it had its outcome, or was about to run, before the restart");
+}
+
+void PollAuditLog::suspended(const consensus::Action& action) const {
+    if (!is_on()) return;
+    write(action.poll, "the action " + escaped_topic(action.topic.view()) +
+                           " stays pending until this member restarts");
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,47 @@
+// Writes the audit trail of polls and timed actions to the member's log, at level info of the
+// module `group`. It runs on the worker's thread, and formats nothing if that level is off.
+//
+//   PollAuditLog(context).opened(poll, machine);
+#pragma once
+
+#include <string>
+
+#include "consensus/state_machine.h"
+#include "group/core/context.h"
+#include "quorate/polls.h"
+
+namespace quorate::group {
+
+inline constexpr const char* min_yes_unreachable_reason =
+    "too few members can still vote yes to reach min_yes";
+
+PollAnswer answer_on(const consensus::Poll::Ballot& ballot);
+
+class PollAuditLog {
+public:
+    explicit PollAuditLog(const Context& context) : context_(context) {}
+
+    // These three log nothing while a joining member replays old entries.
+    void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) const;
+    void counted(PollId poll, MemberId voter, const consensus::Poll::Ballot& ballot,
+                 const consensus::StateMachine& machine) const;
+    void cancelled_by(PollId poll, MemberId member, const consensus::StateMachine& machine) const;
+
+    /// Logs this member's own vote, which was not counted.
+    void voted_late(PollId poll, PollAnswer answer) const;
+    void closed(const VoteResult& result) const;
+
+    void performed(const consensus::Action& action, Nanos lateness) const;
+    void missed(const consensus::Action& action, const std::string& why) const;
+    void cancelled(PollId poll, const Payload& topic) const;
+    void settled_before(const consensus::Action& action) const;
+    void suspended(const consensus::Action& action) const;
+
+private:
+    bool is_on() const { return context_.logs(LogModule::group, LogLevel::info); }
+    void write(PollId poll, const std::string& text) const;
+
+    const Context& context_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,168 @@
+// RaftDriver processes Raft's output in order, within a budget for each loop iteration.
+#include "group/log/raft_driver.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/group/among_others.h"
+
+namespace quorate::group {
+namespace {
+
+using consensus::member;
+using namespace std::chrono_literals;
+
+struct Replicating : AmongOthers {
+    explicit Replicating(std::uint32_t learners = 0) : AmongOthers(3) {
+        enter(1, learners);
+        watch.entered();
+        replica.emplace(
+            context, known, proposer, sync_handler, nullptr, last_write,
+            RaftDriver::Steps{
+                .before_output = [] {},
+                .before_sending = [this] { steps.emplace_back("before"); },
+                .send =
+                    [this](const std::vector<raft::Outgoing>& messages) {
+                        steps.emplace_back("send");
+                        for (const raft::Outgoing& outgoing : messages) {
+                            const auto* append = std::get_if<raft::Append>(&outgoing.message);
+                            if (append != nullptr) entries_sent += append->entries.size();
+                            const bool state =
+                                std::holds_alternative<raft::InstallSnapshot>(outgoing.message);
+                            states_sent += state ? 1 : 0;
+                        }
+                    },
+                .take_effect =
+                    [this](const consensus::Effect& effect) {
+                        const auto* ordered = std::get_if<consensus::Ordered>(&effect);
+                        if (ordered != nullptr) heard.push_back(ordered->message.data.str());
+                    },
+                .take_state = [](const raft::Snapshot&) { FAIL() << "none was given"; }});
+    }
+    void say(const std::string& text) {
+        const consensus::OrderedMessage message{member(1), ++said, 0, Payload(text), 1};
+        ASSERT_TRUE(known.raft->propose(context.time, consensus::encode(message),
+                                        raft::EntryKind::application));
+    }
+
+    std::uint64_t last_write = 0;
+    std::uint64_t said = 0;
+    std::vector<std::string> steps;
+    std::vector<std::string> heard;
+    std::size_t entries_sent = 0;
+    std::size_t states_sent = 0;
+    Proposer proposer{context, known, watch};
+    Syncs syncs{context, [](std::uint64_t) {}};
+    SyncHandler sync_handler{context, known, post, syncs};
+    std::optional<RaftDriver> replica;
+};
+
+TEST(RaftDriver, FreesCompactedEntriesGradually) {
+    constexpr std::size_t count = 5000;
+    Replicating here;
+    here.context.options.compaction.after_entries = count;
+    here.context.options.compaction.keep_entries = 0;
+    here.context.options.compaction.keep_entries_needed = 0;
+    const raft::Log& log = here.known.raft->log();
+    std::vector<std::weak_ptr<const void>> entries;
+    while (log.snapshot()->index == 0) {
+        here.say("entry");
+        entries.push_back(log.find(log.last_index())->data.owner());
+        here.replica->begin_turn();
+        here.replica->process_output();
+    }
+    const auto live = [&] {
+        return std::count_if(entries.begin(), entries.end(),
+                             [](const auto& entry) { return !entry.expired(); });
+    };
+    // A busy member frees about one entry for each that it applies.
+    for (int i = 0; i < 200; ++i) {
+        here.say("entry");
+        here.replica->begin_turn();
+        here.replica->process_output();
+    }
+    EXPECT_LT(live(), count - 100);
+    EXPECT_GT(live(), count - 300);
+    here.context.time.pass(10ms);
+    here.replica->process_output();
+    EXPECT_GT(live(), count / 2);
+    for (int iteration = 0; iteration < 20; ++iteration) here.replica->process_output();
+    EXPECT_EQ(live(), 0);
+}
+
+TEST(RaftDriver, LimitsAppliedEntriesPerIteration) {
+    Replicating here;
+    here.context.options.applied_a_turn = 1;
+    here.say("one");
+    here.say("two");
+    here.replica->begin_turn();
+    here.replica->process_output();
+    EXPECT_EQ(here.heard, std::vector<std::string>{"one"});
+    EXPECT_TRUE(here.replica->has_more());
+    here.replica->begin_turn();
+    here.replica->process_output();
+    EXPECT_EQ(here.heard, (std::vector<std::string>{"one", "two"}));
+    EXPECT_FALSE(here.replica->has_more());
+    EXPECT_EQ(here.replica->applied_index(), here.known.raft->log().last_index());
+    EXPECT_EQ(here.replica->applied_term(), here.known.term());
+}
+
+TEST(RaftDriver, LimitsSentEntriesPerIteration) {
+    Replicating here(1);
+    here.context.options.sent_a_turn = 1;
+    const std::string long_one(raft::Options{}.max_append_bytes, 'x');
+    here.say(long_one);
+    here.say(long_one);
+    here.replica->begin_turn();
+    here.replica->process_output();
+    EXPECT_EQ(here.entries_sent, 1u);
+    EXPECT_TRUE(here.replica->has_more());
+    here.replica->begin_turn();
+    here.replica->process_output();
+    EXPECT_EQ(here.entries_sent, 2u);
+    here.replica->begin_turn();
+    here.replica->process_output();
+    EXPECT_EQ(here.entries_sent, 2u);
+    EXPECT_FALSE(here.replica->has_more());
+}
+
+TEST(RaftDriver, CountsSnapshotsAgainstTheSendBudget) {
+    Replicating here(1);
+    here.replica->begin_turn();
+    here.replica->process_output();
+    EXPECT_FALSE(here.replica->has_more());
+    here.context.options.sent_a_turn = 1;
+    here.replica->begin_turn();
+    raft::AppendReply lacks_all;
+    lacks_all.term = here.known.term();
+    lacks_all.needs_snapshot = true;
+    lacks_all.sent = here.context.time.elapsed;
+    here.known.raft->receive(here.context.time, member(2), lacks_all);
+    here.replica->process_output();
+    EXPECT_EQ(here.states_sent, 1u);
+    EXPECT_TRUE(here.replica->has_more()) << "whatever else there is waits for the next turn";
+}
+
+TEST(RaftDriver, CallsTheBeforeSendingHookFirst) {
+    Replicating here;
+    here.say("one");
+    here.replica->process_output();
+    ASSERT_GE(here.steps.size(), 2u);
+    EXPECT_EQ(here.steps[0], "before");
+    EXPECT_EQ(here.steps[1], "send");
+}
+
+TEST(RaftDriver, CompactsTheLogAfterEnoughAppliedEntries) {
+    Replicating here;
+    here.context.options.compaction.after_entries = 2;
+    here.context.options.compaction.keep_entries = 1;
+    here.context.options.compaction.keep_entries_needed = 1;
+    for (int i = 0; i < 5; ++i) {
+        here.say("more");
+        here.replica->begin_turn();
+        here.replica->process_output();
+    }
+    EXPECT_GT(here.known.raft->log().first_index(), 2u);
+}
+
+}  // namespace
+}  // namespace quorate::group

@@ -1,0 +1,88 @@
+// Peer discovery by Hello and HelloReply. Only a reply to the member's own Hello is trusted.
+#include "group/membership/peer_discovery.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/group/among_others.h"
+
+namespace quorate::group {
+namespace {
+
+using consensus::member;
+using namespace std::chrono_literals;
+
+struct Stranger : AmongOthers {
+    Stranger() : AmongOthers(3) {}
+
+    wire::HelloReply reply_to(const wire::Hello& hello, std::uint64_t number) {
+        wire::HelloReply reply;
+        reply.self = introduction_of(number);
+        reply.spec = context.options.spec;
+        reply.nonce = hello.nonce;
+        return reply;
+    }
+    /// Sends a Hello to the seed `number`, and returns it.
+    wire::Hello greet(std::uint64_t number) {
+        peers.greet(endpoint_of(number), context.now(), true);
+        introductions.on_turn();
+        const auto hellos = sent<wire::Hello>();
+        EXPECT_EQ(hellos.size(), 1u);
+        return hellos.at(0).body;
+    }
+
+    ResizeTracker sizes{context, known};
+    Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
+    PeerDiscovery introductions{context,  known,     peers, post,  transport,
+                                promises, detection, watch, sizes, joining};
+};
+
+TEST(PeerDiscovery, AcceptOnlyAReplyWithTheHellosNonce) {
+    Stranger here;
+    const wire::Hello hello = here.greet(2);
+    wire::HelloReply made_up = here.reply_to(hello, 2);
+    ++made_up.nonce;
+    EXPECT_EQ(here.introductions.answered(here.from(2), made_up), nullptr);
+    EXPECT_EQ(here.context.drops.stale, 1u);
+    const Peer* peer = here.introductions.answered(here.from(2), here.reply_to(hello, 2));
+    ASSERT_NE(peer, nullptr);
+    EXPECT_TRUE(peer->same_spec);
+    EXPECT_EQ(peer->answered_at, here.context.now());
+}
+
+TEST(PeerDiscovery, ReplyToAHelloAndSendHellosToItsSenderAndThePeersItLists) {
+    Stranger here;
+    wire::Hello hello;
+    hello.self = Stranger::introduction_of(2);
+    hello.contacts = {{member(3), Stranger::endpoint_of(3), {}}};
+    here.introductions.greeted(here.from(2), hello);
+    const auto replies = here.sent<wire::HelloReply>();
+    ASSERT_EQ(replies.size(), 1u);
+    EXPECT_EQ(replies[0].endpoint, Stranger::endpoint_of(2));
+    here.introductions.on_turn();
+    EXPECT_EQ(here.sent<wire::Hello>().size(), 2u) << "to both";
+}
+
+TEST(PeerDiscovery, DeclareAPeerDeadIfAnotherRepliesAtItsEndpoint) {
+    Stranger here;
+    here.peers.introduce(member(2), Stranger::introduction_of(2), here.context.now());
+    here.pass(1ms);
+    const wire::Hello hello = here.greet(2);
+    wire::HelloReply reply = here.reply_to(hello, 4);
+    reply.self.endpoint = Stranger::endpoint_of(2);
+    here.introductions.answered(here.from(4), reply);
+    EXPECT_TRUE(here.peers.is_dead(member(2)));
+    EXPECT_FALSE(here.peers.find(member(2))->sent_farewell) << "addresses move: it may live";
+    EXPECT_FALSE(here.peers.is_dead(member(4)));
+}
+
+TEST(PeerDiscovery, DialOnceForRepeatedBeacons) {
+    Stranger here;
+    wire::Beacon beacon;
+    beacon.self = Stranger::introduction_of(2);
+    for (int i = 0; i < 10; ++i) here.introductions.heard_beacon(here.from(2), beacon);
+    EXPECT_EQ(here.transport.knocked, std::vector<std::string>{Stranger::endpoint_of(2)});
+    EXPECT_TRUE(here.sent<wire::Hello>().empty());
+}
+
+}  // namespace
+}  // namespace quorate::group

@@ -1,0 +1,70 @@
+// Published messages are delivered only to subscribers of their topic.
+#include "group/messages/pub_sub.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/group/among_others.h"
+
+namespace quorate::group {
+namespace {
+
+using consensus::member;
+using Address = wire::AppMessage::Address;
+
+struct Reader : AmongOthers {
+    Reader() : AmongOthers(3) { enter(); }
+
+    /// Returns the error code, or nullopt on success.
+    std::optional<ErrorCode> subscribe(const std::string& topic, bool wanted = true) {
+        news.subscribe({++request, topic, wanted});
+        const auto answers = told<RequestDone>();
+        if (answers.size() != 1) throw std::runtime_error("one answer for each request");
+        return answers[0].error ? std::optional(answers[0].error->code) : std::nullopt;
+    }
+    /// Receives `bytes`, and returns the topics of the resulting News events.
+    std::vector<std::string> hear(const std::string& bytes) {
+        news.arrived(member(2), {Address::news, 0, Payload(bytes)});
+        std::vector<std::string> topics;
+        for (const News& each : told<News>()) topics.push_back(each.topic);
+        return topics;
+    }
+    using Topics = std::vector<std::string>;
+    RequestId request = 0;
+    Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
+    PubSub news{context, messages};
+};
+
+std::string about(const std::string& topic) {
+    return topic + '\0' + "12 m/s";
+}
+
+TEST(PubSub, DeliversTopicsThatMatchASubscribedPrefix) {
+    Reader here;
+    EXPECT_EQ(here.hear(about("weather/wind")), Reader::Topics{});
+    EXPECT_FALSE(here.subscribe("weather/"));
+    EXPECT_EQ(here.hear(about("weather/wind")), Reader::Topics{"weather/wind"});
+    EXPECT_EQ(here.hear(about("sport")), Reader::Topics{});
+    EXPECT_FALSE(here.subscribe("weather/", false));
+    EXPECT_EQ(here.hear(about("weather/wind")), Reader::Topics{});
+    EXPECT_FALSE(here.subscribe(""));
+    EXPECT_EQ(here.hear(about("sport")), Reader::Topics{"sport"}) << "all of them";
+}
+
+TEST(PubSub, CountsAMessageWithoutATopicAsGarbage) {
+    Reader here;
+    EXPECT_FALSE(here.subscribe(""));
+    EXPECT_EQ(here.hear("no end of a topic"), Reader::Topics{});
+    EXPECT_EQ(here.context.drops.garbage, 1u);
+}
+
+TEST(PubSub, LimitsTheNumberOfSubscriptions) {
+    Reader here;
+    for (int i = 0; i < 1024; ++i) ASSERT_FALSE(here.subscribe("topic/" + std::to_string(i)));
+    EXPECT_EQ(here.subscribe("one more"), ErrorCode::too_large);
+    EXPECT_EQ(here.hear(about("one more")), Reader::Topics{});
+    EXPECT_FALSE(here.subscribe("topic/7", false));
+    EXPECT_FALSE(here.subscribe("one more"));
+}
+
+}  // namespace
+}  // namespace quorate::group
