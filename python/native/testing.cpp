@@ -363,7 +363,7 @@ void add_testing(py::module_& module) {
     define<on_host_with<&Cluster::set_clock_drift, double>>(kit, "set_clock_drift");
     define<on_host_with<&Cluster::step_clock, Duration>>(kit, "step_clock");
     define<on_host_with<&Cluster::set_time_service, bool>>(kit, "set_time_service");
-    define<install_time_service>(kit, "install_time_service");
+    define<cluster::install_time_service>(kit, "install_time_service");
     define<on_host_with<&Cluster::elect, std::string>>(kit, "elect");
     define<cluster::leader>(kit, "leader");
     define<query<&Cluster::seed>>(kit, "seed");

@@ -7,8 +7,10 @@ namespace {
 /// A group of three whose leader hangs, and records its events when it resumes.
 struct StalledLeader {
     explicit StalledLeader(const CoordinatorOptions& options) {
-        for (int i = 0; i < 3; ++i)
-            groups.push_back(&cluster.add(options).join_group("plant", "A", {.size = 3}));
+        for (int i = 0; i < 3; ++i) {
+            Group& group = cluster.add(options).join_group("plant", "A", {.size = 3});
+            groups.push_back(&group);
+        }
         cluster.elect(cluster.hosts()[0]);
         cluster.run_for(1s);
         groups[0]->on_message(
