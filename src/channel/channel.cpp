@@ -309,9 +309,9 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     return sent_packets_.emplace_back(Sent{.number = sent_, .at = now});
 }
 
-/// Returns how long to wait for an acknowledgement before probing. The interval grows exponentially
-/// (RFC 9002, section 6.2), but by a quarter instead of doubling, and pauses at a fifth of a
-/// heartbeat. A lease would not survive a late probe after a short outage.
+/// Returns how long to wait for an acknowledgement before probing. The interval doubles (RFC 9002,
+/// section 6.2), but pauses at a fifth of a heartbeat, because a lease would not survive a late
+/// probe after a short outage.
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
@@ -320,7 +320,9 @@ Nanos Channel::probe_interval(Nanos now) const {
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
     const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
     const Nanos timeout = paths_.timeout() + (is_hurried(now) ? Nanos{} : delay);
-    return std::max({timeout, std::min(silence / 4, heartbeat_ / 5), silence / 64});
+    // Without recent loss, the peer is more likely busy than unreachable.
+    const Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
+    return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
 }
 
 /// Returns how long datagrams may fail to deliver a frame before TCP repeats it.

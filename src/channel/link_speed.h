@@ -24,8 +24,9 @@ public:
     bool is_congested(Nanos now) const { return now < congested_.until; }
 
 private:
-    /// A condition counts once it has lasted for CoDel's interval (RFC 8289). It is then
-    /// remembered, because the change of route may itself relieve it.
+    /// A high round trip changes the route only if it lasts for CoDel's interval (RFC 8289). The
+    /// verdict
+    /// then stands for 10 s, because the new route may itself lower the round trip.
     struct Condition {
         Nanos since = base::never;
         Nanos until = base::long_ago;
