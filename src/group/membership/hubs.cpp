@@ -10,8 +10,10 @@ namespace {
 constexpr std::size_t hubs_in_discovery = 2;
 
 /// Orders peers by how much a founder must know of them.
-auto importance_of(const wire::Standing& standing) {
-    return std::tuple(standing.lease, standing.quorum, standing.inheritance,
+auto importance_of(const wire::Standing& standing, Role role) {
+    const bool has_data =
+        standing.incarnation && !standing.unused && !standing.empty && role != Role::observer;
+    return std::tuple(standing.lease, standing.quorum, standing.inheritance, has_data,
                       static_cast<bool>(standing.incarnation));
 }
 
@@ -28,25 +30,40 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
     return hubs;
 }
 
-void prolong_use_of_hubs(Context& context) {
-    // The members must know each other by the time that they may found the group again.
-    const Nanos limit = context.options.spec.refound_after.value_or(base::never) / 4 * 3;
+void prolong_use_of_hubs(Context& context, bool has_committed) {
+    const GroupSpec& spec = context.options.spec;
+    const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
+    // The members must know each other by the time that they may found the group again. At the
+    // first start, a delay more likely means overload, which N * N connections would prolong.
+    const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
     context.uses_hubs_until =
-        context.now() +
-        std::min<Nanos>(limit, std::chrono::seconds(3) + 4 * context.timing().election_max);
+        context.now() + std::min(usual, limit) * (has_committed ? 1 : 1 + spec.size / 64);
+}
+
+int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
+    // In a smaller group, a member with few peers may still see a majority, and need all their
+    // replies.
+    if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
+        return 1;
+    const std::vector<wire::Contact> first = hub_contacts(context, peers);
+    const Peer* peer = peers.find(id);
+    return first.empty() || id <= first.front().id ||
+                   (peer != nullptr && peer->standing.incarnation)
+               ? 1
+               : 6;
 }
 
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers) {
     std::vector<wire::Contact> contacts;
     std::optional<wire::Contact> holder;
-    auto highest = importance_of({});
+    auto highest = importance_of({}, {});
     for (const auto& [id, peer] : peers.all()) {
         if (!answers(context, peers, peer)) continue;
         if (contacts.size() < hubs_in_discovery && peer.intro.role == Role::member &&
             may_found(context, peers, peer))
             contacts.push_back({id, peer.intro.endpoint, peer.key});
-        if (importance_of(peer.standing) <= highest) continue;
-        highest = importance_of(peer.standing);
+        if (importance_of(peer.standing, peer.intro.role) <= highest) continue;
+        highest = importance_of(peer.standing, peer.intro.role);
         holder = {id, peer.intro.endpoint, peer.key};
     }
     if (holder) contacts.push_back(*holder);
@@ -57,12 +74,14 @@ bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id
                          const wire::Beacon& beacon) {
     bool is_smallest = beacon.self.role == Role::member && !beacon.standing.only_joins &&
                        (id < context.self || context.options.member.role != Role::member);
-    bool is_most_important = importance_of(beacon.standing) > importance_of({});
+    bool is_most_important =
+        importance_of(beacon.standing, beacon.self.role) > importance_of({}, {});
     for (const auto& [other, peer] : peers.all()) {
         if (!answers(context, peers, peer)) continue;
         is_smallest &=
             id < other || peer.intro.role != Role::member || !may_found(context, peers, peer);
-        is_most_important &= importance_of(beacon.standing) > importance_of(peer.standing) ||
+        is_most_important &= importance_of(beacon.standing, beacon.self.role) >
+                                 importance_of(peer.standing, peer.intro.role) ||
                              beacon.standing.incarnation != peer.standing.incarnation;
     }
     return is_smallest || is_most_important;

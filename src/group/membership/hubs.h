@@ -28,7 +28,11 @@ inline bool uses_hubs(const Context& context) {
 }
 
 /// Restarts the time for which uses_hubs() holds. Call it when the group makes progress.
-void prolong_use_of_hubs(Context& context);
+void prolong_use_of_hubs(Context& context, bool has_committed);
+
+/// Returns by how much a member that is no hub may reduce its Hellos to `id`. The first hub learns
+/// of each new hub and of the founding, so only that one needs frequent Hellos.
+int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 
 /// Returns the contacts that a peer needs to join or found the group: the first hubs among the
 /// responsive peers, and the peer whose state has the best claim to survive.

@@ -128,8 +128,8 @@ Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
         const Nanos timeout = context_.timing().election_min;
         const Nanos pause =
             std::max(beat, std::min<Nanos>(timeout, 3 * context_.timing().heartbeat));
-        return greeting.answered ? pause
-                                 : std::min(std::max(2 * greeting.interval, timeout), pause);
+        if (!greeting.answered) return std::min(std::max(2 * greeting.interval, timeout), pause);
+        return pause * polling_divisor(context_, peers_, greeting.owner);
     }
     if (greeting.answered) return beat;
     const Nanos longest = 4 * context_.timing().heartbeat;
@@ -447,8 +447,9 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
                      "discovered peer " + reply.self.name + " at " + endpoint);
     }
     // Waiting for a majority to start is no failure of the hubs.
-    const bool is_growing = !greeting->answered && !group_.was_inside && uses_hubs(context_);
-    if (is_growing) prolong_use_of_hubs(context_);
+    const bool is_growing =
+        (!greeting->answered || reply.standing.quorum) && !group_.was_inside && uses_hubs(context_);
+    if (is_growing) prolong_use_of_hubs(context_, false);
     greeting->answered = true;
     const Nanos asked_at = greeting->asked_at(reply.nonce);
     std::erase_if(greeting->hellos,

@@ -45,7 +45,7 @@ bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos
 }  // namespace
 
 void QuorumWatch::entered() {
-    prolong_use_of_hubs(context_);
+    prolong_use_of_hubs(context_, false);
     seen_.has_quorum = true;
     seen_.quorum_at = seen_.leader_heard_at = seen_.listening_since = context_.now();
 }
@@ -245,8 +245,8 @@ std::optional<std::string> QuorumWatch::check_quorum() {
 
 /// The hubs suffice while a leader is heard, and during an election among the same processes.
 void QuorumWatch::check_use_of_hubs() {
-    if (is_led() && group_.leader()) return prolong_use_of_hubs(context_);
-    if (!uses_hubs(context_) || seen_.has_quorum) return;
+    if (is_led() && group_.leader()) return prolong_use_of_hubs(context_, true);
+    if (!uses_hubs(context_) || seen_.has_quorum || group_.raft->commit_index() == 0) return;
     const MemberRecord* own = group_.find(context_.self);
     const auto has_restarted = [this](const auto& each) {
         return answers(context_, peers_, each.second) &&
