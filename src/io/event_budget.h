@@ -1,9 +1,8 @@
 // Bounds the events that wait for the component, by number and by bytes, so that unreplicated
 // messages cannot displace the other events, here called *decisions*.
 //
-// | kind                  | accepted while                  | and the bytes of all events fit into
-// | | unreplicated messages | fewer than `events` events wait | three quarters of `bytes` | |
-// decisions             | fewer than `events` decisions   | `bytes`                              |
+// A message is accepted while fewer than `events` events wait, within three quarters of `bytes`.
+// A decision is accepted while fewer than `events` decisions wait, within `bytes`.
 //
 // One event of each kind may exceed the byte limit, so that no size is undeliverable. One thread
 // adds events, and one removes them.
@@ -23,13 +22,16 @@ inline bool is_unreplicated(const Event& event) {
            std::holds_alternative<Question>(event);
 }
 
-/// Returns the size of the event's data and topic.
+/// Returns the size of the event's data, topic and properties.
 inline std::size_t payload_bytes(const Event& event) {
     return std::visit(
         [](const auto& each) {
             std::size_t bytes = 0;
             if constexpr (requires { each.data; }) bytes += each.data.size();
             if constexpr (requires { each.topic; }) bytes += each.topic.size();
+            if constexpr (requires { each.properties; }) {
+                for (const Property& property : each.properties) bytes += property.value.size();
+            }
             return bytes;
         },
         event);

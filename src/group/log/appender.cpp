@@ -248,13 +248,13 @@ void Forwarder::add(std::uint64_t request, Payload command) {
     frames_.back().each.push_back({request, std::move(command)});
 }
 
-void Forwarder::send_copy_ahead(const Payload& command) {
+bool Forwarder::send_copy_ahead(const Payload& command) {
     const MemberId leader = group_.leader();
-    if (!sender_.has_bulk_for(leader)) return;
+    if (!sender_.has_bulk_for(leader)) return false;
     wire::Proposals copy;
     copy.each.push_back({0, command});
-    sender_.send_ahead(sender_.endpoint_of(leader),
-                       wire::encode_for_sending(sender_.frame_to(leader, std::move(copy))));
+    return sender_.send_ahead(sender_.endpoint_of(leader),
+                              wire::encode_for_sending(sender_.frame_to(leader, std::move(copy))));
 }
 
 bool Forwarder::send_if_long() {

@@ -84,7 +84,8 @@ public:
     void add(std::uint64_t request, Payload command);
     /// Sends a copy of `command` past bulk data, if there is any. The command must be harmless if
     /// it is applied twice. The caller also passes it to add(), because the copy may be lost.
-    void send_copy_ahead(const Payload& command);
+    /// Returns whether it sent one.
+    bool send_copy_ahead(const Payload& command);
     /// Calls flush() if the queued commands fill at least one frame. Returns false if that flush
     /// fails.
     bool send_if_long();

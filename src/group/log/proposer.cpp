@@ -240,17 +240,11 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     } else {
         if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
         inside_.forwarder->add(origin.serial, bytes);
-        // A new poll may refer to this member's earlier writes, so it must not overtake them.
         if (std::holds_alternative<consensus::CastVote>(command) ||
-            std::holds_alternative<consensus::CancelAction>(command) ||
-            (std::holds_alternative<consensus::OpenPoll>(command) &&
-             !requests_.contains(last_write_)))
-            inside_.forwarder->send_copy_ahead(bytes);
+            std::holds_alternative<consensus::CancelAction>(command))
+            pending.has_copy = inside_.forwarder->send_copy_ahead(bytes);
     }
-    if (can_be_repeated) {
-        pending.command = std::move(bytes);
-        last_write_ = origin.serial;
-    }
+    if (can_be_repeated) pending.command = std::move(bytes);
     if (origin.serial != 0) requests_.add(origin.serial, std::move(pending));
     return std::nullopt;
 }
@@ -299,6 +293,7 @@ void Proposer::refused(const wire::ProposalReply& reply) {
 /// a duplicate of the rejected attempt still reaches the leader.
 void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                       const std::string& why) {
+    if (request.has_copy) return requests_.add(serial, request);
     const auto command = consensus::decode(request.command);
     const bool change = command && std::holds_alternative<consensus::ChangeRegistry>(*command);
     if (request.component_request != serial || change)

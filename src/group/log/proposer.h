@@ -129,7 +129,6 @@ private:
     const QuorumWatch& watch_;
     Requests requests_;
     consensus::RunEncoder run_;
-    RequestId last_write_ = 0;  ///< the last ordered message or registry change that was proposed
     std::deque<WaitingChange> changes_;  ///< Registry changes that wait for a leader, in order.
     /// State that is reset when this member leaves its incarnation.
     struct Inside {

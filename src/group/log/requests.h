@@ -36,6 +36,8 @@ public:
         Payload command;         ///< The encoded command if it can be retried; otherwise empty.
         bool as_leader = false;  ///< True if only the leader may propose the command.
         bool has_parts = false;  ///< True if its success must report RequestDone::parts.
+        bool has_copy =
+            false;  ///< True if a copy has overtaken the command, and may commit without it.
     };
     struct Ended {
         RequestId serial = 0;
@@ -57,7 +59,7 @@ public:
         return end_if([](const Pending&) { return true; });
     }
     std::size_t size() const { return pending_.size(); }
-    bool contains(RequestId serial) const { return pending_.contains(serial); }
+
     /// Returns the lowest pending request number, or `next` if there is none below `next`.
     RequestId lowest(RequestId next) const {
         return pending_.empty() ? next : std::min(next, pending_.lowest());

@@ -284,7 +284,8 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // An evicted member reports its losses too, but a newcomer only replays the entry.
+    // An evicted member reports its losses too, but a newcomer that replays the entry was sent no
+    // messages, and reports none.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };
