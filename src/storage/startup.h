@@ -8,10 +8,11 @@
 
 namespace quorate::storage {
 
-/// Returns the result of recover(), with two exceptions, in which the log is frozen
+/// Returns the result of recover(), except for two kinds of directory, which must not be written to
 /// (LogState::is_frozen):
-/// - With `member.auto_repair`, a damaged or copied directory yields `stored.remains`.
-/// - Any other refused directory yields `stored.refusal`.
+/// - With `member.auto_repair`, `stored.remains` describes what is readable of a damaged or copied
+/// one.
+/// - `stored.refusal` holds the reason for which any other one was refused earlier.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
 /// Returns a read-only log whose `stored.remains` describes a damaged or copied directory. Returns

@@ -85,7 +85,9 @@ struct Measure {
         return words_of(m.leader_endpoint) + words_of(m.reason);
     }
     std::size_t operator()(const RaftFrame& m) const {
-        return std::visit(MeasureRaft{}, m.message);
+        return std::visit(MeasureRaft{}, m.message) +
+               (m.tick ? capnp::sizeInWords<capn::Tick>() : 0) +
+               (m.wall ? capnp::sizeInWords<capn::WallSample>() : 0);
     }
     std::size_t operator()(const Proposals& m) const {
         std::size_t words = 1;

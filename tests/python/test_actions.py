@@ -28,9 +28,12 @@ def test_an_action_runs_after_its_delay_only_with_at_least_min_yes_votes() -> No
         assert [each.scheduled for each in due] == [pytest.approx(meant, abs=1e-3)]
 
 
-def test_a_host_without_a_time_service_refuses_actions() -> None:
+def test_a_host_without_a_time_service_accepts_only_a_delay() -> None:
     with Cluster(seed=1) as cluster:
         host, group = start_voter(cluster)
         cluster.set_time_service(host, False)
         with pytest.raises(quorate.Error, match="no error bound"):
-            group.wait(group.request_action_in("trip", 2))
+            group.wait(group.request_action("trip", group.action_time() + 2))
+        assert group.wait(group.request_action_in("trip", 2)).poll
+        cluster.install_time_service(host, "timesyncd")
+        assert group.wait(group.request_action("trip", group.action_time() + 2)).poll

@@ -72,12 +72,13 @@ Finding examine_clock(const MemberOptions& member, const KernelClock& kernel) {
                 "use the measured agreement between the members",
                 "", ""};
     }
-    return {"clock", Verdict::warning, "the kernel reports that the clock is unsynchronised",
-            "Timed actions at a time of day fail with clock_unsynchronised. Everything else works, "
-            "including request_action_in().",
-            "Run systemd-timesyncd, chrony with \"rtcsync\" in chrony.conf, or ptp4l with phc2sys. "
-            "Alternatively, time actions with the group's own clock (ActionClock::group), which "
-            "needs no time service."};
+    return {
+        "clock", Verdict::warning, "the kernel reports that the clock is unsynchronised",
+        "Timed actions at a time of day fail with clock_unsynchronised. Everything else works, "
+        "including request_action_in().",
+        "Run systemd-timesyncd, chrony with \"rtcsync\" in chrony.conf, or ptp4l with phc2sys. "
+        "Alternatively, time actions with the group's own clock (ActionClock::group), which "
+        "needs no time service, or with ActionClock::monotonic if all members run on one host."};
 }
 
 Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept) {

@@ -101,7 +101,7 @@ void EventOutbox::give_up_replay() {
     const std::uint64_t told_as_lost = untold();
     for (const Event& event : replay_)
         dropped_ += std::holds_alternative<EventsLost>(event) ? 0 : 1;
-    lost_ = told_as_lost;
+    lost_ = told_as_lost > 0 && !mailbox_.post(EventsLost{told_as_lost}) ? told_as_lost : 0;
     replay_.clear();
 }
 

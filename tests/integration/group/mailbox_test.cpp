@@ -14,10 +14,10 @@ constexpr std::size_t max_commands = 8;
 constexpr std::size_t max_events = 16;
 
 Event numbered(std::uint64_t number) {
-    return EventsLost{number};
+    return MessagesLost{{}, number};
 }
 std::uint64_t number_of(const Event& event) {
-    return std::get<EventsLost>(event).count;
+    return std::get<MessagesLost>(event).count;
 }
 
 class MailboxTest : public ::testing::Test {

@@ -52,9 +52,11 @@ private:
         base::Moment now() override { return {time, time, time}; }
         base::Nanos realtime() override {
             ++readings;
+            return action_time(ActionClock::realtime);
+        }
+        base::Nanos action_time(ActionClock) override {
             return std::chrono::hours(24 * 365 * 50) + time;
         }
-        base::Nanos action_time(ActionClock) override { return realtime(); }
         std::optional<base::Nanos> error_bound(ActionClock) override { return base::Nanos(0); }
         base::Nanos time = std::chrono::hours(1);
         std::uint64_t readings = 0;  ///< of the time of day

@@ -72,9 +72,9 @@ TEST_F(Outbox, AwaitedVoteResultSurvivesOverflowAndArrivesAfterReplayedEvents) {
     replay(1, 4);
     outbox.expect_result(7);
     outbox.post(RequestDone{7, {}, 0, poll});
-    for (std::uint64_t i = 5; i <= 14; ++i) outbox.post(numbered(i));
+    for (std::uint64_t i = 5; i <= 15; ++i) outbox.post(numbered(i));
     outbox.post(VoteResult{.poll = poll});
-    EXPECT_EQ(read(), "replay 1 2 3 done 4 5 6 7 8 9 10 11 12 13 lost-1 result");
+    EXPECT_EQ(read(), "replay 1 2 3 done 4 5 6 7 8 9 10 11 12 13 14 lost-1 result");
 }
 
 TEST_F(Outbox, DropsMessagesOnOverflowAndReportsTheCount) {
@@ -100,10 +100,12 @@ TEST_F(Outbox, DeliversALongReplayCompletelyBeforeNewEvents) {
 TEST_F(Outbox, DropsNewEventsIfTooManyQueueBehindAnUnreadReplay) {
     replay(1, 9);
     for (std::uint64_t i = 10; i <= 30; ++i) outbox.post(numbered(i));
-    EXPECT_EQ(read(), "replay 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 lost-7");
+    EXPECT_EQ(read(),
+              "replay 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 "
+              "29 lost-1");
     outbox.post(numbered(31));
     EXPECT_EQ(read(), "31");
-    EXPECT_EQ(outbox.lost(), 7u);
+    EXPECT_EQ(outbox.lost(), 1u);
 }
 
 TEST_F(Outbox, RequestOutcomesOvertakeAReplay) {

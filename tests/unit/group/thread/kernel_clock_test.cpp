@@ -108,9 +108,8 @@ TEST(Doctor, AdvisesHowToGetAClockForTimedActions) {
     EXPECT_TRUE(names(finding, "ActionClock::monotonic"));
     clock = kept_clock();
     clock.told.maxerror = 0;
-    finding = examine_clock({}, clock);
-    EXPECT_EQ(finding.verdict, Verdict::warning);
-    EXPECT_TRUE(names(finding, "MemberOptions::clock_error"));
+    EXPECT_EQ(examine_clock({}, clock).verdict, Verdict::ok);
+    clock.told.status = STA_UNSYNC;
     EXPECT_EQ(examine_clock({.clock_error = 1ms}, clock).verdict, Verdict::ok);
 }
 

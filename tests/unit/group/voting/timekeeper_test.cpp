@@ -47,8 +47,8 @@ TEST(Timekeeper, LeaderDefinesGroupTimeAndSendsItToFollowers) {
     EXPECT_EQ(here.strayed, 1) << "it goes on as it was";
 }
 
-TEST(Timekeeper, IsInactiveIfActionsUseAnotherClock) {
-    Timed here(ActionClock::realtime);
+TEST(Timekeeper, IsInactiveIfActionsUseTheMonotonicClock) {
+    Timed here(ActionClock::monotonic);
     here.timekeeper.on_raft_step();
     EXPECT_FALSE(here.shown.time.has_begun());
     EXPECT_FALSE(here.timekeeper.frame_for({member(2), raft::Append{}}).tick);
