@@ -132,8 +132,14 @@ void Raft::become_follower(Moment now, Term term, MemberId leader) {
 }
 
 void Raft::arm_election_timer(Moment now) {
+    // A candidate stays unnoticed until it has saved its vote. After a failed election, the
+    // timeouts
+    // must therefore differ by more than that write, or the vote splits again.
+    const Nanos spread = leader_ ? Nanos{}
+                                 : write_time_ * static_cast<int>(std::min<std::size_t>(
+                                                     configuration().voters.size() / 2, 8));
     following_.election_deadline =
-        now.monotonic + random_.between(options_.election_min, options_.election_max);
+        now.monotonic + random_.between(options_.election_min, options_.election_max + spread);
 }
 
 void Raft::stalled(Moment now, Nanos late) {
