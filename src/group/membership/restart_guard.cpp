@@ -139,6 +139,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     // Another name or host suggests a clone. An original that starts at the same time goes first.
     if (self.name != known.name || !have_one_host(self.endpoint, endpoint))
         until += timing.election_min;
+    // The link to the original may first have to be dialled again, whatever the timing is.
+    if (!have_one_host(self.endpoint, endpoint))
+        until = std::max(until, contender.first_heard_at + std::chrono::milliseconds(300));
     if (group_.has(contender.id) && peer != nullptr && !peer->dead)
         until = std::max(until + timing.election_min, peer->raft_heard_at + timing.peer_timeout);
     return context_.now() >= until;
