@@ -327,7 +327,7 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         }
         const std::string& endpoint = sender_.endpoint_of(outgoing.to);
         if (endpoint.empty()) continue;
-        const std::optional<wire::Tick> tick = timekeeper_.tick_for(outgoing.to);
+        const std::optional<wire::Tick> tick = timekeeper_.tick_for(outgoing.to, true);
         if (built == nullptr || built_with_tick != tick.has_value() ||
             !raft::differ_in_receiver_alone(*built, *append)) {
             shared.emplace(sender_.frame_to(outgoing.to, wire::RaftFrame{outgoing.message, tick}));

@@ -48,11 +48,15 @@ void Timekeeper::show() {
 
 /// Call as late as possible, because any delay before the frame is sent increases the error bound
 /// of the follower's estimate.
-std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower) {
+std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entries) {
     if (!keeps()) return std::nullopt;
     Follower& schedule = followers_[follower];
     const std::optional<base::ClockMedian> median = wall_clocks_.median();
-    const bool is_due = context_.now() >= schedule.tick_at || (median && !schedule.has_median);
+    // The follower's log keeps a frame with entries in memory, so prefer the next heartbeat.
+    const bool may_wait = has_entries && schedule.replies > replies_to_measure;
+    const bool is_due =
+        context_.now() >= schedule.tick_at + (may_wait ? context_.timing().heartbeat : Nanos{}) ||
+        (median && !schedule.has_median);
     if (!is_due && context_.uses_wall_clock()) return std::nullopt;
     schedule.tick_at = context_.now() +
                        std::max<Nanos>(context_.timing().heartbeat * 3 / 4, shortest_tick_interval);

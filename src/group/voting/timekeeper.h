@@ -28,7 +28,7 @@ public:
     void on_raft_step();
     void on_heartbeat();
     /// Returns the timestamps for an Append to `follower`, or nullopt if none are due.
-    std::optional<wire::Tick> tick_for(MemberId follower);
+    std::optional<wire::Tick> tick_for(MemberId follower, bool has_entries = false);
     /// Wraps a Raft message in a frame. Adds the timestamps that are due to an
     /// Append, an AppendReply or an ElectionReply.
     wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
