@@ -52,7 +52,9 @@ struct ReplicaHost::Machine final : StateMachine {
             throw std::runtime_error("injected");
         }
         if (version != 0 && bytes.ends_with(new_format)) {
-            if (version == 1)
+            // The group keeps no old snapshot for an absent observer, or for a member that a resize
+            // adds later.
+            if (version == 1 && host.process_.node < host.world_.profile().spec.size)
                 guarded([&] {
                     broken("older replicas work during an update",
                            who + " got a snapshot of version 2");
