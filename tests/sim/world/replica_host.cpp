@@ -52,9 +52,7 @@ struct ReplicaHost::Machine final : StateMachine {
             throw std::runtime_error("injected");
         }
         if (version != 0 && bytes.ends_with(new_format)) {
-            // The group keeps no old snapshot for an absent observer, or for a member that a resize
-            // adds later.
-            if (version == 1 && host.process_.node < host.world_.profile().spec.size)
+            if (version == 1 && is_awaited())
                 guarded([&] {
                     broken("older replicas work during an update",
                            who + " got a snapshot of version 2");
@@ -77,6 +75,9 @@ struct ReplicaHost::Machine final : StateMachine {
         trace("is restored");
     }
 
+    /// The group waits neither for an absent observer, nor for a member that a resize adds later.
+    bool is_awaited() const { return host.process_.node < host.world_.profile().spec.size; }
+
     void on_error(const Error& error) {
         trace("reports: " + error.message);
         if (error.code == ErrorCode::machine_failed) unreported = false;
@@ -86,7 +87,9 @@ struct ReplicaHost::Machine final : StateMachine {
         }
         // Once the last newer replica has gone, an older one must warn that it cannot compact.
         const bool is_left_behind =
-            version == 1 && error.message.find("must not replace the data") != std::string::npos;
+            version == 1 &&
+            (error.message.find("must not replace the data") != std::string::npos ||
+             (!is_awaited() && error.message.find("need version 2") != std::string::npos));
         const bool is_explained =
             error.code == ErrorCode::refused || is_left_behind ||
             (error.code == ErrorCode::diverged && record.tainted) ||
