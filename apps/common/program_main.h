@@ -1,4 +1,4 @@
-// The start and the exit that quorate and quorate-bench have in common.
+// The part of main() that quorate and quorate-bench share: process setup and the exit status.
 #pragma once
 
 #include "apps/common/subcommand.h"

@@ -98,8 +98,8 @@ void GroupSession::execute(const CommandName& name, const command::RequestAction
     const Duration at = group_.action_time() + command.in;
     const ActionOptions options{
         .kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes};
-    // Only a delay works without a time service, but the reply then names the time only
-    // approximately.
+    // If the clock's error is unknown, as without a time service, the action can be requested only
+    // by its delay. The time `at` in the reply is then approximate.
     expect({.name = name, .at = at},
            group_.action_time_error()
                ? group_.request_action(command.topic, at, options)

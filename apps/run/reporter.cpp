@@ -52,8 +52,9 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
-/// Returns whether the group should have a standby program. If a complete roster shows no other
-/// program, returns false only after a delay, in which the newest member can publish its own.
+/// Returns whether the group should have a standby program. If all members have joined and no other
+/// one has published a program, returns false only after a delay, because the newest member may
+/// still publish its program status.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();
@@ -84,7 +85,8 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
-    // The wait in expects_standby() must not turn a member's brief restart into an alert.
+    // A member's restart makes expects_standby() true until `is_only_program_at_`, so a group with
+    // only one program appears degraded meanwhile. Raise no alert for that.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

@@ -92,7 +92,8 @@ void fit_member(const Values& values, GroupOptions& group) {
                "must be member: an observer or witness never holds the lease; start it with "
                "quorate member instead");
     }
-    // Lower limits could reject this command's own requests, such as resign() or a full history.
+    // With lower limits, the library could reject the requests of `quorate run` itself, such as
+    // resign() or the write of a full switch-over history.
     if (member.mailbox_commands < 64)
         refuse("mailbox-commands", "must be at least 64 for quorate run");
     if (member.message_bytes < 64 << 10)

@@ -135,7 +135,7 @@ void RunSession::exit() {
 }
 
 /// Asks the service manager for the time that a planned stop can take. The request is repeated
-/// while the program runs, because the program can extend its own timeout with the guard.
+/// while the program runs, because the program can prolong the stop with EXTEND_TIMEOUT_USEC=.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
     // A --warm program may use --shutdown-within twice: to read its line, and to exit.

@@ -107,7 +107,8 @@ bool SharedState::read(KnownNode& node) {
         node.is_outdated = !node.data.empty();
         return false;
     }
-    // A lagging survivor may have carried over or rewritten an earlier version of the node.
+    // After a group reset, the node may come from a lagging member, and so be older than
+    // `node.data`. In that case keep `node.data`, and mark it to be written back.
     const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
                                                     ordered_at_field, found.changed_at());
     const bool is_copy = ordered_at != found.changed_at();
@@ -143,8 +144,9 @@ void SharedState::merge_history() {
     history_ = std::move(merged);
 }
 
-/// While this member was cut off, the others may have accepted an order. So it waits again if its
-/// next incarnation is incomplete.
+/// Sets `awaits_orders_` if this member may have been partitioned and now joins a new incarnation
+/// from which members are missing. Those members may have accepted an operator's order during the
+/// partition, and need time to restore it.
 void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status) {
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
     if (status.lease || (status.quorum && status.leader && has_joined)) {
@@ -159,16 +161,21 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // A silent leader still counts as alive this early, as does one that cannot hear this
-        // member. So a majority has died or left.
+        // Too little time has passed for the leader to be declared dead by a timeout. So the quorum
+        // was lost because a majority crashed or left, and not through a partition in which the
+        // other members could accept orders.
         may_miss_orders_ = false;
     }
 }
 
-/// A member restores the orders before the history, so the arrival of either node ends the wait if
-/// no member is missing. If the node arrived first, the last member gets `election_max` to correct
-/// it. A member may be unable to join until the new leader has its lease, which can also take
-/// `election_max`. An activation shows that another member has already waited.
+/// Clears `awaits_orders_` once the other members have had time to restore the operator's orders:
+/// - at once if the program was activated in this epoch, because that member has already waited;
+/// - at once if either node gets new data while no member is missing. The history node counts
+///   because a member restores the orders first;
+/// - `election_max` after the last member joined, if a node exists, so that this last member can
+///   replace outdated data;
+/// - otherwise `time_to_restore` + `election_max` after a leader is known. Joins may have to wait
+///   `election_max` for the new leader's lease.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;

@@ -85,7 +85,8 @@ SignalSample sample_signal(const std::string& process, int number, Duration limi
     if (!has_executed(process)) return SignalSample::exposed;
     const std::uint64_t bit = signal_bit(number);
     const std::string shared = read_proc_file(process + "/status");
-    // The kernel prefers the main thread, so other threads do not matter while that one waits.
+    // The kernel delivers a signal to the main thread if it can, so the other threads' masks do not
+    // matter while the main thread awaits the signal.
     if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0 ||
         (awaited_signals(process) & bit) != 0) {
         return SignalSample::safe;

@@ -83,7 +83,7 @@ function speak(now) {
 
 function panels(now) {
   const isStandby = Boolean(now.standby);
-  // Empty panels give way to the switch-overs and the state machines.
+  // Renders or hides a panel. Empty panels are hidden when switch-overs or state machines need the space.
   const panel = (id, isShown, view, ...facts) => {
     document.getElementById(id).parentNode.hidden = !isShown;
     part(id, view, ...facts);
