@@ -100,7 +100,8 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // A component that only pulls events counts as hung, and its new node would be removed at once.
+    // While the component counts as hung, LockRevoker would remove a new lock node at once. This
+    // code can still run then, if the component only pulls events.
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.

@@ -130,8 +130,8 @@ private:
     /// The value of trees_read_ when all listeners last ran. It is not_by_all while listeners are
     /// running, and after a listener has thrown.
     std::uint64_t checked_tree_ = 0;
-    /// The session id, whether the session's lease was valid, and the bound on revoked locks, at
-    /// the last session_has_changed().
+    /// The session id, whether the session's lease was valid, and the highest revoked lock token,
+    /// as of the last session_has_changed().
     std::tuple<std::uint64_t, bool, std::uint64_t> checked_session_{};
     std::vector<std::string_view> watched_;  ///< a reused buffer for collecting the watched paths
     std::vector<std::string> published_paths_;  ///< the watched paths last published to the worker

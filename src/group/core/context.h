@@ -46,10 +46,11 @@ struct Context {
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.
     std::uint64_t run = 0;
-    /// The starts of the data directory, up to this one. Has no tokens if this member is volatile.
+    /// The start tokens that the data directory has recorded, up to this run's. Has no tokens if
+    /// this member is volatile.
     base::Lineage lineage;
     base::Start start() const { return {run, lineage.latest().token}; }
-    /// True once the roster has listed this start under the current id.
+    /// True once the roster has listed this member's current id with the run and token of start().
     bool admitted = false;
     /// Returns the number after which this run counts its requests and sync queries. The high bits
     /// hold the run, which makes those numbers unique across restarts.
@@ -77,9 +78,11 @@ struct Context {
     Nanos uses_hubs_until = base::never;  ///< see hubs.h
     struct {
         base::MajorityTime majority_time;
-        /// Until this time, the first majority time from the current or next leader is expected.
+        /// The time until which this member waits for its first measurement of the majority time.
+        /// It is base::never while no leader is known, and long_ago if no measurement is awaited.
         Nanos pending_until = base::never;
-        /// Under a seccomp filter, the worker calls adjtimex() only once this is true.
+        /// True once this member has seen an agreed timed action. Until then, the worker avoids
+        /// adjtimex() under a seccomp filter, which might kill the process for that call.
         bool has_seen_action = false;
     } wall_clocks;
     /// The time when the loop last resumed after being stalled for election_min or longer. Failure

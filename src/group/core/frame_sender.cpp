@@ -6,7 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Less data delays a frame by little more than 0.1 s even at 1 Mbit/s.
+/// The number of queued bytes from which has_bulk_for() can be true. A shorter queue delays the
+/// next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
 
 /// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive

@@ -36,13 +36,15 @@ public:
     wire::Frame frame_to(MemberId to, wire::Body body,
                          std::optional<IncarnationId> of = std::nullopt) const;
     bool send_bytes(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Sends a frame past the queued ones, if the link is held up. It may be lost or arrive twice.
+    /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
+    /// lost or arrive twice.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Records that `bytes` of unreplicated messages or forwarded commands were queued for `to`.
+    /// Records that `bytes` of *bulk data* were queued for `to`: unreplicated messages or forwarded
+    /// commands.
     void note_bulk(MemberId to, std::size_t bytes);
-    /// Returns whether such data may delay the next frame to `to`.
+    /// Returns whether queued bulk data may delay the next frame to `to`.
     bool has_bulk_for(MemberId to) const;
-    /// Forgets the data of links that have drained. Call it once per heartbeat.
+    /// Resets the count of bulk data for each link that has drained. Call it once per heartbeat.
     void forget_sent_bulk();
 
     /// Returns the latest known run (start number) of `id`. Returns 0 if none is known, or if this

@@ -45,8 +45,8 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long a state machine's commands are kept for a vanished submitter
-    /// (machines/compaction_pin.h).
+    /// How long a user state machine defers compacting the commands of a member that disappeared
+    /// before the replies to those commands were verified (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

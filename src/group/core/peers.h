@@ -84,8 +84,9 @@ struct HelloTarget {
         std::uint64_t nonce = 0;
         Nanos at{};
     };
-    /// The Hellos whose replies count, oldest first. A round trip may span several of them.
-    /// Invariant: none was sent before a Hello that has been answered.
+    /// The Hellos for which a reply is still accepted, oldest first. There can be several, because
+    /// the round-trip time may exceed `interval`. Invariant: none was sent before a Hello that has
+    /// been answered.
     base::RecyclingVector<Sent> hellos;
     Nanos sent_at = base::long_ago;  ///< The time of the last Hello.
     Nanos added_at{};
@@ -95,7 +96,7 @@ struct HelloTarget {
     /// that has this endpoint according to a Hello or a contact list, or else an empty id.
     MemberId owner;
 
-    /// Returns when the Hello with this nonce was sent, or long_ago if its reply does not count.
+    /// Returns when the Hello with this nonce was sent, or long_ago if it is not in `hellos`.
     Nanos asked_at(std::uint64_t nonce) const {
         for (const Sent& hello : hellos) {
             if (hello.nonce == nonce) return hello.at;

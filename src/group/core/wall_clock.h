@@ -24,7 +24,7 @@ struct WallReading {
 struct Deviation {
     base::Nanos majority_time{};
     base::Nanos offset{};  ///< the wall clock minus `majority_time`
-    base::Nanos error{};   ///< bounds the error of both
+    base::Nanos error{};   ///< the error bound of `majority_time` and of `offset`
     base::Nanos proven{};  ///< the clock is at least this far off
 
     base::Nanos bound() const { return std::chrono::abs(offset) + error; }
@@ -39,14 +39,15 @@ struct WallClock {
     WallReading read() const;
     /// Returns nullopt if the majority time is unknown. Makes no system call.
     std::optional<Deviation> deviation() const;
-    /// Returns the time by which an action with this tolerance comes due: the clock's reading, or
-    /// the majority time while the clock is too far off. A step that is corrected in time then has
-    /// no effect.
+    /// Returns the current time for deciding whether an action is due: the wall clock's reading, or
+    /// the majority time while the clock is provably off by more than `tolerance`. A clock step
+    /// that is corrected before the action is due therefore has no effect.
     base::Nanos time_for(base::Nanos tolerance) const;
-    /// Returns the bound that the options or else the kernel report, or nullopt.
+    /// Returns `stated_error` if set, or else the kernel's error bound, or nullopt if it has none.
     std::optional<base::Nanos> reported_error() const;
-    /// Returns whether agreement with the majority time can serve as the error bound. An action
-    /// that `is_relative` has no time of day, and so needs no time service.
+    /// Returns whether Deviation::bound() may serve as the clock's error bound. That requires a
+    /// synchronised clock, unless the action was requested by a delay (`is_relative`). Returns
+    /// false if `stated_error` is set.
     bool may_use_agreement(bool is_relative) const;
     /// Returns the error bound for an action, or nullopt. It is at least Deviation::proven.
     std::optional<base::Nanos> error(bool is_relative) const;

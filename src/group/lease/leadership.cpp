@@ -12,8 +12,9 @@ Nanos Leadership::hung_at() const {
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
-/// A replica that only lacks a sync does not make its member decline. No replica has one after a
-/// lost quorum, and declining would delay the election.
+/// A replica that is not ready makes this member decline leadership. A ready replica that still
+/// waits for a sync with the leader only delays the lease: after a lost quorum all replicas wait
+/// for one, so declining would delay the election.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

@@ -19,7 +19,8 @@ public:
     Leadership(Context& context, const GroupState& group, const io::Mailbox& mailbox)
         : context_(context), group_(group), mailbox_(mailbox) {}
 
-    /// Applies ReplicatedOptions::required_for_lease. `synced` is io::MachineView::synced.
+    /// Records whether the replicas with ReplicatedOptions::required_for_lease are ready and
+    /// current. `synced` is io::MachineView::synced.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;
@@ -53,7 +54,7 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    // These two refer to the replicas that are required for the lease.
+    // Whether all replicas with `required_for_lease` are ready, and current (io::LocalReplica).
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
     bool declines_ = false;  ///< True if the component is hung, has resigned or lacks a replica.

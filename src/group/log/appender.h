@@ -82,9 +82,9 @@ public:
     /// Queues `command`. If the leader rejects it, the leader sends a ProposalReply that carries
     /// `request`, unless `request` is 0.
     void add(std::uint64_t request, Payload command);
-    /// Sends a copy of `command` past bulk data, if there is any. The command must be harmless if
-    /// it is applied twice. The caller also passes it to add(), because the copy may be lost.
-    /// Returns whether it sent one.
+    /// If the link to the leader is congested, sends a copy of `command` ahead of the queued
+    /// frames. Returns whether it sent a copy. The caller must also pass the command to add(),
+    /// because the copy may be lost, so the command must be idempotent.
     bool send_copy_ahead(const Payload& command);
     /// Calls flush() if the queued commands fill at least one frame. Returns false if that flush
     /// fails.

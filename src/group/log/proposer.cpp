@@ -41,15 +41,17 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    // A leader that is heard only now and then may still receive the request.
+    // While a leader is known, the weaker quorum check suffices: even over an intermittent
+    // connection, the request may reach that leader.
     if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
             ErrorCode::no_quorum,
             "too few members are reachable for a quorum: wait for the quorum_regained event"};
     }
     if (!group_.leader()) return no_leader();
-    // Request numbers contain the run, and only the committed Join makes the run unique to this
-    // start. A leaving member requests no Join.
+    // A restarted durable member must wait until its Join commits. Request numbers contain the run
+    // number, which a copy of the data directory could also use until then. A leaving member is
+    // exempt, because it requests no Join.
     if (context_.run > 0 && !context_.admitted && !context_.leaving) {
         return Error{ErrorCode::no_leader,
                      "the leader has not yet admitted this restarted member: retry shortly"};
@@ -68,7 +70,8 @@ std::optional<Error> Proposer::propose(consensus::Command command) {
 }
 
 std::size_t Proposer::begin_run(std::span<const io::Command> commands) {
-    // A component that keeps one message keeps its whole buffer.
+    // Limits the buffer that the messages share, because a component that retains one message keeps
+    // the whole buffer allocated.
     constexpr std::size_t max_run_bytes = 32'000;
     std::size_t count = 0;
     std::size_t bytes = 0;
@@ -314,8 +317,9 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
-        // Only a retry can meet its own earlier entry. A copy of this member's directory can have
-        // used the same number if the group has members without start tokens.
+        // Detect an outcome that belongs to another request with the same number: this is a first
+        // attempt, yet the number was applied before or the result has the wrong shape. A copy of
+        // this member's data directory can cause that if some members do not support start tokens.
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

@@ -241,7 +241,7 @@ bool DiskWatch::take(const io::Written& written) {
 }
 
 void DiskWatch::check_progress(Raft* raft) {
-    // By then every request that needs the write has timed out.
+    // After a write has been pending this long, every request that depends on it has timed out.
     constexpr Nanos stalled_after = std::chrono::seconds(5);
     if (is_full_) full_at_ = context_.now();
     const Nanos since = raft != nullptr ? raft->writing_since() : base::never;

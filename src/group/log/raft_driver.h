@@ -62,8 +62,10 @@ private:
         raft::Index last_persisting = 0;
         raft::Term term = 0;
         std::vector<raft::Outgoing> after;
-        std::size_t outputs =
-            1;  ///< This output, and the following ones that have nothing to write or send.
+        /// The number of Raft::persisted() calls that are due when the write completes: one for the
+        /// raft::Output that added this record, and one for each later Output that was merged into
+        /// it because it had nothing to write or send.
+        std::size_t outputs = 1;
     };
     raft::Raft& raft_;
     io::LogStore* store_;
@@ -83,8 +85,8 @@ public:
     /// Returns whether the disk is full. The member then takes no part in Raft, as if it were
     /// partitioned, because its replies would only queue up behind the blocked writes.
     bool is_full() const { return is_full_; }
-    /// Reports a write of `raft`, which may be null, that has been pending for too long, and its
-    /// completion. Call it every heartbeat.
+    /// Reports the disk as stalled if a write has been pending for too long, and as usable once the
+    /// write completes. `raft` may be null. Call it every heartbeat.
     void check_progress(Raft* raft);
     bool is_stalled() const { return is_stalled_; }
     bool is_usable() const { return !is_full_ && !has_failed_; }

@@ -36,8 +36,9 @@ public:
         Payload command;         ///< The encoded command if it can be retried; otherwise empty.
         bool as_leader = false;  ///< True if only the leader may propose the command.
         bool has_parts = false;  ///< True if its success must report RequestDone::parts.
-        bool has_copy =
-            false;  ///< True if a copy has overtaken the command, and may commit without it.
+        /// True if Forwarder::send_copy_ahead() has sent a duplicate, which may commit even if the
+        /// original is rejected.
+        bool has_copy = false;
     };
     struct Ended {
         RequestId serial = 0;

@@ -385,7 +385,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
 /// requests should wait instead of failing. Outside an incarnation, joining is likely while any
 /// peer answers Hellos, and during the wait after startup in which this member supports no leader.
 /// Inside an incarnation, it is likely only with a quorum, because the peers of a restarted durable
-/// member may stay down. A member's Leave waits for a leader, so its earlier requests do too.
+/// member may stay down. Requests also wait while this member's Leave waits for a leader, because
+/// they must precede the Leave.
 bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_) return false;
     if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;
@@ -397,7 +398,8 @@ bool GroupLoop::Impl::is_joining_first_group() const {
            });
 }
 
-/// Returns whether a request must wait for the first join, or for the comparison of the clocks.
+/// Returns whether a request must wait for the first join or, if it is a timed action, for the
+/// first measurement of the majority time.
 bool GroupLoop::Impl::must_queue(const io::Command& command) const {
     const auto* action = std::get_if<io::RequestAction>(&command);
     return is_joining_first_group() || (action != nullptr && group_.leader() && !context_.leaving &&

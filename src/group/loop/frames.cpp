@@ -73,7 +73,8 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
     dispatch_frame(header, frame->body);
-    // The sender may be waiting for a commit.
+    // The sender of a non-Raft frame may be waiting for an entry to commit, so a leader stops
+    // delaying its announcements of the commit index.
     if (group_.raft && !std::holds_alternative<wire::RaftFrame>(frame->body))
         group_.raft->expedite_commit_notices();
 }
@@ -209,7 +210,8 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
         return;
     }
     const wire::Standing& theirs = reply.standing;
-    // A restarted peer may complete the founders. In a large group, leave that to the heartbeat.
+    // With this peer, which is in no incarnation, there may be enough members to found the group
+    // again, so check at once. A large group checks only at the next heartbeat.
     if (inside_ && !theirs.incarnation && !ours.durable && !watch_.has_quorum() &&
         !in_a_crowd(context_, peers_)) {
         context_.wake_at(now());
@@ -220,7 +222,8 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
             const std::string reason = *why +
                                        ". This member's data directory is unchanged: run `quorate "
                                        "repair` on it to join that incarnation";
-            // Otherwise the old members could elect a leader again when they restart in isolation.
+            // Persist the refusal if `quorate recover` has replaced this incarnation. Otherwise its
+            // members could restart in isolation and elect a leader again.
             if (theirs.recovered && theirs.epoch > group_.machine->founding().epoch)
                 store_refusal({reason});
             return refuse(reason, from.sender);
@@ -297,9 +300,9 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
-/// Returns whether Appends must overtake this leader's unreplicated messages. An Append that also
-/// overtakes another one makes Raft send both again, which is cheap only for a short pipeline. The
-/// leader's own Leave must follow its messages.
+/// Returns whether Appends to `follower` should overtake the queued unreplicated messages. That
+/// requires few bytes in flight, because Raft resends Appends that arrive out of order. Returns
+/// false while this leader is leaving, because its Leave entry must arrive after its messages.
 bool GroupLoop::Impl::overtakes_bulk(MemberId follower) const {
     constexpr std::size_t short_pipeline = 128 << 10;
     return sender_.has_bulk_for(follower) && !context_.leaving &&

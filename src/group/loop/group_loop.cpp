@@ -265,7 +265,8 @@ void GroupLoop::Impl::settle() {
     proposer_.on_turn();
     if (inside_) inside_->forwarder.flush();
     if (inside_ && !disk_.is_full()) inside_->driver.process_output();
-    // The log has shown another start of this member. Act before a lease is published.
+    // An applied entry may have proven that this member's data directory is a copy. Stop using the
+    // directory before a lease is published.
     if (is_copy_ && inside_) retire_copied_directory({});
     if (finished_) return;
     notice_leader();
@@ -353,7 +354,8 @@ void GroupLoop::Impl::on_heartbeat() {
             give_up(*why);
         } else if (!watch_.has_quorum() && !context_.options.spec.durable && watch_.why_overdue() &&
                    majority_has_crashed(group_, peers_)) {
-            // The reset waits for restarted members, but the survivor must not act alone meanwhile.
+            // The group cannot be reset until enough members have restarted. Disarm the actions
+            // now, so that this member does not perform them alone meanwhile.
             armed_actions_.disarm_all(
                 "a majority of the voters crashed after the action was agreed");
             armed_actions_.release_outcomes();
@@ -395,13 +397,14 @@ void GroupLoop::Impl::rejoin_if_needed() {
     if (group_.leads()) {
         inside_->admission.admit_self();
     } else {
-        // The leader handles the request only after a Hello has shown it the tokens of this
-        // directory.
+        // The leader handles a restarted member's JoinRequest only after it has received the
+        // member's start tokens, so send them in a Hello.
         if (context_.run > 0 && !context_.admitted && group_.leader())
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // A clone's only seed may be its original, which ignores frames with its own id.
+        // Contact the whole roster. If this data directory is a copy, the only seed may be the
+        // member that it was copied from, which ignores frames from its own id.
         watch_.greet_members();
     }
 }

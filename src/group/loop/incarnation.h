@@ -5,8 +5,7 @@
 // - Raft and the state machine have the same lifetime, but are in GroupState, because
 //   longer-lived parts also read them.
 // - Proposer, QuorumWatch and ResizeTracker survive. Each keeps its per-incarnation state in one
-// struct,
-//   which it resets.
+//   struct, which it resets.
 // - ClientProxy survives, because the server that holds the clients' connections keeps running.
 //   The proxy's state is reset.
 // - ArmedActions survives, so that an action that has already fired is still reported.
@@ -14,8 +13,7 @@
 // - Mirrors and MachinePublisher survive, because the component keeps its blocks and replicas.
 // - RequestResponse survives, because questions do not use the log. Pending questions fail.
 // - ElectionHoldOff, the record of the leases that this member has granted, survives, because a
-// grant
-//   binds this member in every incarnation.
+//   grant binds this member in every incarnation.
 // - FrameSender, Links, Messages and FailureDetector track peers by id, in and out of incarnations.
 //   They are reset, because this member takes a new id when it abandons an incarnation.
 #pragma once

@@ -96,8 +96,8 @@ void GroupLoop::Impl::persist_actions() {
     armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->driver.applied_index());
 }
 
-/// Ends this run's part in the armed actions. They are reported as missed only if no later run can
-/// perform them.
+/// Stops this process from performing its armed actions. They are reported as missed only if the
+/// member cannot perform them after a restart either.
 void GroupLoop::Impl::stop_actions() {
     if (!disk_.is_usable()) return armed_actions_.suspend_all();
     if (leaving_.stays_member()) {
@@ -234,7 +234,9 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // A copy lacks the later data of its id, and a witness cannot recognize data in its log.
+    // A derived id shows peers that the former id stored no application data (derive_id()). A
+    // copied directory cannot show that, because the original may have stored data since. Nor can a
+    // witness, whose log omits application data.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;
@@ -244,8 +246,8 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     if (had_no_data) context_.self = derive_id(context_.self, former);
     joining_.stop();
     founding_.restart_wait();
-    // A volatile member already knows its fellow founders. They cannot accept its proposal until
-    // Hellos have introduced its new id.
+    // A volatile member already knows the peers with which it will found the group again. It waits
+    // half a heartbeat, because they reject its proposal until a Hello has announced its new id.
     founding_.may_try_after(context_.options.spec.durable ? Nanos{}
                                                           : context_.timing().heartbeat / 2);
     // Peers may also have taken new ids, so send a Hello to every endpoint.
@@ -306,7 +308,8 @@ void GroupLoop::Impl::continue_leaving() {
             leaving_.require_entry();
         if (leaving_.on_turn()) finish();
     } else if (drain_.is_slow()) {
-        // The component has stopped acting, so a slow receiver must not delay its successor.
+        // The component no longer acts as the leader. Give up the lease now, so that waiting for a
+        // slow receiver does not delay the next leader.
         publisher_.withdraw_lease();
         leadership_.resign(leaving_.next_deadline() - now());
     }

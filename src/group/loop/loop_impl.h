@@ -136,8 +136,9 @@ private:
     void reset_identity();
 
     // ---- restarts.cpp: restarts of durable members, and copies of their data directories ----
-    /// Returns false if the frame is not from the accepted start of its sender. It has then been
-    /// dropped, or is held by RestartGuard.
+    /// Returns false if the frame is not from the process that this member accepts for the sender's
+    /// id, the *accepted start* (membership/restart_guard.h). The frame has then been dropped, or
+    /// is held by RestartGuard.
     bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
     /// Calls accept_start() unless a later run of member `id` is known.
     void notice_start(MemberId id, base::Start start);
@@ -145,8 +146,8 @@ private:
     void accept_start(MemberId id, base::Start start);
     bool is_outdated_copy(const wire::Header& from) const;
     void handle_outdated_reply(const wire::Header& from, const wire::HelloReply& reply);
-    /// Handles a fresh reply's objection to this member's directory. Returns false if this member
-    /// has stopped using the directory.
+    /// Handles a fresh HelloReply, in which the peer may object that this member's data directory
+    /// is a copy. Returns false if this member has stopped using the directory as a result.
     bool withstands_objection(const wire::Header& from, const wire::HelloReply& reply);
     void retire_copied_directory(MemberId detected_by);
     void store_refusal(io::Refusal refusal);

@@ -1,5 +1,9 @@
 // Handles the restarts of durable peers, and data directories that are copies or have diverged
 // (docs/internals/members.md, Restarts of a durable member).
+//
+// A *start* (base::Start) is a run number and its start token. For each peer, this member handles
+// the frames of only one start, the *accepted* start. A *clone* is a process that runs on a copy of
+// another member's data directory.
 #include <algorithm>
 
 #include "group/loop/loop_impl.h"
@@ -29,8 +33,9 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // Without a data directory, this member has accepted the higher run unverified. If the
-        // roster's run outlasts it, it was a clone.
+        // A member without a data directory accepts a higher run without verifying it. If the start
+        // that the roster lists is still sending long afterwards, the higher run was a clone, so
+        // accept the roster's start again.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -52,8 +57,8 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
 void GroupLoop::Impl::notice_start(MemberId id, base::Start start) {
     if (id == context_.self || start.run == 0) return;
     const base::Start known = peers_.start_of(id);
-    // A member without a data directory has no RestartGuard, so it must not alternate between
-    // clones.
+    // Only a member with a data directory accepts another token for the same run. Other members do
+    // not verify starts with RestartGuard, and would alternate between two clones.
     const bool has_other_token = start.run == known.run && start.token != 0 && context_.run > 0;
     if (start.run > known.run || has_other_token) accept_start(id, start);
 }
@@ -75,7 +80,8 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
-    // Outside an incarnation, this member has accepted the higher run unverified.
+    // Outside an incarnation, this member could not verify the start that it accepted. Prefer the
+    // sender's start if the group has admitted it and it has replied to a later Hello.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
@@ -120,9 +126,10 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
                                            const wire::HelloReply& reply) {
     if (!inside_) return true;
     if (from.token == 0 || context_.start().token == 0) {
-        // One of the two members knows only run numbers.
+        // The sender or this member has no start token, so only run numbers can be compared.
         if (!is_outdated_copy(from)) return true;
-        // The higher run may be that of a clone, so an admitted member stores no refusal.
+        // If the group has admitted this start, the higher run that the peer knows may be a
+        // clone's. Then stop without permanently marking this directory as a copy.
         context_.admitted ? refuse(copied_directory, from.sender)
                           : retire_copied_directory(from.sender);
         return false;
@@ -135,8 +142,8 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     Raft& raft = *group_.raft;
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
-    // A quorum has accepted this directory, and may have acknowledged writes since. Of two such
-    // histories, the one with a lease prevails.
+    // If this member was admitted or has committed conflicting entries, its directory may hold
+    // acknowledged writes. It then yields only to a peer that reports a leader lease.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);

@@ -68,7 +68,8 @@ void CheckpointDriver::before_command(RequestId request, std::string_view data,
         progress.removal = request;
         progress.removal_until = context_.now() + request_timeout;
     } else if (replica == replicas.end() ? !progress.replica : may_create(*replica, progress)) {
-        // Unlike an Attach, this does not make checkpoints wait for a replica that has not started.
+        // Create the machine with an Open step. An Attach would create it too, but would make
+        // checkpoints wait for a replica that has not started.
         propose_(consensus::ControlMachine{context_.self, name, Step::open});
     }
 }
@@ -149,8 +150,8 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // A member of protocol level 4 never adds to `waived`, but its report shows whether it has
-        // the same state.
+        // A submitter of protocol level 4 never adds to `waived`. If it reports the same checksum,
+        // though, `own` lacks nothing that this submitter has acknowledged.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -184,8 +185,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     if (checkpoint.phase == Checkpoint::Phase::collecting) {
         if (!checkpoint.has_report_of(context_.self)) {
             if (has_snapshot) {
-                // Wait for the submitter of a failed command, which may still add it to
-                // Control::waived. It does so before it reports.
+                // If apply() threw here, wait for the report of the command's submitter. Before it
+                // reports, the submitter may still declare that it will never acknowledge the
+                // command (Control::waived), which lets this replica offer its snapshot.
                 const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
                 const bool may_waive =
                     group_.has(submitter) && !checkpoint.has_report_of(submitter);
@@ -199,7 +201,8 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
         // replicas must not make the group reject commands.
         const Nanos timeout =
             std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
-        // An unverified replica always leaves the verified ones time to report.
+        // An unverified replica (io::RoundTrip) waits for the whole timeout even if the checkpoint
+        // is urgent, so that a verified replica can supply the snapshot.
         if (replica.is_unverified() && waited < timeout) return std::nullopt;
         return is_urgent(machine) ||
                        (waited >= timeout &&
@@ -244,13 +247,15 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
         return false;
     }
     if (replica.wants_checkpoint) return true;
-    // A snapshot would drop the commands that a replica needs after its restore().
+    // Postpone the checkpoint while a replica is in restore(): a new snapshot would drop the
+    // commands that this replica must apply next.
     const UserMachine::Control& control = *machine.control;
     if (std::ranges::any_of(control.notes, &consensus::ReplicaNote::restoring) &&
         machine.commands.size() < machine.command_limit() / 2) {
         return false;
     }
-    // An older replica is waiting for a snapshot of the commands that it must not apply.
+    // A replica whose version is too old to apply the stored commands can advance only by restoring
+    // a snapshot that includes them.
     const auto is_too_old = [&](const auto& note) {
         return note.version < control.required_version();
     };

@@ -42,8 +42,9 @@ public:
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
     void on_turn(std::span<const io::LocalReplica> replicas);
-    /// Creates the machine for a new replica's command, or records a removal. Call it before
-    /// proposing `data`, which is a consensus::AddressedCommand.
+    /// Call it before proposing `data`, a consensus::AddressedCommand. If a new replica addresses a
+    /// machine that does not exist yet, proposes the machine's creation. If the command removes a
+    /// machine, records `request` for on_removal().
     void before_command(RequestId request, std::string_view data,
                         std::span<const io::LocalReplica> replicas);
     /// Stops the replica whose removal `request` has been applied.
@@ -64,7 +65,8 @@ private:
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
         std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
-        /// The last replica that has coexisted with the machine, and the machine's `created_at`.
+        /// The last local replica that was seen while the machine existed, and that machine's
+        /// `created_at`. This replica must not create the machine again after a removal.
         std::shared_ptr<const io::ReplicaSignals> replica;
         std::uint64_t created_at = 0;
         /// The last replica that has requested a removal, its request, and the request's deadline.

@@ -17,8 +17,8 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
            digest->second.value() != other.own_replies;
 }
 
-/// Returns whether an absent replica may be unable to read `own`. That does not count if a present
-/// replica of the same version has diverged, because only a snapshot repairs it.
+/// Returns whether an absent replica may be too old to read `own`. Returns false if a present
+/// replica of the same version as `own` has diverged, because only a new snapshot repairs it.
 bool excludes_absent_replica(const io::LocalSnapshot& own,
                              const consensus::UserMachine::Control& control) {
     const auto has_diverged = [&](const consensus::SnapshotReport& other) {
@@ -29,7 +29,7 @@ bool excludes_absent_replica(const io::LocalSnapshot& own,
            std::ranges::none_of(control.checkpoint.reports, has_diverged);
 }
 
-/// Returns the number of waived commands of `submitter` before the checkpoint.
+/// Returns how many commands of `submitter` before the checkpoint are in Control::waived.
 std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitter) {
     const consensus::UserMachine::Control& control = *machine.control;
     std::size_t count = 0;
@@ -52,7 +52,8 @@ bool is_verified_replica(const consensus::UserMachine& machine, MemberId member)
     if (note != nullptr && note->unverified) return false;
     if (const auto* const report = control.checkpoint.report_of(member))
         return report->has_snapshot;
-    // A replica that hangs must not make the group reject commands.
+    // Near the limit on stored commands, stop waiting for the report. Otherwise a hung replica
+    // would make the group reject commands.
     if (is_urgent(machine)) return false;
     return note == nullptr || note->current || note->restoring || note->cursor;
 }
@@ -75,7 +76,8 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self,
     const auto is_verified = [&](MemberId id) {
         return id != self && is_verified_replica(machine, id);
     };
-    // A forced decision detaches a slow replica, but keeps its note.
+    // Check the notes too: a replica that was too slow for a checkpoint is removed from
+    // `control.replicas`, but keeps its ReplicaNote.
     return std::ranges::any_of(control.replicas, is_verified) ||
            std::ranges::any_of(control.notes, is_verified, &consensus::ReplicaNote::replica);
 }
@@ -88,9 +90,9 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // An earlier dispute lasts until the replica that contradicted `own` offers a snapshot again.
-    // After a restart it may have another id, so the dispute also ends once as many replicas agree
-    // as had reported then.
+    // A dispute from an earlier checkpoint lasts until its claimant offers a snapshot again. A
+    // restarted claimant may have another id, so the dispute also ends once as many replicas agree
+    // with `own` as had reported at that checkpoint.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -136,7 +138,8 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
         const auto claim =
             std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
         const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
-        // find_unmet_claim() needs a second replica to evaluate a contradiction.
+        // With only one report, find_unmet_claim() cannot decide whether a differing digest means a
+        // differing state, so the submitter stays unconfirmed.
         const bool is_undecided =
             control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
         const std::size_t unclaimed = digest.lead_over(claimed);
@@ -168,8 +171,8 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     // exception, or once the commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica of 0.2.0 ignores absent replicas, so it may refuse commands that others would
-        // apply.
+        // A replica on Quorate 0.2.0 (`awaits_absent` is false) may refuse the stored commands
+        // although its version passes the check below. It then needs a new snapshot.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

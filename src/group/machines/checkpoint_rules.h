@@ -2,7 +2,9 @@
 // (docs/internals/replicas.md, User state machines). Each replica applies them to its own snapshot,
 // and then abstains or declines to upload, so they need no support from the other members.
 //
-// Pure functions. `own` is this replica's snapshot for the machine's latest checkpoint.
+// Pure functions. `own` is this replica's snapshot for the machine's latest checkpoint. A command's
+// *submitter* is the member that proposed it, and *acknowledges* it by passing the reply to its
+// user.
 #pragma once
 
 #include <optional>
@@ -41,8 +43,8 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine);
 
-/// Returns a replica of the same version whose state and replies both differ from `own` without an
-/// exception, or no member if there is none.
+/// Returns a *dissenter*: a replica of the same version whose state and replies both differ from
+/// `own`, although apply() threw on neither replica. Returns an empty id if there is none.
 MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoint& checkpoint);
 
 /// Returns whether `own`, which the checkpoint has chosen, may replace the stored data.

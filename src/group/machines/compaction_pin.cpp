@@ -57,7 +57,8 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // Only the number of replicas shows whether an observer has returned.
+    // all_members_have_reported() ignores observers. In case the submitter was one, also require as
+    // many reports as there have been replicas.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
     // A replica whose exception has recurred in a replay is not current until it gets a snapshot.

@@ -1,5 +1,7 @@
-// Defers a state machine's compaction while a vanished submitter may have acknowledged replies that
-// the remaining replicas do not reproduce (docs/internals/replicas.md, Unconfirmed commands).
+// Defers a state machine's compaction if a member disappears before the replies to its commands
+// were compared with those of the other replicas. Their snapshots might lack an effect that the
+// member has acknowledged to its user, so the commands are kept for it to replay when it returns
+// (docs/internals/replicas.md, Unconfirmed commands).
 //
 // This deferral is called a *pin*. It only keeps this member from uploading its snapshot, so it
 // needs no replicated state.

@@ -18,7 +18,8 @@ constexpr base::Nanos restore_pause = std::chrono::seconds(1);
 /// Further errors are dropped until the handler has run. That bounds the memory if apply() throws
 /// for every command of a long backlog.
 constexpr std::size_t max_pending_errors = 64;
-/// The attempts of one replica to get a machine's first snapshot stored while no commands arrive.
+/// While a machine has no stored snapshot, a replica retries abandoned checkpoints until it has
+/// taken this many snapshots.
 constexpr std::uint64_t max_first_snapshots = 3;
 
 }  // namespace
@@ -279,8 +280,8 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // An unverified replica is restored after most checkpoints. Doing that in the same dispatch
-    // keeps it current.
+    // An unverified replica (io::RoundTrip) is invalidated by most checkpoints. Restore it in the
+    // same dispatch, so that the user never sees it as not current.
     if (was_valid && !status_.valid && status_.is_unverified()) {
         advance(budget);
     } else if (machine_ != nullptr) {
@@ -406,8 +407,8 @@ bool MachineReplica::is_trusted() const {
 }
 
 void MachineReplica::update_status(const UserMachine& stored) {
-    // Initial states stay different until a snapshot is stored, so retry the first checkpoint. The
-    // count keeps a replica that cannot offer a snapshot from retrying for ever.
+    // The replicas' initial states may differ until a snapshot is stored, so retry an abandoned
+    // first checkpoint. Limit the retries, because this replica may never have a usable snapshot.
     const bool lacks_first_snapshot =
         stored.control->snapshot_id == 0 && snapshots_taken_ < max_first_snapshots &&
         stored.control->checkpoint.phase == Checkpoint::Phase::abandoned;
@@ -433,7 +434,8 @@ void MachineReplica::update_status(const UserMachine& stored) {
     status_changed_ |= std::exchange(status_.current_in, period) != period;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
     publish_claim();
-    // The command that creates a machine has the index of the first checkpoint, but follows it.
+    // Forget the waived commands that the stored snapshot includes. Keep the one at `snapshot_id`:
+    // a command that creates a machine shares its index with the first snapshot, but is not in it.
     status_.waived.erase(status_.waived.begin(),
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }

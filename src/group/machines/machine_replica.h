@@ -55,7 +55,7 @@ public:
     void stop();
     /// Reports `error` and stops the replica before it has started.
     void reject(Error error);
-    /// Returns the status that outlasts this replica's destruction.
+    /// Returns the status to publish to the worker after this replica has been destroyed.
     io::LocalReplica closed_status() const;
     /// Takes over from this member's previous replica of the machine. Call it before
     /// inspect_view().
@@ -97,8 +97,9 @@ private:
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
-    /// Returns whether the state is usable: it is valid and not a stub's, and has no unverified
-    /// exception or recurring disagreement with another replica.
+    /// Returns whether the state is usable. It is not if it is invalid or a placeholder, if apply()
+    /// threw and no checkpoint has verified the state since, or if it has repeatedly differed from
+    /// another replica's state.
     bool is_trusted() const;
     /// Returns the record at the cursor, or nullopt if there is no whole record.
     std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
@@ -153,20 +154,21 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
-    /// The last command of `submitter_` that any of its replicas in this process has applied.
+    /// The index of the last command of this member, under the id `submitter_`, that this replica
+    /// or a predecessor in this process has applied or put into LocalReplica::waived.
     std::uint64_t last_own_ = 0;
     MemberId submitter_;
     std::optional<std::uint64_t> created_at_;  ///< of the machine, once a view has contained it
 
     // ---- verification ----
-    std::vector<io::FailedCommand> failed_;  ///< exceptions that are not yet verified
+    std::vector<io::FailedCommand> failed_;  ///< not yet verified by a checkpoint
     ReplyDigests digests_;
     std::optional<io::Dispute> dispute_;
     /// True if `dispute_` is set and was already set at the checkpoint before.
     bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied a command of its member that no earlier replica or
-    /// process of that member can have acknowledged.
+    /// True once this replica has applied one of this member's commands for the first time, as
+    /// opposed to replaying a command of an earlier replica or process.
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
@@ -184,7 +186,7 @@ private:
     /// The earliest time of another replay for the same fault, and the pause that led to it.
     base::Nanos replay_at_ = base::long_ago;
     base::Nanos replay_pause_{};
-    /// Exceptions up to this index have occurred in a replay too.
+    /// The commands up to this index for which apply() threw have been retried by a replay.
     std::uint64_t replayed_through_ = 0;
     bool has_replayed_ = false;    ///< true from such a replay until the next comparison
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared

@@ -1,5 +1,6 @@
 // A replica's part in checkpoints: it takes a snapshot at the checkpoint's position, and compares
-// the checksum with the one that the group chooses.
+// the checksum with the one that the group chooses. To *replay* is to restore the stored snapshot
+// and apply the stored commands again, which repairs a transient fault.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -24,7 +25,8 @@ std::string_view stored_state(const consensus::UserMachine::Control& control) {
         0, static_cast<std::size_t>(control.snapshot_report.state_bytes));
 }
 
-/// Returns false if the replica does not compare snapshots.
+/// Returns false if the reporting replica does not compare snapshots. Such a replica puts its
+/// number of exceptions into `checksum`.
 bool has_checksum(const consensus::SnapshotReport& report) {
     return report.checksum != report.failures;
 }
@@ -73,7 +75,8 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     }
 }
 
-/// Without checksums, only restoring the same snapshot ensures that the replicas start out equal.
+/// Forces a restore of the stored snapshot, unless this replica compares checksums or is known to
+/// have had that state. Without checksums, different initial states would go unnoticed.
 void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     // Compare checksums, not member ids: an earlier replica of this member may have uploaded the
@@ -103,7 +106,7 @@ std::optional<std::string> MachineReplica::verify_restore(const UserMachine& sto
     if (is_newer) {
         downgraded_ = !matches;
     } else if (replaces_initial) {
-        // Equal states may give different bytes, so only the size is evidence.
+        // Equal states may serialize to different bytes, so report only a difference in size.
         if (initial_state_ && state.size() != initial_state_->size()) {
             report(ErrorCode::diverged,
                    "this replica's initial state differs from that of " +
@@ -149,8 +152,9 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.round_trip = status_.round_trip;
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
-    // One replay suffices. Otherwise a steady stream of commands that throw would keep a lone
-    // replica from ever storing a snapshot.
+    // After exceptions, a second replica must confirm the snapshot, unless this one has replayed
+    // once. Requiring a replay of each new exception could keep a lone replica from ever storing a
+    // snapshot.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
@@ -166,7 +170,8 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
         snapshot.report.own_replies = inert_ ? 0 : digests_.claim();
         snapshot.report.all_replies = digests_.total();
         std::string replies = replies_.encode();
-        // A snapshot of 0 bytes would be stored without an upload, which its replica may decline.
+        // Pad an empty snapshot. The group would store it without an upload, and so bypass the
+        // checks of may_upload().
         if (state.empty() && replies.empty()) replies.push_back('\0');
         snapshot.state = Payload(std::move(state));
         snapshot.replies = Payload(std::move(replies));
@@ -194,8 +199,9 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     const std::uint64_t id = status_.snapshot.checkpoint;
     const bool is_latest = checkpoint.id == id;
-    // The chosen replica can still decline until its upload has begun. An unverified replica is
-    // expected to differ, so it keeps running until it can restore the new snapshot.
+    // Wait until the upload has begun, because the chosen replica can still abandon the checkpoint.
+    // An unverified replica (io::RoundTrip) is expected to differ, so it waits until the new
+    // snapshot is stored and can be restored.
     if (is_latest && checkpoint.is_running() &&
         (stored.upload.size() == 0 || status_.is_unverified()))
         return;
@@ -214,8 +220,8 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     status_changed_ = true;
 }
 
-/// The group has kept its snapshot and commands. A replica whose state is in doubt replays them, in
-/// case the fault was transient.
+/// Handles an abandoned checkpoint, which leaves the stored snapshot and commands in place. A
+/// replica whose state is in doubt replays them, in case the fault was transient.
 void MachineReplica::handle_abandoned(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
@@ -257,7 +263,8 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     const bool is_held =
         (dissenter || differs) && !find_unconfirmed_submitters(own, stored).empty();
     const bool is_contested = dissenter && is_held;
-    // In a tie, the transient fault may be in the chosen replica, so that one replays too.
+    // If no other replica shares this checksum, this replica may be the faulty one. It then replays
+    // even if its snapshot was chosen.
     const bool is_alone =
         is_contested && std::ranges::count(checkpoint.reports, own.report.checksum,
                                            &consensus::SnapshotReport::checksum) < 2;
@@ -315,6 +322,7 @@ std::string MachineReplica::describe_difference(const consensus::SnapshotReport&
            "apply() and snapshot() are deterministic";
 }
 
+/// Compares this replica's snapshot with `chosen`, and invalidates the state if they differ.
 /// `checkpoint` provides the other replicas' reports, if they are still known.
 void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
                                   const consensus::Checkpoint& checkpoint) {
@@ -334,7 +342,8 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
         status_.round_trip = io::RoundTrip::exact;
         if (is_trusted()) clear_problem();
     } else if (own.has_snapshot || own.failures > 0) {
-        // An exception, another version or a reported restore explains the difference.
+        // Report a divergence only if the difference has no known cause: an exception, another
+        // version, or a restore that may have lost data.
         if (own.failures == 0 && own.version == chosen.version && !has_doubtful_restore()) {
             report(ErrorCode::diverged, "this replica's state" + describe_difference(chosen));
         }

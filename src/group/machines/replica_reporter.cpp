@@ -15,7 +15,8 @@ constexpr Nanos time_to_announce = std::chrono::seconds(10);
 constexpr std::string_view stalled_replica =
     "stalled: committed commands have been waiting for over 2 s; check that the component calls "
     "dispatch()";
-/// A repair takes milliseconds, so monitoring would otherwise never see a divergence.
+/// How long a replica's status still shows a divergence. The repair takes only milliseconds, so
+/// monitoring would otherwise miss it.
 constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
@@ -80,7 +81,8 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
     for (const io::LocalReplica& replica : replicas) {
         if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
             continue;
-        // Until a sync, commands of an earlier process may follow `restarted_at`.
+        // A restarted member waives nothing until its replica has caught up. Its earlier process
+        // may have acknowledged commands beyond the current value of `restarted_at`.
         if (restarted_at != 0 && !replica.ready) continue;
         if (replica.signals->rest_taken.exchange(true)) continue;
         const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
@@ -121,7 +123,8 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
         follows && (replica.restoring || (replica.valid && cursor < tracked.restored_at));
     if (restoring && !note.restoring) tracked.note_due = base::long_ago;
     note.restoring = restoring;
-    // Other replicas must know this before they see this replica's next report.
+    // Propose a change of `unverified` at once: the other replicas need it to evaluate this
+    // replica's next checkpoint report.
     if (std::exchange(note.unverified, replica.is_unverified()) != replica.is_unverified())
         tracked.note_due = base::long_ago;
     note.current = follows && replica.ready && !note.cursor;
@@ -167,7 +170,8 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
                                     Tracked& tracked) {
     const io::ReplicaSignals& signals = *replica.signals;
     if (control.replicas.size() < 2 || signals.claim_snapshot != control.snapshot_id) return;
-    // The component is never ahead of the worker, so `claim_snapshot` cannot change any more.
+    // `signals.claim` belongs to the snapshot that was just checked: the component's thread changes
+    // `claim_snapshot` only after this thread has published a newer snapshot.
     const consensus::ReplyClaim claim{context_.self, signals.claim};
     if (std::exchange(tracked.claim, claim.digest) != claim.digest && !context_.leaving) {
         tracked.claim_due =
@@ -184,8 +188,9 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// Proposes that the machine expect no more absent replicas than members are missing. A running
-/// member that announces no replica within `time_to_announce` is assumed to have none.
+/// Proposes to limit the machine's list of absent replicas to the number of members that are
+/// missing from the roster. A running member that announces no replica within `time_to_announce` is
+/// assumed to have none.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

@@ -56,7 +56,8 @@ private:
     /// Reserves the commands that `closed` has not applied for the next replica. If the worker has
     /// already waived them, adds the machine to `waived_on_leave_` instead.
     void take_rest(const io::LocalReplica& closed);
-    /// Waives the command of an outcome whose replica has been destroyed.
+    /// Waives the command that `tagged` completes. Called if the replica that would have supplied
+    /// the reply has been destroyed.
     void waive(const RequestDone& tagged);
 
     const ReplicaBackend backend_;

@@ -61,8 +61,8 @@ public:
     // ---- any thread ----
     /// Returns MachineView::synced of the latest view.
     std::uint64_t synced() const { return synced_.load(); }
-    /// Returns true if a replica that is required for the lease is new or has failed. The worker
-    /// withdraws the lease only in its next iteration.
+    /// Returns true if a replica with `required_for_lease` is new or has failed. The caller must
+    /// then treat the lease as lost, because the worker withdraws it only in its next iteration.
     bool blocks_lease() const { return blocks_lease_.load(); }
 
 private:

@@ -29,8 +29,9 @@ public:
     void rebase(std::uint64_t snapshot);
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
-    /// Returns this member's digest. Returns 0 if it has no commands, or if a replay gave other
-    /// replies: keeping the commands would then not preserve the acknowledged results.
+    /// Returns the digest of the replies to this member's commands, or 0 if there are none. Also
+    /// returns 0 if applying the commands again gave other replies, because keeping them would then
+    /// not preserve the acknowledged results.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;
@@ -45,7 +46,8 @@ private:
     Sums marked_sums_;
     std::uint64_t marked_ = 0;
     std::uint64_t last_failure_ = 0;
-    /// This member's last command, and its digest after the first application of that command.
+    /// The index of this member's last command, and this member's digest up to that command. If
+    /// applying the commands again gives another digest, `is_reproducible_` becomes false.
     std::uint64_t last_own_ = 0;
     std::uint64_t first_sum_ = 0;
     bool is_reproducible_ = true;

@@ -27,7 +27,7 @@ constexpr std::uint64_t one_mebibyte = 1 << 20;
 constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
 /// A process that maps this much has a sanitizer, which turns mlockall() into a no-op.
 constexpr std::uint64_t shadow_memory = std::uint64_t{1} << 40;
-/// The least heap with which a member works, and the addition for each reserved request.
+/// The minimum heap that a member needs, and the extra heap for each preallocated request.
 constexpr std::uint64_t least_heap = 11 * one_mebibyte / 4;
 constexpr std::uint64_t heap_per_request = 3072;
 /// The size of a mailbox slot and its hash bucket, rounded up.
@@ -60,7 +60,7 @@ std::uint64_t process_bytes(const std::string& field) {
     return 1024 * std::strtoull(status.c_str() + at + field.size(), nullptr, 10);
 }
 
-/// Returns true if only the calling thread can start a thread.
+/// Returns true if the process has no thread besides the caller and the library's log thread.
 bool is_only_application_thread() {
     DIR* const threads = opendir("/proc/self/task");
     if (threads == nullptr) return false;
@@ -74,7 +74,8 @@ bool is_only_application_thread() {
     return count == 1;
 }
 
-/// Asks the kernel, because CAP_IPC_LOCK has no effect inside a user namespace.
+/// Returns whether RLIMIT_MEMLOCK is enforced, by trying to lock more than `limit`. Checking for
+/// CAP_IPC_LOCK would not suffice, because it has no effect inside a user namespace.
 bool is_lock_limit_enforced(rlim_t limit) {
     if (limit > SIZE_MAX / 2) return false;
     const io::Mapping excess = io::reserve_pages(static_cast<std::size_t>(limit) + 1, MAP_LOCKED);
@@ -86,10 +87,11 @@ struct MemoryLimit {
     const char* remedy;
     std::uint64_t allowed;
     std::uint64_t used;
-    std::uint64_t full_stack;   ///< how much of an io::Stack::full counts
+    std::uint64_t full_stack;   ///< the bytes of an io::Stack::full that count as used
     bool counts_arenas = true;  ///< true if the unused part of an arena counts
 
-    /// Returns how much the member's threads count, including those that start later.
+    /// Returns the bytes that the stacks of the member's threads count towards this limit,
+    /// including threads that start later.
     std::uint64_t stacks_of(const MemberOptions& member) const {
         const std::uint64_t full = member.data_dir.empty() ? 2 : 3;  // worker, actions, disk
         const std::uint64_t small = 4;  // libzmq, beacon, keys, addresses
@@ -203,7 +205,7 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
             added += io::stack_bytes(io::Stack::full);
         }
         if (limit.used + added <= limit.allowed) continue;
-        // The margin keeps the amount sufficient for the next run, whose usage differs slightly.
+        // Add a margin to the recommended limit, because memory usage varies between executions.
         const std::uint64_t needed = (limit.used + added + one_mebibyte / 4) / one_mebibyte + 1;
         return Error{ErrorCode::not_permitted,
                      "cannot join " + user + ": the process needs " + std::to_string(needed) +
@@ -235,7 +237,8 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     if (spare == ample_memory) return {};
     if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
         new_threads_create_arenas()) {
-        // The other threads' arenas may leave the worker no more than its own.
+        // Each helper thread may reserve an arena. Subtract those, but assume that the worker gets
+        // one arena for itself.
         spare = std::max(std::min(spare, arena_bytes),
                          spare - std::min(spare, helper_threads * arena_bytes));
     }
@@ -243,7 +246,8 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
         spare -= std::min(spare, demand.bytes_per_request * reserved_requests(member));
     }
     spare = std::max(spare, least_heap);
-    // The divisors allow for several peers, and for the overhead of each entry, frame and event.
+    // Each option is limited to `spare / divisor`. The divisors allow for several peers, and for
+    // the overhead of each entry, frame and event.
     static constexpr struct {
         const char* name;
         std::size_t MemberOptions::*option;

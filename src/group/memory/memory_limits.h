@@ -1,4 +1,5 @@
-// Fits a member into the process's limits on locked memory, address space and data (decision 37).
+// Fits a member into the process's RLIMIT_MEMLOCK, RLIMIT_AS and RLIMIT_DATA
+// (docs/decisions/037-locked-memory.md).
 #pragma once
 
 #include <cstddef>
@@ -13,7 +14,7 @@ namespace quorate::group {
 
 /// The memory that a join needs in addition to the amount that its options imply.
 struct MemoryDemand {
-    std::size_t bytes_per_request = 0;  ///< in the reserve of the Group
+    std::size_t bytes_per_request = 0;  ///< what the Group preallocates for each request
     bool starts_libzmq = false;
 };
 
@@ -22,9 +23,9 @@ struct MemoryDemand {
 Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& demand,
                              const std::string& user);
 
-/// Returns not_permitted if the malloc arenas of the process's threads have left the calling
-/// thread no arena, or the process no heap. The worker calls it first, because it is not
-/// predictable which threads get an arena.
+/// Returns not_permitted if the calling thread cannot get a malloc arena or enough heap, because
+/// other threads' arenas have used up a limit. The worker calls it when it starts, because
+/// check_memory_limits() cannot predict which threads get an arena.
 Result<> check_worker_heap(const std::string& user);
 
 /// Stops malloc from reserving an arena for each new thread, if the member must save memory. This
@@ -35,8 +36,9 @@ void limit_malloc_arenas(const MemberOptions& member);
 /// process's limits. Returns a description of the changes, or an empty string if there are none.
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
 
-/// Returns true if memory is locked, an action thread with these options has a real-time policy,
-/// and no limit is tight. Even a deep actuator must not fault then.
+/// Returns whether the action thread's whole stack should be locked, so that a callback with deep
+/// calls causes no page fault. That is so if memory is locked, `action` has a real-time policy, and
+/// no memory limit is tight.
 bool locks_whole_stack(const ThreadOptions& action);
 
 /// While this object exists, libzmq's thread starts with a small stack, if the member must save

@@ -95,7 +95,8 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Two stray copies can be consecutive by chance. One real message already causes three frames.
+    // Require three frames, because two late duplicates can be consecutive by chance. A live sender
+    // reaches three with a single message, which count-only frames follow.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 
@@ -140,7 +141,8 @@ void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
     if (count == 0) return;
     Sender& sender = sender_of(id);
     if (count <= sender.next) return;
-    // As in place(), a forgotten sender's messages may have been delivered.
+    // If this sender may have been dropped from a full `senders_`, its messages may already have
+    // been delivered, so do not count them as lost.
     if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
     sender.next = count;
 }

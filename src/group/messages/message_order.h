@@ -70,7 +70,8 @@ public:
     /// Counts as lost those of the sender's first `count` messages that have not arrived. No frame
     /// of the sender may be held.
     void skip_to(MemberId sender, std::uint64_t count);
-    /// Records whether the sender has left the roster voluntarily. Its count cannot restart then.
+    /// Records whether the sender has left the roster voluntarily. If so, place() treats a lower
+    /// message number as a late frame, and never as a restart of the sender's count.
     void set_departed(MemberId sender, bool departed);
     bool has_departed(MemberId sender) const;
 

@@ -215,7 +215,8 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         return;
     }
     if (!acquainted && context_.joined && order_.has_departed(from.sender)) {
-        // The sender's Leave overtook these messages without counting them, as below level 5.
+        // These messages arrived after the sender's Leave entry, whose message counts did not
+        // include them (it has none below protocol level 5). Report them as lost.
         context_.drops.unknown_sender += messages.messages.size();
         deliver(from.sender, {}, lost + messages.messages.size());
         return;
@@ -280,18 +281,20 @@ void Messages::on_farewell(const wire::Header& from, const wire::Farewell& farew
 
 void Messages::on_member_left(const consensus::RosterLeft& left) {
     const MemberId id = left.member.id;
-    // An evicted member may return with its missing frames. A restarted member has a new count.
+    // Only a Leave that the member proposed itself ends its messages: an evicted member may return
+    // with the missing frames. Skip a member that has since restarted its message count, too.
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // An evicted member reports its losses too, but a newcomer that replays the entry was sent no
-    // messages, and reports none.
+    // While this member is not joined, it reports losses only if the entry lists it as a receiver.
+    // That includes an evicted member, and excludes a new member that replays an old entry.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };
     const auto sent = std::ranges::find_if(left.sent, is_for_self);
     if (!context_.joined && sent == left.sent.end()) return;
-    // take_held() would queue these frames, because their sender is no longer in the roster.
+    // Deliver the held frames directly. take_held() would queue them, because their sender is no
+    // longer in the roster.
     while (order_.skip_gap(id)) {
         while (const auto held = order_.next_held(id)) {
             if (context_.joined) {
@@ -302,7 +305,8 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
         }
     }
     if (sent != left.sent.end()) order_.skip_to(id, sent->messages);
-    // Frames are queued while this member is evicted, and could now never be admitted.
+    // Frames that were queued while this member was evicted count as lost too, because they cannot
+    // be delivered once their sender has left.
     deliver(id, {}, order_.take_lost(id) + drop_waiting(id));
     order_.set_departed(id, true);
 }
@@ -361,7 +365,7 @@ void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::ui
     const bool stale =
         context_.options.member.drop_stale_leader_messages && is_from_replaced_leader(messages);
     for (const wire::AppMessage& message : messages.messages) {
-        // An answer is no command: this member has requested it from that particular sender.
+        // Deliver an answer even from a replaced leader, because this member asked that sender.
         if (stale && message.address != wire::AppMessage::Address::answer) {
             ++context_.drops.stale_leader;
         } else {

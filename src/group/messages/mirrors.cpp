@@ -57,7 +57,9 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // A new mirror has no block of another incarnation, but may have one of a raised epoch.
+            // Discard blocks of another incarnation that would outrank this one's. For a new mirror
+            // (`before` is 0), the limit is the current epoch: its blocks are from this
+            // incarnation, whose epoch may have been raised since the founding.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
@@ -130,7 +132,8 @@ bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) c
     if (!mirror.was_complete) {
         return (is_voter || group_.leads()) && (responds || waited < timing.election_max);
     }
-    // This mirror has been receiving blocks, so a failed member must not delay its takeover.
+    // This mirror has been up to date before, so do not wait for a failed member. That would delay
+    // the component's takeover after a leader failure.
     const Peer* const peer = peers_.find(member.id);
     const bool has_failed = member.id == former_leader_ && peer != nullptr &&
                             peer->heard_at + timing.election_min / 2 < context_.now();
@@ -189,7 +192,8 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     OpenMirror* const mirror = find(request.name);
     if (!group_.has(from)) return;
     if (mirror != nullptr) serve(*mirror, from, request);
-    // A member in an earlier term may still publish or receive blocks of that term.
+    // Respond to a query only after reaching its term. Until then, this member may still publish or
+    // receive blocks of an earlier term, which the response would omit.
     if (request.query_term == 0 || request.query_term > group_.term()) return;
     wire::MirrorBlock response;
     response.name = request.name;
@@ -214,7 +218,8 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
-    // While the leader publishes, a second copy from a follower would halve a slow link's rate.
+    // A follower sends no block to a member that the leader is already supplying, because the
+    // duplicates would halve a slow link's rate.
     if (leader_ && !group_.leads() && request.query_term == 0) {
         const io::BlockHeader newest = mirror.channel->newest().value_or(io::BlockHeader{});
         const bool is_fresh =

@@ -26,9 +26,9 @@ void ResizeTracker::agreed(std::uint32_t size) {
     context_.log_info("group size is now " + std::to_string(size));
 }
 
-/// Returns the seats that the group must have before its coming size takes effect. If the present
-/// members cannot be a majority of that size, the further seats follow once the new members have
-/// joined.
+/// Returns the number of seats that the Raft configuration needs before a pending larger size takes
+/// effect. That is one per planned member only if `may_seat_all` is true and the present members
+/// are a majority of the new size. Otherwise any further seats are added after new members join.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;

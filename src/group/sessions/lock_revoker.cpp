@@ -6,16 +6,16 @@
 namespace quorate::group {
 
 namespace {
-/// A removal is proposed like an external client's change, which needs no request number of the
-/// component. No client waits for this nonce.
+/// A lock node's removal is proposed as if an external client had requested it, so that it uses
+/// none of the component's request numbers. This nonce stands in for the client's.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 
 LockRevoker::LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox,
                          Propose propose)
     : context_(context), group_(group), mailbox_(mailbox), propose_(std::move(propose)) {
-    mailbox_.publish_revoked_locks(
-        0);  // This incarnation's tokens may be lower than the last one's.
+    // Reset the bound, because this incarnation's lock tokens may be lower than the last one's.
+    mailbox_.publish_revoked_locks(0);
 }
 
 void LockRevoker::note_identities(const io::SendTransaction& change) {

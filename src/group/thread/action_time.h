@@ -46,8 +46,8 @@ public:
         return time;
     }
 
-    /// Returns the reading from which the component presumably computed an action's time. Without a
-    /// recent reading, that time has another source, and the result is the current time.
+    /// Returns the last result of read_for_component(), from which the component presumably
+    /// computed an action's time. Returns the current time if there was no recent call.
     base::GroupTimeReading last_reading(const base::Moment& now) const {
         constexpr base::Nanos recent = std::chrono::seconds(10);
         const base::Nanos taken_at(read_at_.load(std::memory_order_acquire));
@@ -76,8 +76,8 @@ private:
 
     MultiReaderValue<base::GroupTime> newest_;
     mutable std::atomic<std::int64_t> shown_{0};  ///< the highest result of read()
-    // The component's last reading is stored as an offset from Moment::elapsed, so that the two
-    // values still fit together if two threads have written them.
+    // The component's last reading is `read_at_` + `read_offset_`. The offset from Moment::elapsed
+    // hardly changes, so the sum is valid even if the two values come from different threads.
     mutable std::atomic<std::int64_t> read_offset_{0};
     mutable std::atomic<std::int64_t> read_at_{base::long_ago.count()};
 };
@@ -120,8 +120,9 @@ public:
         if (clock_ != ActionClock::group) return {read()};
         return sources_.group_time.last_reading(sources_.host.now());
     }
-    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. A
-    /// reported bound goes before the agreement with the majority: it also covers the time of day.
+    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. Prefers
+    /// the configured or the kernel's bound, which refers to the true time of day, to the distance
+    /// from the majority time.
     std::optional<base::Nanos> error() const {
         if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
         const std::optional<base::Nanos> reported = wall().reported_error();
@@ -136,7 +137,7 @@ public:
         if (clock_ != ActionClock::group) return wall().error(action.is_relative);
         return sources_.group_time.error(sources_.host.now(), action.strayed);
     }
-    /// Returns how far the clock is from the majority time at least. Makes no system call.
+    /// Returns a lower bound on the clock's distance from the majority time. Makes no system call.
     base::Nanos proven_error() const {
         if (clock_ == ActionClock::group) return {};
         return wall().deviation().value_or(Deviation{}).proven;

@@ -159,7 +159,8 @@ void WakeSet::close_descriptor_of(WakeFlag& flag) {
         proxy_.event_ = open_wake_event();
         if (!insert(proxy_)) return;
     }
-    // No thread uses the descriptor of a lowered flag. If the flag is raised, lower() tries again.
+    // Close the descriptor only while the flag is lowered, because no thread uses it then. If the
+    // flag is raised, `close_pending_` makes lower() retry.
     flag.close_pending_ = true;
     unsigned lowered = flag.state_ & WakeFlag::polled;
     if (!flag.state_.compare_exchange_strong(lowered, WakeFlag::closed)) return;

@@ -134,8 +134,9 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Stops reporting the flags without a descriptor that are no longer raised. WakeFlag::lower()
-    /// calls it. So must the waiting thread, because a concurrent raise() may report its flag late.
+    /// Lowers `proxy_` unless a flag without a descriptor is still raised. WakeFlag::lower() calls
+    /// it. The waiting thread must call it too, because a concurrent raise() may raise `proxy_`
+    /// after its own flag has been lowered.
     void refresh();
 
 private:
@@ -152,8 +153,8 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     Sleeper sleeper_;
-    /// Raised on behalf of the flags that have no descriptor. It gets its own when the first of
-    /// them is closed.
+    /// Raised on behalf of the flags whose descriptors are closed. The proxy's own descriptor is
+    /// opened when the first of those is closed.
     WakeFlag proxy_{Descriptors::none};
     mutable io::Mutex mutex_;                  ///< serializes changes to the flags' descriptors
     mutable std::atomic<bool> polled_{false};  ///< get() has been called
