@@ -53,7 +53,8 @@ private:
     };
     using Region = std::unique_ptr<std::byte, Unmap>;
 
-    /// Bypasses malloc, which may keep a freed region, so that it would still count as locked.
+    /// Uses mmap, because malloc may keep a freed region mapped, where it would still count towards
+    /// the process's locked memory.
     void add_region() {
         void* const region = mmap(nullptr, region_bytes_, PROT_READ | PROT_WRITE,
                                   MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -8,12 +8,15 @@ namespace quorate::base {
 
 /// The result of comparing the voters' wall clocks.
 struct ClockMedian {
-    Nanos offset{};       ///< the majority time minus a steady clock, which the context names
+    /// The majority time minus a reference clock: the group clock in a wire::Tick, and Moment::raw
+    /// in a MajorityTime.
+    Nanos offset{};
     Nanos error = never;  ///< bounds the error of the measurement; `never` if there is none
     /// With an even number of voters, or absent ones, the possible medians extend this far on
     /// either side of `offset`.
     Nanos spread{};
-    /// No majority of the clocks is closer to `offset` than this.
+    /// How much the clocks disagree: the smallest distance from `offset` within which a majority of
+    /// the sampled clocks may lie.
     Nanos scatter{};
     bool operator==(const ClockMedian&) const = default;
 };
@@ -25,7 +28,7 @@ struct MajorityTime {
     std::int64_t drift_ppm = 0;
     Nanos slept{};       ///< as in GroupTime: a suspend invalidates the estimate
     Nanos own_offset{};  ///< this member's wall clock minus Moment::raw, at `since`
-    /// The distance between that clock and the majority time that the measurement has proven.
+    /// The minimum error that the measurement at `since` proved for this member's wall clock.
     Nanos own_distance{};
 
     bool is_valid_at(const Moment& now) const {

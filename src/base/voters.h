@@ -6,11 +6,12 @@
 
 namespace quorate::base {
 
-/// The largest explicit GroupSpec::max_voters, and the most voters that such a member can decode.
+/// The largest explicit GroupSpec::max_voters. It is also the most voters that a member below level
+/// 6 can decode.
 inline constexpr std::uint32_t max_explicit_voters = 15;
 
-/// Returns the max_voters that members exchange and store. The default becomes the former default,
-/// 7, so that older members and data directories match it.
+/// Returns the max_voters that members exchange and store. The default (no limit) is encoded as 7,
+/// the default below level 6, so that the spec matches those of older members and directories.
 constexpr std::uint32_t exchanged_max_voters(const GroupSpec& spec) {
     return spec.max_voters == GroupSpec::max_size ? 7 : spec.max_voters;
 }

@@ -25,7 +25,8 @@ struct AddressedCommand {
     std::string_view machine;
     std::string_view command;
 
-    /// Returns whether `data` has an empty name, which removes the machine that `command` names.
+    /// Returns whether `data` encodes the removal of a machine. In a removal, `machine` is empty
+    /// and `command` holds the machine's name.
     static bool is_removal(std::string_view data) { return data.starts_with('\0'); }
 
     static constexpr std::size_t max_header_bytes = aligned_size(1 + 64);
@@ -88,7 +89,8 @@ struct SnapshotReport {
     std::uint64_t state_bytes = 0;  ///< the size of the user's state
     std::uint64_t total_bytes = 0;  ///< the same, plus the recent replies that follow it
     std::uint32_t version = 0;      ///< ReplicatedOptions::version
-    /// A digest of the replica's replies to its own member since the stored snapshot; 0 if none.
+    /// A digest of the replies that apply() has returned, since the stored snapshot, for commands
+    /// that this replica's member submitted; 0 if there are none.
     std::uint64_t own_replies = 0;
     std::uint64_t all_replies = 0;  ///< the same for all submitters; 0 if apply() threw
     bool operator==(const SnapshotReport&) const = default;
@@ -114,8 +116,9 @@ struct ReplicaNote {
 };
 
 /// A *claim*: a digest of the replies that a member has received for its own commands since the
-/// stored snapshot. Other replicas compare their replies with it before they compact those
-/// commands. It replaces SnapshotReport::own_replies if that member misses a checkpoint.
+/// stored snapshot. Before other replicas compact those commands, they check that they computed the
+/// same replies. The claim substitutes for SnapshotReport::own_replies if the submitter misses a
+/// checkpoint.
 struct ReplyClaim {
     MemberId submitter;
     std::uint64_t digest = 0;

@@ -116,7 +116,8 @@ void erase_note(UserMachine::Control& control, MemberId member) {
     std::erase_if(control.notes, [member](const auto& note) { return note.replica == member; });
 }
 
-/// Deletes the note of `member`, if it has one, and expects its replica to return.
+/// Deletes the note of `member`, if it has one, and adds the replica's version to Control::absent,
+/// because the replica may return. Observers are not added.
 void record_departure(UserMachine::Control& control, MemberId member) {
     const ReplicaNote* const note = control.note_of(member);
     if (note != nullptr && !note->observer && control.absent.size() < GroupSpec::max_size) {
@@ -145,7 +146,8 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
     control.notes.insert(
         std::ranges::lower_bound(control.notes, note.replica, {}, &ReplicaNote::replica), note);
     if (!is_first || note.version == 0) return;
-    // A new replica's commands can reach the log before its note.
+    // A new replica's commands can reach the log before its first note, which states its version.
+    // Record that version for the commands that are already stored.
     for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
         const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
         CommandVersions& versions =
@@ -202,7 +204,7 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Accounts for a new command of `sender` in Control::after_checkpoint.
+/// Raises the versions in Control::after_checkpoint to cover a new command from `sender`.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);
@@ -380,7 +382,8 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
                            std::uint32_t full_members) {
     const bool is_new = find(command.machine) == nullptr;
     if (level < level_of_machine_versions) {
-        command.report.version = 0;  // Members of level 4 must choose the same snapshot.
+        // Members of level 4 ignore versions, and all members must choose the same snapshot.
+        command.report.version = 0;
     } else if (!command.creates_machine() && is_new) {
         return;
     }

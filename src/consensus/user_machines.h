@@ -39,11 +39,11 @@ struct Checkpoint {
 
 /// The highest machine versions that occur in a range of commands.
 struct CommandVersions {
-    /// The highest version of a submitter. An older replica's snapshot must not replace these
-    /// commands.
+    /// The highest version among the replicas that submitted these commands. A snapshot from a
+    /// replica of a lower version must not replace the commands.
     std::uint32_t submitter = 0;
-    /// The highest common version at the time that a command was stored. An older replica must not
-    /// apply these commands.
+    /// The highest value that the common version (the lowest version among the replicas) had when
+    /// one of these commands was stored. A replica of a lower version must not apply them.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
@@ -66,7 +66,8 @@ struct UserMachine {
         // Members of level 4 lack the following fields, and drop them from their Raft snapshots. So
         // these may influence what a member proposes, but never how the fields above change.
         std::vector<ReplicaNote> notes = {};  ///< sorted by replica
-        /// The indexes of the stored commands that are known to be unacknowledged; sorted.
+        /// The sorted indexes of the stored commands that their submitters will never report as
+        /// successful (ControlMachine::waived).
         std::vector<std::uint64_t> waived = {};
         /// Distinguishes this machine from a removed one of the same name. 0 below level 5.
         std::uint64_t created_at = 0;
@@ -75,10 +76,12 @@ struct UserMachine {
         /// The latest ReplyClaim of each submitter, oldest first. It is kept if the submitter
         /// leaves, and dropped when the next snapshot is stored.
         std::vector<ReplyClaim> claims = {};
-        /// The versions of the full members' replicas that have ended, in ascending order. A
-        /// restarted member may have a new id, so each new replica takes the place of one of them.
+        /// The versions of the replicas that have stopped and may return, in ascending order.
+        /// Observers do not count. A restarted member may have a new id, so any new replica removes
+        /// one element.
         std::vector<std::uint32_t> absent = {};
-        /// The number of full members that may still announce their first replica of a new machine.
+        /// The number of full members that are expected to run a replica, but have not announced
+        /// one since the machine was created.
         std::uint32_t unseen = 0;
 
         bool has_replica(MemberId id) const;
@@ -124,7 +127,8 @@ public:
     /// changes nothing, if the name is invalid, the machine is missing or a limit is reached.
     std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
                                      std::int64_t timestamp_ns, const AddressedCommand& command);
-    /// If `command` creates the machine, it expects replicas on `full_members` members.
+    /// Applies a checkpoint step or an annotation. If `command` creates the machine,
+    /// Control::unseen starts at `full_members`.
     void control(std::uint64_t index, std::uint16_t level, ControlMachine command,
                  std::uint32_t full_members = 0);
     /// Deletes the machine if it exists.

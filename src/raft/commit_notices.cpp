@@ -10,16 +10,19 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// If the proposer stalls twice within this time, no notice is postponed for as long again. One
-/// that waits for a follower, such as a client of both members, so loses at most a tenth of its
-/// time.
+/// If proposals stall for max_delay twice within this time, postponing is suspended for this long.
+/// The proposer may be waiting for a follower to apply its entry, and the suspension limits that
+/// wait to a tenth of the proposer's time.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
-/// Appends carry a new index only this often, so that a follower applies several entries at once.
+/// While notices are postponed, Appends with entries advance the commit index at this interval, so
+/// that a follower applies several entries at once.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
-/// A follower that applied many more entries at once would delay its next acknowledgement.
+/// This many unreported commits end notice_interval early, because applying a larger batch would
+/// delay the follower's next acknowledgement.
 constexpr Index entries_per_notice = 100;
 
-/// Returns how long a proposer that was only waiting for `entries` commits may take to continue.
+/// Returns how soon after the commit of `entries` entries a proposal must arrive to count as
+/// prompt, that is, as coming from a proposer that was only waiting for that commit.
 Nanos prompt_within(Index entries) {
     return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
 }
@@ -52,7 +55,7 @@ void CommitNotices::interrupt(Index awaited) {
 
 void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
     if (commit == index_) return;
-    // max_delay counts from the newest commit, so older ones need a limit of their own.
+    // Each new commit moves the first limit, so the second bounds the delay of older commits.
     deadline_ = std::min(committed_at_ + max_delay, released_at_ + 2 * max_delay);
     const bool is_carried = has_new_entries && (commit - index_ >= entries_per_notice ||
                                                 now >= released_at_ + notice_interval);

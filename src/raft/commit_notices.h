@@ -1,9 +1,10 @@
 // Decides which commit index a leader reports to its followers.
 //
-// A leader normally reports each commit at once, in an Append without entries. After a run of
-// proposals that each closely followed a commit, it expects another one, and lets an Append with
-// entries carry the index instead. That spares each follower a frame and a wake-up per commit.
-// Sporadic commits are never postponed. Reporting an older index is always safe.
+// A leader normally sends a *notice* of each commit at once, in an Append without entries. If many
+// proposals have each closely followed a commit, the leader expects another proposal, and postpones
+// the notice so that an Append with entries can carry it. That spares each follower a frame and a
+// wake-up per commit. Notices of sporadic commits are never postponed. Reporting an older index is
+// always safe.
 #pragma once
 
 #include <chrono>
@@ -18,7 +19,8 @@ public:
 
     void note_commit(Nanos now, Index entries);
     void note_proposal(Nanos now);
-    /// Ends the run, because a follower may be waiting for an entry up to `awaited`.
+    /// Stops postponing notices, at least until `awaited` is reported. Call it if a follower may be
+    /// waiting for that entry.
     void interrupt(Index awaited);
 
     /// Advances index() to `commit`, unless that can wait. `has_new_entries` is true if Appends
@@ -39,7 +41,9 @@ private:
     Nanos deadline_ = base::never;
     Nanos committed_at_ = base::long_ago;
     Index committed_since_proposal_ = 0;
-    int score_ = 0;  ///< rises with each prompt proposal, and falls with each late one
+    /// Rises with each proposal that closely follows a commit, and falls with each late one.
+    /// Notices are postponed only while it is at least postponing_score.
+    int score_ = 0;
     Nanos paused_until_ = base::long_ago;
 };
 

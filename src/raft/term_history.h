@@ -1,8 +1,8 @@
-// Identifies a log's history, also after compaction.
+// Records the terms in a log, so that diverged logs can be detected even after compaction.
 //
 // Raft assumes that an index and a term identify an entry. Members that are restored from backups
-// elect a term again, which breaks that assumption. So each term also records the random token of
-// the process that led it (base/start.h).
+// can elect a second leader for a past term, which breaks that assumption. So each term also
+// records its leader's random start token (base/start.h).
 #pragma once
 
 #include <cstddef>
@@ -31,7 +31,7 @@ struct TermHistory {
     /// Invariant: `term` and `first` increase strictly.
     std::vector<Span> spans;
 
-    /// Records the next entry of the log, given as the span that it begins if its term is new.
+    /// Records the term, index and token of an appended entry. Adds a span only if the term is new.
     void extend(const Span& span) {
         if (spans.empty() || spans.back().term < span.term) spans.push_back(span);
     }

@@ -93,9 +93,11 @@ private:
     io::Mutex mutex_;
     io::Signal wanted_;
     Queue waiting_;
-    Queue finished_;                  ///< completed writes, which take() frees
-    std::vector<PollId> unrecorded_;  ///< performed actions that may be neither logged nor marked
-    std::optional<std::uint64_t> action_write_;  ///< the last pending write of a performed action
+    Queue finished_;  ///< completed writes, which take() frees
+    /// The performed actions that have no marker file, and whose log write may still be pending.
+    std::vector<PollId> unrecorded_;
+    /// The number of the latest pending write that records a performed action.
+    std::optional<std::uint64_t> action_write_;
     std::shared_ptr<const raft::Snapshot> state_;
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};

@@ -44,8 +44,9 @@ struct LogState {
     std::uint64_t last_block = 0;
     std::uint64_t next_file = 1;  ///< next file number, shared by segments and snapshots
     Manifest manifest = {};
-    raft::TermHistory terms = {};  ///< of the log, at least from the last applied entry on
-    /// True if the files are damaged or refused, and so must stay as they are.
+    /// The log's term history. It covers at least the last applied entry and all later ones.
+    raft::TermHistory terms = {};
+    /// True if the directory must not be modified, because it is damaged or has an io::Refusal.
     bool is_frozen = false;
 };
 
@@ -88,7 +89,7 @@ public:
     /// Records a snapshot as the new start of the log. If `received` is true, the snapshot replaces
     /// the whole log (see Base); otherwise it makes only the entries up to its index obsolete.
     Result<> add(const SavedState& state, bool received);
-    /// Sets the terms after a snapshot has replaced the log.
+    /// Replaces the term history. Call it after a snapshot has replaced the log.
     void set_terms(raft::TermHistory terms) { log_state_.terms = std::move(terms); }
     /// Both overloads store their argument in the manifest, and sync it.
     Result<> record(IncarnationId incarnation);

@@ -30,8 +30,8 @@ struct LogEnd {
     base::Nanos acted{};     ///< actions scheduled up to this time must not run again
     std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
-    /// The agreed actions that a restart must not arm again. A segment's first block has a fixed
-    /// size, so an `applied` block after it repeats this list.
+    /// The agreed actions that a restart must not arm again. The list does not fit into a segment's
+    /// fixed-size first block, so each new segment repeats it in an `applied` block.
     std::optional<std::vector<PollId>> settled_actions = {};
 
     void note_act(base::Nanos at);

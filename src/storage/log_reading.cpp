@@ -42,7 +42,7 @@ std::size_t LogReading::read_from(std::size_t place, const raft::MakeStateReader
     keeps_covered_ = true;
     (void)read_log();
     note_end();
-    // The entries identify the history even if no snapshot is readable.
+    // Build the term history from the entries, so that it exists even if no snapshot is readable.
     if (replay_) {
         for (const raft::Entry& entry : replay_->entries())
             found_.log_state.terms.extend({entry.term, entry.index, entry.token()});

@@ -43,8 +43,9 @@ Result<bool> only_joins_groups(Folder& folder, bool has_data) {
     return false;
 }
 
-/// Returns the remains of a directory that find_owner() has rejected with `problem`, if the cause
-/// is damage. A directory of another group, of a newer format or in mid-recovery needs an operator.
+/// Returns load_remains() if find_owner() has failed with `problem` because the metadata file is
+/// damaged. Otherwise returns `problem`: a directory of another group, of a newer format or in
+/// mid-recovery needs an operator.
 Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
                                         const Error& problem) {
     const auto found = find_metadata(folder, path);

@@ -111,8 +111,7 @@ Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
         const bool stays = is_among(name, first) || name == only_joins;
         if (!stays && is_member_file(name)) rest.push_back(name);
     }
-    // After an interruption, an automatic repair needs the manifest for as long as any data
-    // remains.
+    // Move the manifest last, because an interrupted automatic repair needs it to resume.
     std::stable_partition(rest.begin(), rest.end(),
                           [](const std::string& name) { return name != manifest_name; });
     if (first.empty() && rest.empty()) {
@@ -194,8 +193,8 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const auto names = folder.names();
     if (!names) return names.error();
 
-    // The metadata file moves first and the manifest last. The files that an interrupted repair has
-    // already moved must stay.
+    // Delete the files of the previous repair, unless that repair was interrupted and now resumes.
+    // The metadata file moves first and the manifest last, so their locations show an interruption.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

@@ -8,11 +8,11 @@
 
 namespace quorate::storage {
 
-/// Returns the result of recover(), except for two kinds of directory, which must not be written to
-/// (LogState::is_frozen):
-/// - With `member.auto_repair`, `stored.remains` describes what is readable of a damaged or copied
-/// one.
-/// - `stored.refusal` holds the reason for which any other one was refused earlier.
+/// Returns the result of recover(), except in two cases, which set LogState::is_frozen:
+/// - If the directory is damaged or a copy, and `member.auto_repair` is set, `stored.remains`
+///   describes its readable part.
+/// - Otherwise, if an earlier run recorded that the directory must not be used, `stored.refusal`
+///   holds the reason.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
 /// Returns a read-only log whose `stored.remains` describes a damaged or copied directory. Returns

@@ -256,9 +256,9 @@ bool Admission::may_seat_all() const {
     return context_.all_vote && supports_level(group_, peers_, consensus::level_of_fleets);
 }
 
-/// Returns the most seats that the group may have now. By default, the group keeps its seats until
-/// all members support one for each, and a majority of the size is alive to fill them. Proposes the
-/// protocol level that they need.
+/// Returns the most seats that the group may have now. Without an explicit max_voters, the limit
+/// rises to the group's size once all members support that, and more than half of the planned
+/// members are alive. If that many seats need a higher protocol level, proposes the level first.
 std::uint32_t Admission::max_seats(const std::function<bool(MemberId)>& is_alive) {
     const consensus::StateMachine& machine = *group_.machine;
     if (!context_.all_vote) return machine.spec().max_voters;

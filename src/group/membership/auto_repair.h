@@ -1,10 +1,10 @@
 // Decides when MemberOptions::auto_repair may set a damaged or copied data directory aside.
 //
-// Until then the member is in no incarnation, and only exchanges Hellos under a new id. A lease
-// that is renewed meanwhile rests on a quorum without this member. That quorum intersects every
-// quorum that has acknowledged a write, so the directory holds the last copy of none. This requires
-// that the leader continues the directory's history, which is checked as far as the directory is
-// readable.
+// Until then the member is in no incarnation, and only exchanges Hellos under a new id. A leader
+// that renews its lease meanwhile has a quorum without this member. That quorum intersects every
+// quorum that has acknowledged a write, so discarding the directory loses no acknowledged write.
+// This holds only if the leader's log continues the directory's log, which is checked as far as the
+// directory is readable.
 #pragma once
 
 #include <optional>

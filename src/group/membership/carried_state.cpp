@@ -36,8 +36,9 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers) {
 }
 
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
-    // If a peer offers its registry, a more recent one must compete with it. Of the peers that are
-    // still in an incarnation, only older offers count, so that two cannot sustain each other.
+    // If a peer offers its registry, this member offers its own too, so that the most recent one
+    // wins. A peer that is still in an incarnation counts only if its log is older than this
+    // member's. Otherwise two members could each keep offering only because the other does.
     const auto offers = [&](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
         return theirs.inheritance &&

@@ -22,9 +22,9 @@ bool holds_state(const GroupState& group);
 /// must be in an incarnation.
 bool majority_has_crashed(const GroupState& group, const Peers& peers);
 
-/// Returns whether the next incarnation should start from this one's registry. That is false only
-/// if crashes have made a quorum impossible within refound_after of its loss, and no member asks to
-/// keep the registry regardless. This member must be in an incarnation.
+/// Returns whether the next incarnation should start from this one's registry. Returns false only
+/// if majority_has_crashed(), the quorum was lost at most refound_after ago, keep_state_on_reset is
+/// off, and no peer offers a competing registry. This member must be in an incarnation.
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
 
 /// Returns the epoch, last term and last index of the log whose registry this member would carry

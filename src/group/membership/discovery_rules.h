@@ -43,8 +43,8 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-/// Returns whether a peer below level_of_fleets was heard lately. Adopting that level would exclude
-/// it.
+/// Returns whether a peer that lacks protocol level 6 (level_of_fleets) was heard recently. The
+/// group would refuse that peer if it adopted the level.
 inline bool hears_older_peer(const Context& context, const Peers& peers) {
     const Nanos since =
         context.now() - fresh_for(context, peers) - 2 * context.timing().peer_timeout;

@@ -42,7 +42,8 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         if (!may_found(context, peers, peer, peer.size)) continue;
         const wire::Standing& theirs = peer.standing;
         const bool is_here = theirs.incarnation == group.incarnation();
-        // Members exchange no Hellos under a leader, so this reply may predate the peer's entry.
+        // Skip a reply that may date from before the peer joined this incarnation. Members exchange
+        // no Hellos while they have a leader, so no newer reply has replaced it.
         if (!is_here && peer.answered_at <= leader_heard_at && group.counts(id)) continue;
         if (theirs.quorum && (theirs.leader || !is_here)) continue;
         all.add(peer.intro.role);

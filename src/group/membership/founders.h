@@ -9,17 +9,18 @@
 namespace quorate::group {
 
 struct Founders {
-    /// True if this member and its leaderless peers are enough for a founding, and there is
-    /// evidence that a process has ended or started. Silence alone never makes it true.
+    /// True if the potential founders (this member and its leaderless peers) are enough for a
+    /// founding, and there is evidence that a process has ended or started. Silence is no evidence.
     bool suffice = false;
-    bool are_all = false;  ///< True if they make up the whole group, so that no voter can return.
+    /// True if the potential founders make up the whole group, so that no absent voter can return.
+    bool are_all = false;
     /// True if the peers in no incarnation could found one without this member.
     bool outsiders_suffice = false;
-    /// True if they include a quorum of this incarnation, which may therefore elect a leader.
+    /// True if this member reaches a quorum of its incarnation, which may still elect a leader.
     bool include_quorum = false;
     /// True if a peer in no incarnation reaches a voter that this member does not reach yet.
     bool voter_is_returning = false;
-    /// The time when the newest of them started, or long_ago if none reports an uptime.
+    /// The latest start time among the potential founders, or long_ago if none reports an uptime.
     Nanos latest_start = base::long_ago;
     MemberId newest = {};  ///< The peer that started at `latest_start`, if any.
 };

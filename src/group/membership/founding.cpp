@@ -12,8 +12,9 @@
 namespace quorate::group {
 
 namespace {
-/// Returns the median of the founders' wall clocks, or of two medians the one nearer to `own`. An
-/// epoch from a single wrong clock would outrank those of later foundings for years.
+/// Returns the median of the founders' wall clocks. With an even count, returns the middle value
+/// nearer to `own`. The epoch derives from this time, so relying on one clock that is far ahead
+/// would make it exceed the epochs of later foundings.
 Nanos median_time(Nanos own, const std::map<MemberId, Nanos>& others) {
     std::vector<Nanos> all{own};
     for (const auto& [id, time] : others) all.push_back(time);
@@ -62,8 +63,8 @@ void Founding::note_data(const wire::Header& from, const wire::Introduction& sen
     }
 }
 
-/// Returns whether a peer's data forbids a founding. Once all members of the group are blank, a
-/// holder that has fallen silent cannot be one of them any more.
+/// Returns whether this member must not found, because a peer stores the group's data. A silent
+/// peer stops counting once all planned members are visible without data: it has been replaced.
 bool Founding::waits_for_data() const {
     if (data_holders_.empty()) return false;
     const auto is_running = [&](const auto& holder) {
@@ -75,8 +76,8 @@ bool Founding::waits_for_data() const {
            visible_outsiders(context_, peers_).size() + 1 < context_.options.spec.size;
 }
 
-/// Returns why this member must not take part in a founding, and the next step. Returns an empty
-/// string if it may.
+/// Returns a message that explains why this member must not take part in a founding, and what the
+/// operator should do. Returns an empty string if the member may take part.
 std::string Founding::why_forbidden() const {
     if (waits_for_data()) {
         const auto is_witness = [](const auto& holder) {

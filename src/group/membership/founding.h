@@ -53,8 +53,8 @@ public:
     /// stay safe, because a peer in its startup wait still does not count (choose_roster()).
     void skip_wait() { skips_wait_until_ = context_.now() + context_.timing().election_max; }
 
-    /// Records whether the sender of a Hello or HelloReply stores data of this group. A durable
-    /// member takes no part in a founding beside such data.
+    /// Records whether the sender of a Hello or HelloReply stores data of this group. While a peer
+    /// does, a durable member takes no part in a founding, which would start without that data.
     void note_data(const wire::Header& from, const wire::Introduction& sender,
                    const wire::Standing& standing);
 
@@ -104,8 +104,8 @@ private:
         wire::Introduction intro;
         Nanos heard_at{};
     };
-    /// The peers that store data, by endpoint. A silent one stays here, because the operator must
-    /// stop it to recover its data.
+    /// The peers that store the group's data, by endpoint. A silent peer stays listed, because the
+    /// operator may have stopped it to run `quorate recover`.
     std::map<std::string, DataHolder> data_holders_;
     Nanos majority_seen_at_ = base::never;
     /// The extra wait before proposing if a full member with a smaller id could propose instead.

@@ -6,10 +6,12 @@ namespace quorate::group {
 
 namespace {
 
-/// While members are starting, each new smallest id displaces a hub and causes N more connections.
+/// The number of hubs that hub_contacts() returns. It is small because, while members are starting,
+/// each one with a smaller id replaces a hub, and all members then connect to the new hub.
 constexpr std::size_t hubs_in_discovery = 2;
 
-/// Orders peers by how much a founder must know of them.
+/// Returns a key that ranks a peer by what a founding would conflict with if it overlooked the
+/// peer: a lease ranks highest, then a quorum, carried-over state, data, and any incarnation.
 auto importance_of(const wire::Standing& standing, Role role) {
     const bool has_data =
         standing.incarnation && !standing.unused && !standing.empty && role != Role::observer;
@@ -33,16 +35,17 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
 void prolong_use_of_hubs(Context& context, bool has_committed) {
     const GroupSpec& spec = context.options.spec;
     const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
-    // The members must know each other by the time that they may found the group again. At the
-    // first start, a delay more likely means overload, which N * N connections would prolong.
+    // Stop using the hubs before refound_after, because members must know all their peers to found
+    // the group again. Allow longer before the first commit: a delay is then probably due to
+    // overload, which connecting all members to each other would worsen.
     const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
     context.uses_hubs_until =
         context.now() + std::min(usual, limit) * (has_committed ? 1 : 1 + spec.size / 64);
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // In a smaller group, a member with few peers may still see a majority, and need all their
-    // replies.
+    // With many peers, greeting_beat() already slows the Hellos. If a founding needs few members,
+    // this member's peers may be enough for one, so all their replies must stay fresh.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -30,12 +30,12 @@ inline bool uses_hubs(const Context& context) {
 /// Restarts the time for which uses_hubs() holds. Call it when the group makes progress.
 void prolong_use_of_hubs(Context& context, bool has_committed);
 
-/// Returns by how much a member that is no hub may reduce its Hellos to `id`. The first hub learns
-/// of each new hub and of the founding, so only that one needs frequent Hellos.
+/// Returns the factor by which to lengthen the interval between Hellos to `id`. The hub with the
+/// smallest id learns of each new hub and of the founding, so the others can be polled less often.
 int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 
-/// Returns the contacts that a peer needs to join or found the group: the first hubs among the
-/// responsive peers, and the peer whose state has the best claim to survive.
+/// Returns the contacts that a peer needs to join or found the group: the responsive hubs with the
+/// smallest ids, and the peer that ranks highest by holding a lease, a quorum or data.
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
 /// Returns whether the sender of a beacon would be among hub_contacts().

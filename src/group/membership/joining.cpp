@@ -44,8 +44,8 @@ void Joining::check_timeouts() {
     if (hopeless || unheard) stop();
 }
 
-/// Returns a peer of the incarnation with a quorum that would win a split, or null if there is
-/// none.
+/// Returns a peer whose incarnation has a quorum, or null if there is none. Among several such
+/// incarnations, chooses the one that would survive a split (prevails()).
 const Peer* Joining::find_best() const {
     const Peer* best = nullptr;
     for (const auto& [id, peer] : peers_.all()) {

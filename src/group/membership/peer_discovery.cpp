@@ -119,7 +119,7 @@ Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
     if (context_.is_leaderless() && greeting.answered) {
         return std::clamp(4 * beat, resting_interval, 4 * resting_interval);
     }
-    // QuorumWatch needs replies that stay valid without a gap (fresh_for()).
+    // QuorumWatch counts only fresh replies (fresh_for()), so request each before the last expires.
     if (group_.raft && !context_.options.spec.durable && !watch_.is_led())
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
@@ -221,7 +221,7 @@ wire::Hello PeerDiscovery::make_hello() {
 
 wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     wire::Hello hello = make_hello();
-    // No group works at a round trip above election_min.
+    // Forget Hellos older than election_min: a link with a longer round trip is unusable anyway.
     std::erase_if(greeting.hellos, [&](const HelloTarget::Sent& sent) {
         return sent.at + context_.timing().election_min < context_.now();
     });
@@ -229,8 +229,8 @@ wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     greeting.sent_at = context_.now();
     hello.contacts =
         contacts_for(greeting.answered || greeting.hellos.size() > 1 ? greeting.owner : MemberId{});
-    // In a large group, a restarted peer lists few contacts. So name the ones that QuorumWatch
-    // needs.
+    // QuorumWatch needs to know whether a restarted peer reaches voters that this member cannot. In
+    // a large group a reply lists only a few contacts, so query those voters explicitly.
     const Peer* peer = peers_.find(greeting.owner);
     if (group_.raft && !context_.options.spec.durable && !watch_.has_quorum() && peer != nullptr &&
         peer->standing.uptime_ms != 0) {
@@ -351,8 +351,9 @@ void PeerDiscovery::object(const wire::Header& from, const wire::Hello& hello,
 }
 
 void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) {
-    // The link to a rebooted host may be stuck in a retransmission or dial timeout. Reply on a new
-    // link, because restarted members wait only election_max before they found without a survivor.
+    // The sender's host may have rebooted, which can leave the old link stuck in a retransmission
+    // or dial timeout. Reply on a new link, because restarted members wait only election_max before
+    // they found the group without this member's state.
     const Peer* peer = peers_.find(from.sender);
     const bool is_new = !from.incarnation && (peer == nullptr || peer->intro.endpoint.empty());
     if (is_new && group_.raft && !watch_.has_quorum()) {
@@ -446,7 +447,8 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
         context_.log(LogModule::discovery, LogLevel::debug,
                      "discovered peer " + reply.self.name + " at " + endpoint);
     }
-    // Waiting for a majority to start is no failure of the hubs.
+    // While new peers keep appearing, or a peer has a quorum, the group's startup is making
+    // progress. So postpone the fallback from the hubs to contacting all members.
     const bool is_growing =
         (!greeting->answered || reply.standing.quorum) && !group_.was_inside && uses_hubs(context_);
     if (is_growing) prolong_use_of_hubs(context_, false);

@@ -20,8 +20,9 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether a member's start completed the founders at the time `since`, and that member
-/// reaches no further voter. The network is then assumed to have been working (decision 34).
+/// Returns whether enough founders became available at `since` because a member started, and that
+/// member reaches no voter that this one misses. The cause is then presumably not the end of a
+/// network outage, so there is no need to wait for links to reconnect.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // The reply's latency makes the start seem later than it was.
@@ -30,9 +31,9 @@ bool follows_start(const Timing& timing, const Founders& founders, Nanos since) 
            !founders.include_quorum;
 }
 
-/// Returns whether the last reply of `peer` is recent enough to show which voters it reaches: the
-/// reply at `since` preceded its Hellos to them. Also requests the next reply, because periodic
-/// Hellos are too rare in a large group or with slow heartbeats.
+/// Returns whether the last reply of the newly started `peer` is recent enough to show which voters
+/// it reaches. Its reply at `since` is not, because the peer had yet to contact them. Also requests
+/// the next reply, because periodic Hellos are too rare in a large group or with slow heartbeats.
 bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos since) {
     // Keep one Hello in flight at a time.
     const HelloTarget* const last = peers.find_greeting(peer.intro.endpoint);
@@ -153,8 +154,9 @@ void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
         seen_.leaderless_at[from] = now;
 }
 
-/// This member is cut off if it has no leader, and too few voters are free to elect one with it.
-/// As in hears_quorum(), the previous result stands for the time that an election takes.
+/// Updates `is_cut_off`. This member is cut off if it has no leader, and the voters that also have
+/// none are too few to elect one. As in hears_quorum(), the previous value is kept for the duration
+/// of an election.
 void QuorumWatch::check_cut_off() {
     const Nanos now = context_.now();
     const Nanos timeout = context_.timing().election_max;
@@ -184,7 +186,7 @@ bool QuorumWatch::is_alive(MemberId id) const {
     const Peer* peer = peers_.find(id);
     if (peer == nullptr) return false;
     if (seen_.is_presumed) return answers(context_, peers_, *peer);
-    // In a large group, few members campaign and Hellos are rare.
+    // In a large group, few members campaign and Hellos are rare, so allow a longer silence.
     const Nanos between_hellos =
         in_a_crowd(context_, peers_) ? 2 * greeting_beat(context_, peers_) : Nanos{};
     return peer->heard_at + 2 * election_max + between_hellos >= context_.now();
@@ -228,7 +230,8 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (has_usable_quorum() != had) {
         context_.status_changed();
         context_.log_info(had ? "quorum lost" : "quorum regained");
-        // Voters that restart from old images may not know this observer, which can expose them.
+        // The voters may have been restored from backups that predate this observer, and would then
+        // never contact it. Send Hellos, so that the rollback can be detected.
         if (had && context_.run > 0 && context_.options.member.role == Role::observer)
             peers_.greet_all_again(context_.now());
     }
@@ -243,7 +246,8 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     return reason_to_refound();
 }
 
-/// The hubs suffice while a leader is heard, and during an election among the same processes.
+/// Keeps using only the hubs while there is a leader or an ordinary election. Falls back to
+/// contacting all members if the quorum is lost and members have restarted, moved or died.
 void QuorumWatch::check_use_of_hubs() {
     if (is_led() && group_.leader()) return prolong_use_of_hubs(context_, true);
     if (!uses_hubs(context_) || seen_.has_quorum || group_.raft->commit_index() == 0) return;
@@ -281,7 +285,8 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     } else if (seen_.founders_at + context_.timing().election_max < now) {
         seen_.founders_since = base::never;
     }
-    // These peers would already have founded, but they wait for this member's registry.
+    // The peers outside any incarnation are enough to found one, but they wait for the registry
+    // that this member offers. So abandon this incarnation at once.
     if (founders.outsiders_suffice && !seen_.has_quorum && !founders.include_quorum &&
         carry_over_claim(context_, group_, peers_)) {
         return "a majority of the members has restarted";
@@ -294,8 +299,9 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
             ": waiting for the missing voters, or for restarted members to found the group again");
     }
     if (!is_possible()) {
-        // A firewall can fake the deaths, so wait unless there is no state to lose. A witness
-        // cannot know that.
+        // A firewall that refuses connections makes live voters look dead. So wait for enough
+        // founders, unless there is no state to lose. A witness cannot know whether the group has
+        // state.
         const bool is_empty = context_.options.member.role != Role::witness && !holds_state(group_);
         return founders.suffice || is_empty ? why : std::nullopt;
     }

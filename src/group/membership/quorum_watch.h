@@ -76,9 +76,11 @@ public:
     /// Returns whether this member can also use that quorum, which is what the component and the
     /// status report. It cannot if the other voters follow a leader from which it is cut off.
     bool has_usable_quorum() const { return seen_.has_quorum && !seen_.is_cut_off; }
-    /// Like has_usable_quorum(), but false for a restarted durable member until it has evidence.
+    /// Like has_usable_quorum(), but returns false while a restarted durable member only assumes a
+    /// quorum, because it has neither heard a leader nor timed out waiting for one.
     bool has_confirmed_quorum() const { return has_usable_quorum() && !seen_.is_presumed; }
-    /// Records the evidence for has_usable_quorum(). This member must be in an incarnation.
+    /// Records whether `message` shows an active leader or a voter without one, which
+    /// has_usable_quorum() depends on. This member must be in an incarnation.
     void on_raft_message(MemberId from, const raft::Message& message);
     /// Returns whether the voters that have not been declared dead could form a quorum. Also
     /// returns true while this member has not joined, and has heard a leader recently. This member
@@ -130,8 +132,9 @@ private:
         MemberId reported_leader;
         raft::Term reported_term = 0;
         std::uint64_t reported_epoch = 0;
-        bool is_presumed =
-            false;  ///< True if `has_quorum` is only the assumption made at a restart.
+        /// True if `has_quorum` is only the assumption that a durable member makes when it
+        /// restarts.
+        bool is_presumed = false;
         Nanos leader_heard_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;

@@ -8,7 +8,7 @@ namespace quorate::group {
 
 namespace {
 
-/// A contender's further frames are dropped, as by a congested network.
+/// The limit on the frames that are buffered for one contender. Further frames are dropped.
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
 bool have_one_host(const std::string& one, const std::string& other) {
@@ -101,8 +101,9 @@ bool RestartGuard::note_reply(const wire::Header& from, const wire::HelloReply& 
     return true;
 }
 
-/// Two followers may accept different copies of one directory. If each could stop the other's, none
-/// would remain. So an objection is confirmed only by the committed log or by the lease holder.
+/// Returns whether the contender's directory is a suspected or confirmed copy. A confirmed copy
+/// must stop, so only the committed log or the lease holder can confirm one. Otherwise two
+/// followers that have accepted different copies could stop both.
 wire::Objection RestartGuard::objection_to(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
@@ -118,13 +119,15 @@ wire::Objection RestartGuard::objection_to(const Contender& contender) const {
                                                               : wire::Objection::suspected;
 }
 
-/// Returns whether a contender without an objection has waited long enough for a twin's reply.
+/// Returns whether a contender without an objection may replace the accepted start now. If their
+/// endpoints differ, the accepted start first gets time to show that it is still running.
 bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
     if (start == accepted) return true;
-    // The leader's choice prevails, but an earlier run must prove that its frames are not just
-    // late.
+    // Accept the start that the leader has logged. Unless its run number is higher than the
+    // accepted one, require a reply first, because its frames may be delayed ones from a dead
+    // process.
     if (start == logged_start(contender.id))
         return start.run > accepted.run || contender.has_replied;
     if (!contender.introduction) return false;
@@ -136,10 +139,11 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const Timing& timing = context_.timing();
     const Peer* peer = peers_.find(contender.id);
     Nanos until = std::max(contender.first_heard_at, context_.stall_ended_at);
-    // Another name or host suggests a clone. An original that starts at the same time goes first.
+    // Another name or host suggests a copy. Wait longer, so that the original wins if both start at
+    // the same time.
     if (self.name != known.name || !have_one_host(self.endpoint, endpoint))
         until += timing.election_min;
-    // The link to the original may first have to be dialled again, whatever the timing is.
+    // Reconnecting to the original's host takes time even if the group's timeouts are very short.
     if (!have_one_host(self.endpoint, endpoint))
         until = std::max(until, contender.first_heard_at + std::chrono::milliseconds(300));
     if (group_.has(contender.id) && peer != nullptr && !peer->dead)

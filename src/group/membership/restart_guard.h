@@ -1,9 +1,10 @@
 // Distinguishes the restart of a durable peer from the start of a copy of its data directory
 // (docs/internals/members.md, Restarts of a durable member).
 //
-// Invariant: for each id, this member handles the frames of one start, the *accepted* start
-// (Peers::start_of()). Any other start with that id is a *contender*. A contender replaces the
-// accepted start only if its directory has recorded that start, and that start no longer responds.
+// Invariant: for each id, this member handles the frames of one start (base/start.h), the
+// *accepted* start (Peers::start_of()). Any other start with that id is a *contender*. A contender
+// takes over only if its directory has recorded the accepted start, and the accepted start no
+// longer responds.
 //
 // Owned by a single GroupLoop.
 #pragma once

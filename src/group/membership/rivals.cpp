@@ -31,7 +31,8 @@ bool Rivals::yields_to(const wire::Standing& theirs) const {
     return prevails(theirs, ours);
 }
 
-/// Returns false if so many voters have moved to `rival` without data that the rest are no quorum.
+/// Returns whether this incarnation may have committed application data. It cannot have if every
+/// quorum includes a voter that stored no data before it moved to `rival` (see derive_id()).
 bool Rivals::may_have_committed_data(IncarnationId rival) const {
     return raft::is_quorum(group_.raft->configuration(), [&](MemberId voter) {
         return std::ranges::none_of(peers_.all(), [&](const auto& peer) {
@@ -43,8 +44,9 @@ bool Rivals::may_have_committed_data(IncarnationId rival) const {
 
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // This member never stops for an older rival. If uncommitted entries counted, it would wait for
-    // ever after the other founders had to found again.
+    // Uncommitted entries count as data only against a rival of protocol level 6 or higher. A
+    // member with data never yields to a rival below that level (see meet()), so it would wait
+    // forever if the other founders had founded the group again.
     const bool counts_uncommitted = rival.intro.level >= consensus::level_of_fleets &&
                                     may_have_committed_data(rival.standing.incarnation);
     return counts_uncommitted ? !watch_.is_empty() : watch_.was_used(group_.raft->commit_index());
@@ -97,8 +99,8 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         // A rival of an older version does not report whether it is a recovery, and never stops
         // itself.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // A stop needs an operator afterwards. So allow time for an election after the network has
-        // returned, and do not give way to a rival that has nothing to lose.
+        // A member with data stops if it loses, and then needs an operator. So give its incarnation
+        // time to elect a leader after a partition, and do not yield to a rival without data.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +
@@ -116,7 +118,7 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
 void Rivals::note_epoch(const wire::Standing& theirs) {
     if (theirs.incarnation == group_.incarnation() || theirs.token_epoch < group_.epoch()) return;
-    // An incarnation that is about to end must not outbid the survivor.
+    // If this incarnation is about to lose, its fencing tokens must not overtake the survivor's.
     if ((theirs.quorum || theirs.recovered) && yields_to(theirs)) return;
     rival_epoch_ = std::max(rival_epoch_, theirs.token_epoch);
 }
@@ -127,7 +129,8 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
         context_.now() < raise_at_ || !supports_level(group_, peers_, consensus::level_of_fleets))
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
-    // Lock tokens grow with the log index too, which only the wall clock outpaces.
+    // Derive the epoch from the wall clock. Adding 1 would not exceed the rival's lock tokens,
+    // because those also grow with its log index.
     const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
     const std::uint64_t epoch =
         consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);

@@ -17,8 +17,8 @@ namespace quorate::group {
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
 /// Returns `fresh` with the last 32 bits of `former`. A durable member takes such an id when it
-/// abandons an incarnation of which it has stored no data. The members that it leaves behind can
-/// then distinguish it from a blank replacement, whose predecessor may have acknowledged a write.
+/// abandons an incarnation without having stored data. The id proves to the remaining members that
+/// `former` acknowledged no write, which they cannot assume of a member whose disk was replaced.
 MemberId derive_id(MemberId fresh, MemberId former);
 
 class Rivals {
@@ -35,7 +35,8 @@ public:
 
     /// Records the epoch in a peer's status if this incarnation's tokens must exceed it.
     void note_epoch(const wire::Standing& theirs);
-    /// Returns the command that this member must propose now, or nullopt. Call it every heartbeat.
+    /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
+    /// otherwise nullopt. Call it every heartbeat.
     std::optional<consensus::RaiseEpoch> raise_epoch();
 
 private:
@@ -52,12 +53,12 @@ private:
     /// A rival whose leader replied while this member also had a leader; empty if there is none.
     IncarnationId other_seen_;
     Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.
-    /// The first and the last reply from a rival's lease holder, without a long gap between
-    /// replies.
+    /// The times of the first and the latest reply from a rival's lease holder. A gap longer than
+    /// Context::forgets_after() resets `contact_since_`.
     Nanos contact_since_ = base::long_ago;
     Nanos contact_at_ = base::long_ago;
-    std::uint64_t rival_epoch_ =
-        0;  ///< The epoch that this incarnation's must exceed; 0 if there is none.
+    /// The highest epoch of a rival that this incarnation's epoch must exceed; 0 if there is none.
+    std::uint64_t rival_epoch_ = 0;
     Nanos raise_at_ = base::long_ago;  ///< The earliest time to propose RaiseEpoch again.
 };
 

@@ -67,7 +67,8 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
     if (!good_enough_for(terms)) return waits_for_measurement(terms);
-    // This member's clock or the leader's may be wrong, so use any spare time to find out.
+    // This member's clock or the leader's may be wrong. Wait for the majority time if the action is
+    // far enough ahead to allow that.
     return !context_.wall_clock().deviation() &&
            request.at > read(terms.clock) + request.timeout + 2 * context_.timing().heartbeat;
 }
@@ -125,7 +126,9 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
                 measured->majority_time + measured->error};
     if (!error) return {};
     const Nanos reading = read(clock);
-    // A lower bound makes the group forget actions for good, so it waits for the comparison.
+    // Omit `earliest` until the clock has been checked against the majority time. The group
+    // permanently drops actions that are past by that bound, so a clock that is ahead would lose
+    // them.
     if (is_own_wall_clock(clock) && !measured && is_comparison_pending())
         return {.latest = reading + *error};
     const Nanos strayed = clock == ActionClock::group ? group_clock_.known().strayed : Nanos{0};
@@ -139,8 +142,9 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
     return {now.earliest - shift, now.latest + shift, terms.strayed};
 }
 
-/// Returns the terms on this member's clock. A relative action moves to the group clock if the wall
-/// clocks are unfit for it. The wall clock goes first because it survives a restart of all members.
+/// Returns the action's terms, normally on this member's configured clock. An action requested with
+/// a delay uses the group clock instead if the wall clocks miss its tolerance. The wall clock is
+/// preferred because it survives a restart of all members.
 consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
                                                   bool may_be_relative) const {
     const MemberOptions& member = context_.options.member;
@@ -206,7 +210,7 @@ bool ActionClocks::put_stamp_on(consensus::Command& command,
                                 const consensus::StateMachine& machine) const {
     if (auto* open = std::get_if<consensus::OpenPoll>(&command)) {
         open->stamp = stamp(open->action->clock);
-        // A requester of version 0.1.0 does not state which clock it has read.
+        // A requester of version 0.1.0 sends no accumulated error, so use the leader's.
         if (open->action->strayed == Nanos{0}) open->action->strayed = open->stamp.strayed;
         return !doubts_rejection(*open->action);
     }

@@ -21,10 +21,12 @@ public:
         : context_(context), group_clock_(group_clock) {}
 
     Nanos read(ActionClock clock) const;
-    /// Returns the time by which the action comes due (WallClock::time_for()).
+    /// Returns the current time to compare with `terms.at`. That is the majority time if this
+    /// member's wall clock is off by more than the tolerance (WallClock::time_for()).
     Nanos read_for(const consensus::ActionTerms& terms) const;
     bool is_own_wall_clock(ActionClock clock) const;
-    /// Returns true until the first majority time from the current or next leader, or its timeout.
+    /// Returns true while this member uses a wall clock and waits for the first majority time from
+    /// the current or next leader. The wait times out if a leader sends none.
     bool is_comparison_pending() const;
     /// Returns false if the requester has configured another clock than this member.
     bool uses_clock_of(const consensus::ActionTerms& terms) const;
@@ -50,8 +52,8 @@ public:
     /// unknown, the interval is infinite, so it proves neither that an action's scheduled time is
     /// still ahead nor that it has passed.
     consensus::Stamp stamp(ActionClock clock) const;
-    /// Returns the current time on the clock as the action's requester knew it. On the group clock,
-    /// the interval includes the error that has accumulated since the request.
+    /// Like stamp(), but on the group clock, widens the interval by the error that has accumulated
+    /// since the action was requested.
     consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
     /// Returns the terms to propose for the component's request. `may_be_relative` requires that
     /// all members understand ActionTerms::is_relative. Errors: clock_unsynchronised, too_late.

@@ -19,9 +19,10 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if the stored time of the last action suggests that an unsettled action has run. A
-/// time on a clock that was far ahead must not discard all pending actions, so with a list of
-/// settled actions it counts only for the action that it belongs to.
+/// Returns true if `acted_before_`, the stored time of the last performed action, suggests that
+/// this action ran before the restart. That time may come from a clock that was far ahead. So if a
+/// list of settled actions was stored too, the time covers only actions within their tolerance of
+/// it, instead of all earlier ones. The monotonic clock needs no such precaution.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
@@ -50,7 +51,8 @@ void ArmedActions::on_heartbeat() {
     }
 }
 
-/// `is_stored` is true for an action that precedes this run's Join.
+/// `is_stored` is true for an action that a restarted member finds in the log or snapshot before
+/// the group has readmitted it.
 void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
     context_.wall_clocks.has_seen_action = true;
     if (!base::is_among(context_.self, action.electorate)) return;
@@ -169,8 +171,8 @@ void ArmedActions::set_imminent(Armed& armed, bool is_imminent) {
     if (std::exchange(armed.is_imminent, is_imminent) != is_imminent) settled_.changed();
 }
 
-/// Settles each action shortly before it is due. The actuator cannot wait for the disk, and a crash
-/// right after it must not make the next run report the action as missed.
+/// Marks each action as settled shortly before it is due. The action cannot wait for a disk write
+/// when it runs, and a crash right afterwards must not make the next run report it as missed.
 void ArmedActions::find_imminent() {
     const Nanos write_ahead = settled_.write_ahead();
     constexpr Nanos recheck_after = std::chrono::milliseconds(100);  // the clock may be stepped

@@ -44,9 +44,11 @@ public:
     void arm(const consensus::Action& action) {
         arm(action, context_.run > 1 && !context_.admitted);
     }
-    /// Arms the stored actions that have waited for the comparison of the clocks.
+    /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
+    /// against the majority time.
     void on_heartbeat();
-    /// Calls arm() for an action of `machine`, on the clock that its requester has read.
+    /// Calls arm() for an agreed action of `machine`, as corrected by
+    /// RequestClocks::as_requested().
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
         context_.wall_clocks.has_seen_action |= poll.action.has_value();
@@ -57,14 +59,15 @@ public:
     /// or if its alarm has already fired, in which case woke() reports it.
     void cancel(PollId poll);
     void disarm_all(const std::string& why);
-    /// Cancels all alarms without an outcome, which this durable member's next run will report.
+    /// Cancels all alarms and posts no events. This durable member's next run reports the outcomes.
     void suspend_all();
     /// Call when the group time becomes known or its accumulated error changes. Arms the actions
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
     /// Sets what this member stored before its restart. The actions in `settled` are ignored from
-    /// now on. Until end_recovery(), `acted` also prevents a repetition (may_have_run()).
+    /// now on. `acted` is the time of the last performed action, which may_have_run() uses until
+    /// end_recovery() to keep actions from running twice.
     void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
         acted_before_ = acted;
         recovered_at_ = context_.now();
@@ -103,7 +106,9 @@ private:
         /// True if the alarm is not set yet, because the group time or the majority time is
         /// unknown.
         bool waits_for_time = false;
-        bool is_imminent = false;  ///< True if the action already counts as settled.
+        /// True if the action is due so soon that it is already listed as settled
+        /// (find_imminent()).
+        bool is_imminent = false;
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;
 

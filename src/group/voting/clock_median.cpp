@@ -15,8 +15,9 @@ base::Nanos key_of_rank(std::span<wire::WallSample> samples, std::size_t rank, c
     return key(samples[rank]);
 }
 
-/// Each clock lies between the bounds of its sample. So the clock of a given rank lies between the
-/// lower bound and the upper bound of that rank, and one imprecise sample does little harm.
+/// Returns the offset and error of the clock at index `rank` in ascending order. Sorting the
+/// samples' lower and upper bounds separately brackets that clock, and keeps one imprecise sample
+/// from widening the result much.
 base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t rank) {
     const base::Nanos low =
         key_of_rank(samples, rank, [](const auto& each) { return each.offset - each.error; });
@@ -26,7 +27,7 @@ base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t
     return {middle, high - middle};
 }
 
-/// Returns the median of `counted`, which is a part of `samples`.
+/// Returns the median of `counted`, a subset of `samples`. Its `scatter` covers all `samples`.
 base::ClockMedian median_of_part(std::span<wire::WallSample> counted,
                                  std::span<wire::WallSample> samples, std::size_t missing,
                                  const std::optional<base::ClockMedian>& previous) {

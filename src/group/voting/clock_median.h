@@ -10,10 +10,13 @@
 
 namespace quorate::group {
 
-/// Returns the median of `samples`, or of the trusted ones unless a majority agrees against them.
-/// The clocks of the `missing` voters could have any value, so like an even count they leave a
-/// range of possible medians. If that range is wide and one end continues `previous`, returns that
-/// end, because the other clock has been stepped. Reorders `samples`, which must not be empty.
+/// Returns the median of the samples that have `is_trusted` set. Uses all samples instead if none
+/// is trusted, or if a majority agrees on a clearly different time. Reorders `samples`, which must
+/// not be empty.
+///
+/// An even count, or the unknown clocks of the `missing` voters, leave a range of possible medians.
+/// If that range is wide and one end is close to `previous`, returns that end, because the clock at
+/// the other end has presumably been stepped.
 base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
                               const std::optional<base::ClockMedian>& previous);
 

@@ -11,9 +11,11 @@ namespace {
 /// The cap on the accumulated error. Real elections never reach it; it keeps values from forged
 /// frames from overflowing.
 constexpr Nanos max_accumulated_error = base::never / 8;
-/// Later times are not passed on, so that a forged one cannot make all further ticks invalid.
+/// The limit on the time in a ClockReport. Without it, a forged report could advance the clock so
+/// far that followers would reject the leader's timestamps.
 constexpr Nanos max_reported_time = base::never / 8;
-/// A follower accepts a clock that is this far behind its own. Readers see a pause, not a step.
+/// A follower adopts a leader's clock that is at most this far behind its own estimate. Readers of
+/// the group time then see it pause, not step back.
 constexpr Nanos max_setback = GroupTime::longest_standstill / 2;
 
 }  // namespace
@@ -36,8 +38,9 @@ void GroupClock::drop_bound() {
     time_.error = base::never;
 }
 
-/// Invalidates all actions that were requested earlier, and makes the followers measure again. The
-/// new value is random, because it must also be far from values that this member has never seen.
+/// Changes the accumulated error by at least `lost`, which invalidates all earlier actions and
+/// makes the followers measure again. The new value is random, because it must also be far from the
+/// values of leaders that this member has never heard.
 void GroupClock::break_continuity(const Moment& now) {
     base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
                         (time_.term << 40));
@@ -93,7 +96,8 @@ void GroupClock::consider(const wire::ClockReport& report, Nanos asked_at, raft:
                     .drift_ppm = drift_ppm_,
                     .strayed = report.strayed};
     if (is_ahead_of(offer.offset, now)) return;
-    // A voter that has missed a leader does not know how far that leader has shifted the clock.
+    // Trust the voter's error bound only if it dates from `last_term` or later. A leader that the
+    // voter has missed may have shifted the clock.
     const bool is_current = report.term > 0 && report.term >= last_term;
     if (is_current && asked_at >= awake_since_ + time_.slept && asked_at <= now.elapsed) {
         const Nanos round_trip = now.elapsed - asked_at;
@@ -164,7 +168,8 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // The threshold is below the follower's, so that the two never wait for each other.
+    // Jump at half the lag at which a follower rejects this clock (is_ahead_of()), so that the
+    // report of such a follower causes a jump.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);

@@ -24,9 +24,10 @@
 // earlier may be off by that amount. After a system suspend, a follower has no error bound until
 // the next exchange.
 //
-// The clock does not go back while a running member knows it. Voters report their estimates to a
-// candidate, which continues the best one if it has none itself. If a leader's clock is behind
-// nevertheless, a follower keeps its own and reports it, until the leader has jumped forward.
+// The group time does not go back as long as any running member has an estimate of it. Voters
+// report their estimates to a candidate, which continues from the best one if it has none itself.
+// If a leader's clock is behind nevertheless, a follower keeps its own estimate and reports it
+// until the leader has jumped forward.
 #pragma once
 
 #include <optional>

@@ -1,10 +1,10 @@
-// Determines which group clock an action's time refers to, in a group with members of version
-// 0.1.0.
+// Determines whether an action was requested before or after a restart of the group clock. This is
+// needed only in a group with members of version 0.1.0.
 //
-// A leader of that version may restart the clock, and then closes an action's poll with its own
-// accumulated error (GroupTime::strayed) instead of the requester's. The action would run late by
-// the group's uptime. The replicated state must stay identical to that leader's, so each member
-// corrects only the copy that it arms.
+// A leader of that version may restart the clock, and then stores its own accumulated error
+// (GroupTime::strayed) in the action instead of the requester's. That hides the restart, so the
+// action would run late by the group's uptime. The replicated state must stay identical to that
+// leader's, so each member corrects only the copy of the action that it arms.
 #pragma once
 
 #include <map>
@@ -26,8 +26,9 @@ public:
         current_ = known;
     }
 
-    /// Infers the clock of a requester of version 0.1.0, which states none. Just after a restart of
-    /// the clock, a time that is still ahead on the former clock was presumably read from it.
+    /// Infers the accumulated error of a requester of version 0.1.0, which sends none. If the clock
+    /// has just restarted, and the action is still in the future according to `former_`, assumes
+    /// that the requester read the clock before the restart.
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine,
                 const Moment& now) {
         if (!poll.action || poll.action->clock != ActionClock::group) return;

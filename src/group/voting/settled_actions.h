@@ -22,9 +22,9 @@ public:
     explicit SettledActions(Context& context) : context_(context) {}
 
     bool is_durable() const { return context_.run != 0; }
-    /// Returns how long before its time an action must be settled. A crash within that time loses
-    /// the outcome, so it is no longer than this disk needs: two syncs at the 99th percentile,
-    /// because the write may queue behind another.
+    /// Returns how long before its scheduled time an action must be marked as settled. After a
+    /// crash in that interval, the action is neither performed nor reported. So the interval is
+    /// only as long as two disk syncs at the 99th percentile: the write may queue behind one other.
     Nanos write_ahead() const {
         const DurationHistogram& syncs = context_.measurements.values().disk_syncs;
         const auto& bounds = DurationHistogram::bounds_ns;

@@ -29,8 +29,8 @@ public:
     void on_heartbeat();
     /// Returns the timestamps for an Append to `follower`, or nullopt if none are due.
     std::optional<wire::Tick> tick_for(MemberId follower, bool has_entries = false);
-    /// Wraps a Raft message in a frame. Adds the timestamps that are due to an
-    /// Append, an AppendReply or an ElectionReply.
+    /// Wraps a Raft message in a frame. If the message is an Append, AppendReply or ElectionReply,
+    /// adds any timestamps that are due.
     wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
     /// Reads the timestamps of an incoming frame. Call after Raft has processed the frame, so that
     /// the current leader is known.
@@ -56,7 +56,8 @@ private:
     base::GroupTime shown_;
     WallClockMonitor wall_clocks_{context_, group_, clock_, mailbox_};
     base::RecyclingMap<MemberId, Follower> followers_;
-    bool owes_reply_ = false;  ///< True from a tick until the next AppendReply.
+    /// True if a wire::Tick has arrived, so that the next AppendReply must carry timestamps.
+    bool owes_reply_ = false;
     /// The term of the last log entry, not counting the entry that Raft appends on being elected.
     raft::Term last_term_ = 0;
 };

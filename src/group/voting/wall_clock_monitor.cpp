@@ -43,8 +43,8 @@ bool WallClockMonitor::trusts_own_clock() {
     return is_synchronised_;
 }
 
-/// Call if the leader measures nothing. A later correction of all clocks would otherwise look like
-/// a fault.
+/// Discards the majority time. Call it if the leader or too many voters lack the protocol level to
+/// update it. Against a stale value, a later correction of all wall clocks would look like a fault.
 void WallClockMonitor::forget_median() {
     mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
 }
@@ -97,7 +97,7 @@ void WallClockMonitor::update_median() {
     if (!clock_.leads() || !collect_samples()) return;
     const std::size_t missing = group_.raft->configuration().voters.size() - samples_.size();
     const base::ClockMedian median = find_median(samples_, missing, known_median());
-    // If the first clocks to report disagree, the others decide.
+    // If the clocks that have reported so far disagree, give the missing voters time to report.
     if (missing > 0 && median.spread > median.error &&
         context_.now() < led_since_ + reporting_time(context_.timing()))
         return;
@@ -105,7 +105,8 @@ void WallClockMonitor::update_median() {
     adopt(median);
 }
 
-/// Returns this member's estimate relative to the group clock, as of now.
+/// Returns the stored majority time as an offset from the group clock, with its current error
+/// bound. Returns nullopt if there is no valid one.
 std::optional<base::ClockMedian> WallClockMonitor::known_median() const {
     const base::MajorityTime& known = context_.wall_clocks.majority_time;
     if (!known.is_valid_at(context_.time)) return std::nullopt;

@@ -2,8 +2,8 @@
 // (docs/internals/polls.md, Wall clocks). Timekeeper drives it.
 //
 // Each follower reports the offset of its wall clock from the group clock in an AppendReply. The
-// leader returns the median of the voters' offsets in an Append. Each member stores the result
-// relative to its raw clock, so it stays valid without a leader and reveals a later step.
+// leader returns the median of the voters' offsets in an Append. Each member stores the median
+// relative to its raw clock, so that it can detect a step of its wall clock even without a leader.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,8 @@ public:
                      io::Mailbox& mailbox)
         : context_(context), group_(group), clock_(clock), mailbox_(mailbox) {}
 
-    /// Call after each Raft step, once the group clock has its role.
+    /// Restarts the measurement if the leader or term has changed. Call it after each Raft step,
+    /// following GroupClock::lead() or rest().
     void on_raft_step();
     /// Returns this member's sample, or nullopt if it is an observer, uses no wall clock or lacks
     /// the group time.
