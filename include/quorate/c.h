@@ -136,14 +136,14 @@ typedef struct quorate_member {
 
 // ---- events ----
 
-/// The kinds of event, each with the fields of quorate_event that it sets.
+/// The kinds of event. Each comment lists the fields of quorate_event that the kind sets.
 enum quorate_event_kind {
     QUORATE_EVENT_STARTED = 1,          ///< This member is listening: member, name, text (its endpoint).
     QUORATE_EVENT_JOINED = 2,           ///< This member is in the roster: count; see quorate_event_member().
     QUORATE_EVENT_REFUSED = 3,          ///< The group has rejected this member, which leaves: text.
     QUORATE_EVENT_LEFT = 4,             ///< This member has left. No event follows.
     QUORATE_EVENT_EVICTED = 5,          ///< The group has removed this member, which joins again.
-    QUORATE_EVENT_GROUP_RESET = 6,      ///< The group starts again: member (this one's new id), carries_state.
+    QUORATE_EVENT_GROUP_RESET = 6,      ///< A new incarnation begins: member (this member's new id), carries_state.
     QUORATE_EVENT_STATE_RESTORED = 7,   ///< A snapshot replaced missed events: index, count (as for JOINED).
     QUORATE_EVENT_SPLIT = 8,            ///< Another incarnation of the group exists.
     QUORATE_EVENT_MEMBER_JOINED = 9,    ///< member, name
@@ -154,7 +154,7 @@ enum quorate_event_kind {
     QUORATE_EVENT_QUORUM_REGAINED = 14,    ///< count (the members that are alive)
     QUORATE_EVENT_LEADER_ELECTED = 15,     ///< member, name, token. The leader may not hold the lease yet.
     QUORATE_EVENT_LEADER_LOST = 16,        ///< member, token
-    QUORATE_EVENT_LEASE = 17,              ///< held, token. It may be stale: only quorate_fencing_token() permits an output.
+    QUORATE_EVENT_LEASE = 17,              ///< held, token. The event may be stale, so call quorate_fencing_token() before each output.
     QUORATE_EVENT_MESSAGE = 18,            ///< member, data, sent_ns, received_ns, from_leader, token, index (0 if unordered)
     QUORATE_EVENT_MESSAGE_TO_LEADER = 19,  ///< member, data, sent_ns, received_ns
     QUORATE_EVENT_MESSAGE_TO_MEMBER = 20,  ///< member, data, sent_ns, received_ns, from_leader, token
@@ -164,7 +164,9 @@ enum quorate_event_kind {
     QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
     QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
     QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate), index, request, error
-    QUORATE_EVENT_ACTION_DUE = 27,         ///< id, topic, scheduled_ns. The tolerance excludes the time until dispatch.
+    /// id, topic, scheduled_ns. The time that this event waits for quorate_dispatch() is not checked against
+    /// the action's `tolerance_ns`.
+    QUORATE_EVENT_ACTION_DUE = 27,
     QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
     QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
     QUORATE_EVENT_REQUEST_DONE = 30,       ///< request, error; depending on the request, index, id or data
@@ -175,7 +177,8 @@ enum quorate_event_kind {
 
 /// An event. Fields that its kind does not set are 0 or "". Later releases may append fields.
 typedef struct quorate_event {
-    size_t struct_size;  ///< the size in the loaded library; check it before you read a field added after 0.2.0
+    /// sizeof(quorate_event) in the loaded library. Check it before you read a field added after 0.2.0.
+    size_t struct_size;
     int kind;           ///< a quorate_event_kind
     int error;          ///< a quorate_code; `text` has the message
     quorate_id member;  ///< the sender, or the member that the event concerns
@@ -239,8 +242,9 @@ void quorate_coordinator_destroy(quorate_coordinator* coordinator);
 /// success. The coordinator owns that handle, which stays valid even after leaving. Any thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
-/// Gets the handle that quorate_join() will return, so that the callbacks can be set before another thread
-/// joins with a NULL `group`. The coordinator owns it. Any thread; allocates.
+/// Gets the handle that quorate_join() will return, without joining. The dispatch thread can then set the
+/// callbacks before another thread calls quorate_join(), with NULL for `group`. The coordinator owns the
+/// handle. Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
@@ -293,8 +297,8 @@ int quorate_action_time_error(const quorate_group* group, int64_t* error_ns);
 
 /// Sends a copy of `data` to every member, including this one. Any thread; real-time.
 int quorate_send(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
-/// Sends a copy of `data` through the log, so that all members receive one order. Completes when it is
-/// committed at `index`. Any thread; real-time.
+/// Sends a copy of `data` through the log, so that all members receive such messages in the same order.
+/// Completes when the message is committed, with its log position in `index`. Any thread; real-time.
 int quorate_send_ordered(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
 /// Like quorate_send_ordered(), but completes with QUORATE_NOT_LEADER on a follower. Any thread; real-time.
 int quorate_send_ordered_as_leader(quorate_group* group, const void* data, size_t size, quorate_callback done,
@@ -359,7 +363,8 @@ int quorate_request_action(quorate_group* group, const void* topic, size_t size,
 int quorate_request_action_in(quorate_group* group, const void* topic, size_t size, int64_t delay_ns,
                               const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
                               void* context);
-/// Cancels an action, or completes with QUORATE_TOO_LATE within its margin. Any thread; real-time.
+/// Cancels an action. Completes with QUORATE_TOO_LATE if less than the action's `margin_ns` remains before
+/// its scheduled time. Any thread; real-time.
 int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callback done, void* context);
 
 // ---- mirrors ----
@@ -384,8 +389,8 @@ int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size
 /// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
 /// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
-/// Gets whether this member has the newest block, or knows that none exists. Call it after
-/// quorate_fencing_token(). Any thread; lock-free.
+/// Gets whether this member has the newest block, or knows that none exists. A leader change resets the
+/// result, so call quorate_fencing_token() first. Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns the reason why the mirror cannot work, such as another member's larger block, or QUORATE_OK.
 /// Any thread; allocates.
@@ -408,7 +413,8 @@ typedef struct quorate_command {
 /// may append fields.
 typedef struct quorate_machine {
     size_t struct_size;  ///< must be sizeof(quorate_machine)
-    /// Applies a command deterministically. It rejects an invalid command through the reply, not as a fault.
+    /// Applies a command deterministically. To reject an invalid command, write an error to `reply` and
+    /// return 0.
     int (*apply)(void* context, const quorate_command* command, quorate_buffer* reply);
     /// Writes the whole state. Equal states must give equal bytes, so leave out the padding of structs.
     int (*snapshot)(void* context, quorate_buffer* state);
@@ -429,8 +435,8 @@ enum quorate_machine_flag {
     QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2  ///< Equal states may give different bytes, so divergence is not detected.
 };
 
-/// Appends a copy of `data` to a reply or snapshot. A failure is a fault of the machine, whatever its callback
-/// returns. Dispatch thread, in the callback that received `buffer`; allocates.
+/// Appends a copy of `data` to a reply or snapshot. If this call fails, the machine is faulty even if its
+/// callback returns 0. Dispatch thread, in the callback that received `buffer`; allocates.
 int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
 
 /// Creates this member's replica of a named machine, which must be in its initial state. Copies `*machine`.

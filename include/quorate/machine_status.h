@@ -1,5 +1,6 @@
 // Describes a group's replicated state machines (state_machine.h) for monitoring. Group::metrics(),
-// Inspector::status() and inspect_data() return these values. A witness knows no machines.
+// Inspector::status() and inspect_data() return these values. A witness stores no machines, so it reports
+// none.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,8 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The condition of one replica, as its member last announced it. Quorate 0.1.0 announces nothing.
+/// The status of one replica, as its member last reported it. Members that run Quorate 0.1.0 do not report
+/// it.
 struct ReplicaStatus {
     MemberId id;
     std::string name;           ///< the member's name

@@ -59,16 +59,16 @@ public:
     /// member does not hold the lease, `state` exceeds the capacity, or the Mirror is invalid.
     bool publish(std::span<const std::byte> state);
     /// Copies the newest block, which may be this member's own, to the start of `into`. Returns nothing if
-    /// this member has no block yet, or if the newest block does not fit `into` or the capacity. An older
-    /// block never takes its place. Lock-free. If `into` is shorter than the capacity and a larger block
-    /// arrives during the call, `into` may change although nothing is returned.
+    /// this member has no block yet, or if the newest block exceeds `into` or the capacity; it never falls
+    /// back to an older block. Lock-free. If `into` is shorter than the capacity and a larger block arrives
+    /// during the call, `into` may change although nothing is returned.
     std::optional<MirrorInfo> read(std::span<std::byte> into) const;
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
     /// Returns true once this member has the newest block that a reachable member holds, or knows that
     /// none exists. That takes a round trip after construction and after each leader change. Returns
-    /// false without a leader, and while the newest block exceeds the capacity. Call it after
-    /// Group::fencing_token(). Lock-free.
+    /// false without a leader, and while the newest block exceeds the capacity. Call Group::fencing_token()
+    /// first, so that the result cannot predate that lease. Lock-free.
     bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in

@@ -12,9 +12,9 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 enum class PathState : std::uint8_t {
-    unknown,   ///< not measured yet, or a spare path that cannot be measured without datagrams
+    unknown,   ///< not measured yet, or TCP uses another path and no datagrams can measure this one
     up,        ///< the peer acknowledges datagrams on this path
-    tcp_only,  ///< TCP works, but UDP is blocked, a UDP port is taken, or the peer is older
+    tcp_only,  ///< TCP works, but UDP is blocked, a UDP port is taken, or the peer's version has no datagrams
     down,      ///< the peer does not respond on this path
 };
 std::string_view to_string(PathState state);

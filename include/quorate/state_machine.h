@@ -61,10 +61,12 @@ public:
     /// Returns the whole state. Equal states must give equal bytes, unless
     /// ReplicatedOptions::compare_snapshots is false.
     virtual std::string snapshot() const = 0;
-    /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot. If
-    /// snapshots are compared, snapshot() should then return the same bytes. With a nonzero version that
-    /// equals the snapshot's, it must. With version 0, other bytes make the replica unverified: it keeps
-    /// running, but yields to verified replicas at checkpoints.
+    /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
+    ///
+    /// If snapshots are compared, snapshot() should then return the restored bytes. A difference is a fault
+    /// if ReplicatedOptions::version is nonzero and the same version wrote the snapshot. With version 0, a
+    /// difference only marks the replica as unverified: it keeps running, but checkpoints prefer the snapshot
+    /// of a verified replica.
     virtual void restore(std::string_view snapshot) = 0;
 };
 
@@ -83,12 +85,13 @@ struct ReplicatedOptions {
     /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
     /// snapshot() can return different bytes for equal states.
     bool compare_snapshots = true;
-    /// The version of your machine. Raise it when you add commands or change the snapshot's format. An
-    /// older replica never overrules a newer one. A nonzero value is refused while the group has a
-    /// member of Quorate 0.1.0, and keeps such members out afterwards.
+    /// The version of your machine. Raise it when you add commands or change the snapshot's format. If
+    /// snapshots differ, a checkpoint prefers the highest version. A nonzero value is refused while any
+    /// member runs Quorate 0.1.0, and prevents such members from joining afterwards.
     std::uint32_t version = 0;
-    /// If true, this member holds the lease only while the replica is current, and passes leadership to
-    /// a member that can use it. Create the replica before you first use the lease.
+    /// If true, this member holds the lease only while the replica is current. While the replica is not, the
+    /// member transfers leadership to a member that can hold the lease. Create the replica before you first
+    /// use the lease.
     bool required_for_lease = false;
 };
 

@@ -19,7 +19,7 @@
 #pragma once
 
 #ifndef __cpp_rtti
-// Unlike #error, a missing header stops the compilation at once.
+// This header deliberately does not exist: unlike #error, that stops the compiler at once.
 #include <quorate/testing.h needs RTTI, and reports failures as exceptions: compile your tests with -frtti -fexceptions>
 #endif
 
@@ -66,9 +66,9 @@ struct ClusterOptions {
     /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
     /// instead of hanging it. At most one year.
     Duration time_limit = std::chrono::hours(1);
-    /// Connects each host to this many networks (at most 4), which are simulated packet by packet, with
-    /// TCP's stalls and the repair by datagrams. Set it to predict the effect of loss and outages.
-    /// With 0, one network carries whole frames, and never repeats a dropped one. That runs faster.
+    /// Connects each host to this many networks (at most 4), which are simulated packet by packet, including
+    /// retransmissions over TCP and UDP. Set it to predict the effect of loss and outages. With 0, the
+    /// simulation is faster: one network carries whole frames, and a dropped frame is not retransmitted.
     std::size_t networks = 0;
 };
 
@@ -88,7 +88,8 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
-/// A time service of real hosts. None reports a useful error bound: `chrony` starts 512 s after its last poll.
+/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of them reports a
+/// tight error bound: the simulated chrony starts 512 s after it last polled its server.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.
@@ -224,8 +225,8 @@ public:
     /// Sets whether the host has a time service, as it initially does. Without one, its wall clock has
     /// no error bound, so request_action() needs ActionClock::group or MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
-    /// Makes the host report its clock as `service` does, even after step_clock(). The initial time service
-    /// instead reports the clock's true error.
+    /// Makes the host report the clock error that `service` would report, which ignores step_clock(). By
+    /// default, a host reports its clock's true error.
     void install_time_service(Coordinator& host, TimeService service);
 
     /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws

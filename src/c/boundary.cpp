@@ -27,7 +27,8 @@ int fail_with_exception(const char* function) {
         std::snprintf(last_message, sizeof last_message, "%s: %s", function, reason);
         return code;
     };
-    // Thread cancellation is not a C++ exception, and glibc aborts if its unwinding stops.
+    // current_exception() is null if the thread is being cancelled. Rethrow, because glibc aborts
+    // if a handler swallows the cancellation.
     if (!std::current_exception()) throw;
     try {
         throw;

@@ -1,7 +1,7 @@
 // Checks the arguments of C functions, and turns C++ results and exceptions into return codes.
 //
-// The checks throw, so they must run inside guarded(). Failures that a correct control loop can
-// meet use fail() instead, which does not allocate.
+// The checks throw, so they must run inside guarded(). Throwing allocates, so errors that a correct
+// real-time caller can get, such as QUORATE_NOT_LEADER, are reported through fail().
 #pragma once
 
 #include <algorithm>
@@ -54,7 +54,8 @@ T* required(T* pointer, const char* parameter) {
     return pointer;
 }
 
-/// Zeroes and returns an output parameter, so that a caller who ignores a failure sees no lease.
+/// Zeroes and returns an output parameter, so that a caller that ignores an error cannot act on a
+/// stale value, such as an old fencing token.
 template <class T>
 T& output(T* pointer) {
     return *required(pointer, "the output parameter") = T{};
@@ -82,7 +83,8 @@ inline const Group& cpp(const quorate_group* handle) {
     return *reinterpret_cast<const Group*>(required(handle, "group"));
 }
 
-/// Returns a view whose pointer is never null. Rejects a negative size, as from a failed read().
+/// Returns a view whose pointer is never null. Rejects a `size` above PTRDIFF_MAX, which is
+/// probably a negative number, such as the -1 of a failed read(2).
 inline std::string_view bytes(const void* data, std::size_t size) {
     if (size == 0) return "";
     if (data == nullptr || size > PTRDIFF_MAX) reject_bytes(data, size);
@@ -95,12 +97,12 @@ inline std::int64_t in_range(std::string_view name, std::int64_t value, std::uin
     return value;
 }
 
-/// Rejects a struct unless it comes from a newer version of the C header, and all bytes after the
-/// first `known` are zero.
+/// Checks a caller's struct whose `size` differs from `known`, its size in this library. Accepts
+/// only a larger struct, from a newer c.h, whose additional bytes are all zero.
 void check_later_struct(const void* given, std::uint64_t size, std::size_t known);
 
-/// Checks and returns a struct that begins with struct_size. Once a struct has grown, this function
-/// must accept its earlier sizes too, and zero the missing fields.
+/// Checks `given.struct_size`, and returns `given`. If a release adds fields to a struct, extend
+/// this function to accept the earlier sizes too, and to zero the missing fields.
 template <class T>
 const T& sized(const T& given) {
     if (given.struct_size != sizeof(T)) check_later_struct(&given, given.struct_size, sizeof(T));

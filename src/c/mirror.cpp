@@ -48,8 +48,8 @@ int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacit
         const Mirror& source = required(mirror, "mirror")->mirror;
         if (capacity != 0) required(data, "data");
         std::optional<MirrorInfo> info;
-        // read() fails both without a block and for a large one. If info() then finds a block that
-        // fits, it has just arrived.
+        // read() fails if there is no block or if the block is too large; info() distinguishes the
+        // two. If info() finds a block that fits, it arrived between the calls, so retry.
         while (!(info = source.read({static_cast<std::byte*>(data), capacity}))) {
             info = source.info();
             if (!info) return QUORATE_OK;

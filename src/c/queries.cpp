@@ -1,7 +1,7 @@
 // Implements the C functions for Group's queries.
 //
-// A control loop wakes with cold caches, so a wrapper costs mainly the miss on its own code.
-// gnu::hot places the functions of every cycle, including quorate_dispatch(), side by side.
+// A control loop wakes with cold caches, so the main cost of these wrappers is an instruction cache
+// miss. gnu::hot makes the linker group the functions that such a loop calls in every cycle.
 #include "c/boundary.h"
 
 using namespace quorate;

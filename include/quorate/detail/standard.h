@@ -2,6 +2,7 @@
 #pragma once
 
 #if __cplusplus <= 201703L
-// A missing header is a fatal error. After #error, the compiler would report dozens of others.
+// This header deliberately does not exist. A missing header stops the compiler at once, whereas #error would
+// be followed by dozens of other errors.
 #include <Quorate needs C++20: compile with -std=c++20 or later>
 #endif
