@@ -41,7 +41,8 @@ def advertise(group: Group, name: str, address: str, options: AdvertOptions | No
 def advertise(
     group: Group, name: str, address: str = _OMITTED, options: AdvertOptions | None = None, **fields: Any
 ) -> Request | str:
-    # The C++ function takes no callback, without which its request could be neither awaited nor logged.
+    # Reimplements the C++ advertise(), which takes no callback. A request needs one to be awaited or to log its
+    # failure.
     _check_type(group, Group, "group")
     options, name = _with(AdvertOptions, options, fields), os.fsdecode(name)
     if options.fail_if_exists and (known := discover(group, name)):

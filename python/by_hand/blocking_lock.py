@@ -13,13 +13,14 @@ class BlockingLock(Lock):
         self._client = client
         self._token = 0  # the fencing token of the latest grant
         self._is_acquired = False  # true until release(), even if the lock has been lost
-        self._views: list[View] = []  # detect the loss
+        self._views: list[View] = []  # the watches that detect the loss of the lock
 
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> Any:  # a bool, unlike in Lock
         """Waits until the lock is held, and returns True. Raises the error `timeout` after `timeout` seconds.
 
-        Without `blocking`, returns False instead of waiting for another contender. A `timeout` of 0 likewise waits only
-        for the group. The lock is held until release() or the member's departure, even without a reference to it.
+        If `blocking` is false, returns False instead of waiting for another contender. With a `timeout` of 0, the call
+        also waits only for the group's response. The lock stays held until release() or until the member leaves, even
+        if the program drops its reference to this object.
         """
         self._check_loop_can_block()
         self._check_not_pulled()
@@ -97,7 +98,7 @@ class BlockingLock(Lock):
         return self._token != 0
 
     def _keep(self) -> None:
-        """Keeps this object alive while it holds the lock, and withdraws it once its node or its session is gone."""
+        """Keeps this object alive while it holds the lock. Stops contending if its node or its session is lost."""
         registry, token, views = self._client.registry, self._token, self._views
 
         def abandon(_: object) -> None:
@@ -110,7 +111,9 @@ class BlockingLock(Lock):
                 abandon(change)
 
         def check_session(state: Session) -> None:
-            if state == "lost":  # A new view runs after the on_lost() handler, which withdrawing now would suppress.
+            # Withdrawing now would suppress the on_lost() handler. Defer it to a new watch, whose first callback runs
+            # after that handler.
+            if state == "lost":
                 views.append(registry.watch(self._path, abandon))
 
         self._is_acquired = True
@@ -137,7 +140,10 @@ class BlockingLock(Lock):
         return was_acquired
 
     def _await_removal(self) -> None:
-        """Waits for a no-op that follows the removal of this contender's node, so that no later attempt sees it."""
+        """Waits until this contender's node is removed, by committing a no-op after the removal.
+
+        Otherwise the next acquire() could see the old node as a contender.
+        """
         client = self._client
         deadline = self._dispatcher.now() + client.timeout
         request = None

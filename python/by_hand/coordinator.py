@@ -89,7 +89,7 @@ class Coordinator(_Closing):
         return group
 
     def _register(self, made: Group, name: str, options: MemberOptions) -> Group:
-        """Returns the only Group object for `name`, which is `made` if there was none."""
+        """Returns the Group registered under `name`. Registers `made` first if there is none."""
         made._set_up(self, name, options)
         group = self._groups.setdefault(name, made)
         if group is made:
@@ -118,7 +118,7 @@ class Coordinator(_Closing):
         dispatcher = self._dispatcher
         if "greenlet" in sys.modules or dispatcher.jobs:
             return dispatcher.dispatch(timeout, max_events)
-        try:  # the rest of Dispatcher.dispatch(), inlined: a control loop would pay for the call in every cycle
+        try:  # Inlines the rest of Dispatcher.dispatch(), to save a Python call in each cycle of a control loop.
             return _native.dispatch(self, timeout, max_events, dispatcher.longest_sleep, dispatcher.pulled)
         finally:
             dispatcher.is_attended = True

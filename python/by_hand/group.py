@@ -118,7 +118,9 @@ class Group(_Object):
     ) -> Request:
         _check_function(on_result, "on_result")
         if on_result and done is None:
-            done = id  # `on_result` receives a failure, so any callback will do to keep it out of the log
+            # The failure of a request without a callback is logged. `on_result` already receives it, so pass the
+            # built-in id() as a no-op callback.
+            done = id
         results: list[VoteResult] = []
         request = submit(done, self._events.votes.callback(results, on_result))
         request._vote_results = results

@@ -73,7 +73,10 @@ class Lock(_Closing):
 
     @contextlib.contextmanager
     def _queueing(self) -> Iterator[Callable[[], bool]]:
-        """Appends the caller to `_users`, and removes it on an exception. Yields a test of whether it is first."""
+        """Queues the caller in `_users`, and yields a function that returns whether the caller is first.
+
+        An exception removes the caller from the queue.
+        """
         me = _green.get_ident(), _current_task()
         if me in self._users.copy():
             raise Error(ErrorCode.bad_argument, f"{self._path}: the caller already holds this Lock, or waits for it")
@@ -89,7 +92,10 @@ class Lock(_Closing):
 
     @contextlib.contextmanager
     def _acquiring(self) -> Iterator[Callable[[], bool]]:
-        """Contends for the lock, and stops on an exception. Yields a test of whether it is held, which may raise."""
+        """Requests the lock, and yields a function that returns whether it is held, or raises if it was refused.
+
+        An exception withdraws the request.
+        """
         refusals: list[Error] = []
 
         def is_held() -> bool:

@@ -15,8 +15,9 @@ a Lock and `async for` on a group or a watch. Client offers the registry with bl
 """
 
 # The files in this folder are fragments of quorate/__init__.py, and are never imported. This one comes first, and holds
-# the imports and helpers of all. python/generate joins them, and adds the public headers' declarations, except those
-# defined here or excluded in generate/table.py. A function without a docstring gets the header's comment.
+# the imports and helpers that the fragments share. python/generate concatenates them, and adds the public headers'
+# declarations, except those defined in this folder or excluded in generate/table.py. A function without a docstring
+# gets the header's comment.
 # `_native.CLASS_FUNCTION` calls the C++ function CLASS::FUNCTION.
 
 from __future__ import annotations
@@ -78,7 +79,7 @@ def _call_overload(functions: Sequence[Callable[..., Any]], given: Sequence[Any]
 
 
 def _check_function(function: object, name: str) -> None:
-    """Rejects a handler that is wrapped before C++ sees it. None is accepted."""
+    """Raises TypeError unless `function` is callable or None. C++ cannot check a handler that Python has wrapped."""
     if function is not None and not callable(function):
         raise TypeError(f"{name} must be a function, not {type(function).__name__}")
 

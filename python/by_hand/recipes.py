@@ -20,7 +20,7 @@ class Queue(_Closing):
 
 
 def _edited_bytes(result: Any) -> bytes | None:
-    """Converts the result of an edit as C++ would, but raises where the caller can observe that."""
+    """Converts an edit function's result to bytes. Doing so in Python lets update() report a wrong type."""
     result = result.__fspath__() if hasattr(result, "__fspath__") else result
     if isinstance(result, str):
         return result.encode(errors="surrogateescape")

@@ -71,7 +71,8 @@ class Replicated(_Closing):
             raise TypeError(f"machine must be an instance of a StateMachine subclass, not {type(machine).__name__}")
         _check_type(group, Group, "group")
         self._group, self._machine = group, machine
-        # The garbage collector cannot see references from C++. With a weak one, a machine may own its Replicated.
+        # C++ gets only a weak reference to the machine. The garbage collector cannot see references from C++, so a
+        # strong one would leak a machine that refers to its own Replicated.
         call = partial(_call_machine, weakref.ref(machine), name, group._coordinator._dispatcher.test_failures)
         _native.replicate(self, group, name, call, _with(ReplicatedOptions, options, fields))
         self.on_error(None)  # installs the handler that logs

@@ -40,7 +40,8 @@ class Request(int):
         return result
 
     def __eq__(self, other: object) -> bool:
-        # Each group numbers its own requests, and asyncio.gather() awaits equal arguments only once.
+        # Requests of different groups can have the same id. They must compare unequal, because asyncio.gather() awaits
+        # equal arguments only once.
         own, others = getattr(self, "_group", None), getattr(other, "_group", None)
         if own and others and own is not others:
             return False
@@ -64,11 +65,13 @@ class Pending(Generic[_T]):
         _check_function(done, "done")
         self._group, self._dispatcher = registry._group, registry._group._coordinator._dispatcher
         source = registry._group._outcomes.source(function)
-        # Empty, or one tuple of the value, the error and the report of that error.
+        # Empty until completion. Then holds one tuple: the value, the error, and an object that logs the error if the
+        # program never reads it.
         self._outcome: list[tuple[Any, Exception | None, _failures.Unread | None]] = []
         outcome = self._outcome
 
-        def complete(value: Any) -> object:  # C++ holds this function, so it must not refer to the Coordinator
+        # C++ holds this function, so a reference from it to the Coordinator would form an uncollectable cycle.
+        def complete(value: Any) -> object:
             error = value if isinstance(value, Error) else getattr(value, "error", None)
             outcome.append((value, error, _failures.Unread(source, error) if error and not done else None))
             return done(value) if done else None

@@ -10,7 +10,7 @@
 //   - A component's objects are used and destroyed only while the turn is held, with two
 //     exceptions. A thread-safe C++ call instead holds the GIL from the check of `closed_` until it
 //     returns. A component whose last reference is gone is destroyed without the turn.
-//   - The join of a prepared group holds neither the turn nor the GIL, but a pin().
+//   - join_prepared() runs without the turn and the GIL. Its pin() keeps the Coordinator alive.
 //   - The component's first object (the Coordinator or Inspector) is destroyed last, when no call
 //     is in progress. The GIL is released meanwhile, because the destructor joins threads, and an
 //     actuator on such a thread may be waiting for the GIL.
@@ -76,8 +76,8 @@ public:
     /// the calling thread may use the component from now on.
     void simulate(const testing::Cluster& cluster);
     bool is_simulated() const { return cluster_ != nullptr; }
-    /// Delays the destruction of the first object. The component must be open, and the caller must
-    /// release the result before it waits for the GIL.
+    /// Returns a lock that delays the destruction of the Coordinator or Inspector. The component
+    /// must be open, and the caller must release the lock before it waits for the GIL.
     std::shared_lock<std::shared_mutex> pin() { return std::shared_lock(pins_); }
     void count_dispatch() { ++dispatches_; }
     const std::shared_ptr<LogQueue>& log() const { return log_; }

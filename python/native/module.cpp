@@ -19,8 +19,8 @@
 #include "quorate/version.h"
 
 namespace quorate {
-/// Gives the package's own waits a descriptor. They avoid Group::descriptor(), whose result is
-/// constant and must therefore stay open after the member has left.
+/// Exposes the private Group::duplicate_descriptor() to the Python package. Group::descriptor() is
+/// unsuitable: it must always return the same descriptor, which stays open after the member leaves.
 struct PythonGroup {
     static int duplicate_descriptor(const Group& group) { return group.duplicate_descriptor(); }
 };

@@ -13,7 +13,8 @@ import quorate
 from ._dispatcher import Dispatcher
 
 _T = TypeVar("_T")
-# A wait uses duplicates: the Coordinator may be closed meanwhile, and another task may wait on the same descriptor.
+# Each wait polls its own duplicates of the file descriptors, because the Coordinator may close the originals meanwhile,
+# and asyncio allows only one reader for each descriptor.
 _Duplicates = contextlib.AbstractContextManager[list[int]]
 
 _tasks: set[asyncio.Task[None]] = set()  # an event loop keeps only weak references to its tasks
@@ -91,7 +92,8 @@ class Waiters:
     def __init__(self, dispatcher: Dispatcher, loop: asyncio.AbstractEventLoop) -> None:
         self.conditions: dict[asyncio.Future[Any], Callable[[], object]] = {}
         self._dispatcher, self._loop = dispatcher, loop
-        # The groups that have readers, each with its number of joins. None stands for the whole Coordinator.
+        # The groups whose descriptors the event loop polls, each with its Events.joins to detect a rejoin. None if the
+        # loop polls the Coordinator's descriptor instead.
         self._watched: list[tuple[object, int]] | None = []
         self._readers = contextlib.ExitStack()
         self._check_is_due = False

@@ -49,7 +49,10 @@ def _event(path: str, existed: object, exists: object, change: str = "CHANGED") 
 
 
 def _wants_event(function: Callable[..., object]) -> bool:
-    """Returns whether a DataWatch function has a third parameter, other than one that binds a value as its default."""
+    """Returns whether a DataWatch function takes the event as a third positional parameter.
+
+    A parameter with a default other than None does not count, as in `lambda data, stat, path=path: ...`.
+    """
     try:
         third = list(inspect.signature(function).parameters.values())[2]
     except (IndexError, ValueError):  # some built-in functions have no signature
@@ -63,7 +66,7 @@ def _error(code: str, message: str) -> quorate.Error:
 
 
 def _results(done: quorate.RequestDone) -> list[quorate.PartDone]:
-    if not done.parts:  # the first attempt reached this member only as part of a snapshot
+    if not done.parts:  # A retry has no results if this member received the original change only as part of a snapshot.
         raise _error("unknown_outcome", "the change was applied, but its result is no longer known: read the registry")
     return done.parts
 
@@ -223,7 +226,8 @@ class Client:
 
         _check_callback(listener)
         jobs = self._dispatcher.jobs
-        views: list[quorate.View] = []  # registered first, because another thread may dispatch the view at once
+        # Register the listener before creating its watch, which another thread may dispatch at once.
+        views: list[quorate.View] = []
         if self._listeners.setdefault(listener, views) is views:
             views.append(self.registry.watch_session(lambda state: jobs.append(partial(notify, state))))
             self._kept.update(views)

@@ -131,7 +131,8 @@ class Dispatcher:
         while self.jobs and not _native.is_in_handler(self.coordinator) and self._runs_jobs.acquire(False):
             try:
                 if self._thread:
-                    self.notify()  # the waiters must now dispatch for themselves
+                    # The job may block the background thread, so wake the waiters to dispatch in its place.
+                    self.notify()
                 with self.logging_exceptions():
                     if self.jobs and not self.has_ended():
                         self.jobs.popleft()()
@@ -242,7 +243,7 @@ class Dispatcher:
 
     @contextlib.contextmanager
     def joining(self, pauses: bool) -> Iterator[None]:
-        """Surrounds the joining of a group. With `pauses`, the background thread waits for its handlers to be set."""
+        """Wraps a call that joins a group. If `pauses`, the background thread pauses so that handlers can be set."""
         _green.is_active()  # C++ must know of greenlets before any handler runs
         with self._pausing() if pauses else contextlib.nullcontext():
             yield

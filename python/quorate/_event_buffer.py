@@ -47,7 +47,8 @@ class EventBuffer:
         event, kind, size = self._events.popleft()
         self._counts[kind] -= 1
         self._bytes[kind] -= size
-        self._may_hold_lease |= not self._events  # Events bypass an empty buffer.
+        # While the buffer is empty, events bypass it, so the program may gain the lease without append() seeing it.
+        self._may_hold_lease |= not self._events
         return event
 
     def _fits(self, is_unreplicated: bool, size: int) -> bool:

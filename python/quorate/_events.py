@@ -71,7 +71,7 @@ class Events:
         dispatcher = self._dispatcher
         try:
             while True:
-                joins = self.joins  # another thread may join again as soon as C++ has returned Left
+                joins = self.joins  # Read the count first: another thread may rejoin as soon as C++ has returned Left.
                 event = self._take_from_cpp()
                 if isinstance(event, quorate.Left):
                     self.joins_before_left = joins

@@ -49,8 +49,9 @@ class _AfterAtexit:
     def __del__(self) -> None:
         if self._was_called:  # multiprocessing also releases the functions, uncalled, in a new child
             _run_steps()
-            # Only an embedding application can initialize Python again, and uWSGI never does. Its workers keep the
-            # states of the master's threads, whose stacks are reused, so sys._current_frames() can crash there.
+            # Waiting matters only if an embedding application (empty sys.orig_argv) may initialize Python again. uWSGI
+            # never does, and sys._current_frames() can crash in its forked workers, which inherit stale thread states
+            # from the master.
             if not sys.orig_argv and "uwsgi" not in sys.modules:
                 _await_threads()
 

@@ -16,7 +16,7 @@ def register(reset: Callable[[], None]) -> None:
 
 
 def check() -> None:
-    """Runs the resets if this process has inherited the state. Call it before using state that has a reset."""
+    """Runs the registered functions once after a fork. Call it before using any state that they reset."""
     global _process
     if _process != (current := os.getpid()):
         with _locks.setdefault(current, _thread.allocate_lock()):

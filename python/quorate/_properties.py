@@ -12,7 +12,7 @@ from typing import Any
 import quorate
 
 LINK = " =>"  # the suffix of a property that names another node's property
-_NODE_LINK = " ->"  # the suffix of a property that stands for a child
+_NODE_LINK = " ->"  # the suffix of a property that is a symbolic link to another node
 _MOST_LINKS = 32  # a longer chain counts as a cycle
 
 

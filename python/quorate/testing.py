@@ -83,7 +83,7 @@ class FaultOptions:
 
 
 class TimeService(StrEnum):
-    """A time service of real hosts."""
+    """A clock synchronisation daemon that Cluster.install_time_service() can simulate."""
 
     chrony = "chrony"
     timesyncd = "timesyncd"
@@ -287,7 +287,7 @@ class Cluster:
 
         Without `seed`, the seed is random and is printed to standard error. QUORATE_TEST_SEED overrides it.
         `networks` connects each host to that many networks (at most 4), which are simulated packet by packet.
-        With 0, one network carries whole frames, and never repeats a dropped one.
+        With 0, one network carries whole frames, and a dropped frame is not retransmitted.
         """
         if not isinstance(network, NetworkConditions | None):
             raise TypeError(f"network must be NetworkConditions, not {type(network).__name__}")
@@ -508,7 +508,7 @@ class Cluster:
         self._call(_kit.set_time_service, self._of(host).number, "running", running)
 
     def install_time_service(self, host: quorate.Coordinator, service: TimeService | str) -> None:
-        """Makes the host report its clock as that service does, even after step_clock()."""
+        """Makes the host report the clock error that `service` would report, which ignores step_clock()."""
         self._call(_kit.install_time_service, self._of(host).number, list(TimeService).index(TimeService(service)))
 
     def elect(self, host: quorate.Coordinator, group: str = "") -> None:

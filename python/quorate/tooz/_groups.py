@@ -173,5 +173,7 @@ class Groups:
                 return False
             if error.code not in UNKNOWN or self.session.group.status().incarnation == incarnation:
                 raise
-            self._make(deadline, path)  # after a reset, _catch_up() would recreate the node in any case
+            # The Quorate group was reset, so the outcome is unknown. Retrying is safe, because _catch_up() would
+            # recreate the node anyway.
+            self._make(deadline, path)
         return True
