@@ -5,7 +5,8 @@
 namespace quorate::channel {
 
 namespace {
-/// At a random loss of 50%, one packet in about 10^8 begins a run that reaches this excess.
+/// The breaker trips when excess_losses_ reaches this value. Each loss adds 1, and each delivery
+/// subtracts 2. Random loss of 50% trips it only about once in 10^8 packets.
 constexpr int max_excess_losses = 40;
 constexpr int trials_to_close = 3;
 constexpr base::Nanos first_hold_off = std::chrono::seconds(2);

@@ -1,6 +1,7 @@
-// The circuit breaker of a channel (RFC 8085, section 3.1.10). It trips if datagrams deliver too
-// little. The channel then leaves its data to TCP, until a hold-off has passed and full-size probes
-// arrive.
+// The circuit breaker of a channel (RFC 8085, section 3.1.10). It trips (opens) if too many
+// datagrams are lost, and the channel then sends its data only over TCP. After a hold-off time, the
+// channel sends *trials*: probes padded to the full packet size. If they arrive, the breaker
+// closes.
 #pragma once
 
 #include "base/time.h"
@@ -20,7 +21,7 @@ public:
 
     /// Returns whether the hold-off is over, so that the next probe must have the full size.
     bool wants_trial(base::Nanos now) const { return !is_closed() && now >= trial_at_; }
-    /// Reports the outcome of such a probe. Several successes in a row close the breaker.
+    /// Records whether a trial has arrived. Several successes in a row close the breaker.
     void note_trial(bool has_arrived, base::Nanos now);
 
 private:

@@ -11,13 +11,13 @@ namespace quorate::channel {
 
 using base::Nanos;
 
-/// A callback may call only const functions of the Channel.
+/// The Channel is not reentrant: these functions may call only its const functions.
 class Carrier {
 public:
     virtual ~Carrier() = default;
     /// Queues a frame on the TCP link. Its position follows that of the previous frame.
     virtual void stream(base::OutgoingFrame frame) = 0;
-    /// Queues a marker on the TCP link, which sets the position of the next frame.
+    /// Queues a marker on the TCP link: a control frame that gives the next frame's Position.
     virtual void stream_marker(Position position) = 0;
     /// Sends one datagram to the peer's endpoint with the index `path`. It may be lost.
     virtual void send_packet(std::size_t path, std::string_view packet) = 0;

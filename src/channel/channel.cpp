@@ -7,15 +7,16 @@ namespace quorate::channel {
 
 namespace {
 
-/// The limit on the backlog that waits for datagrams.
+/// If more bytes than this are unacknowledged, send() passes the frames to TCP.
 constexpr std::size_t largest_backlog = 32 << 10;
-/// Leaves most of a bucket's tokens for the repair after an outage.
+/// The limit on bytes in flight as datagrams. It is well below the size of Path::bucket, so that
+/// tokens remain for retransmissions after an outage.
 constexpr std::size_t most_in_flight = 12 << 10;
 constexpr std::size_t max_sent_packets = 512;
-/// The most losses that the breaker counts at once. A stalled frame that TCP delivers first counts
-/// as much.
+/// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
+/// frame after its datagrams have stalled.
 constexpr int max_losses_per_event = 8;
-/// On a network without loss, TCP sends a larger batch with less processor time.
+/// Unless the link is lossy, a batch of more segments goes over TCP, which takes less CPU time.
 constexpr std::size_t segments_per_batch = 2;
 /// The number of packets that one acknowledgement describes.
 constexpr std::uint64_t replay_window = 64;
@@ -80,9 +81,10 @@ void Channel::suspend(Nanos now) {
 }
 
 void Channel::stream_failed(Nanos now) {
-    // In an outage, datagrams fail too.
+    // Count the failure only while datagrams work. Otherwise the network is down, not just TCP.
     if (!is_up() || age_of(silent_since_, now) >= keepalive_interval) return;
-    // The third failure drops the frames, as the end of a connection without a channel does.
+    // After three failures without progress, stop retransmitting: tripping the breaker discards the
+    // kept frames, as a failed plain TCP connection would.
     if (++stream_failures_ > 2) {
         breaker_.trip(now);
         follow_breaker(now);
@@ -108,8 +110,8 @@ bool Channel::may_be_held_up(Nanos now) const {
 
 void Channel::send(base::OutgoingFrame frame, Nanos now) {
     const bool is_bulk = frame.size() > max_repaired_frame;
-    // On a slow link, bulk data fills the queues at once, and the next heartbeat is late or lost.
-    // Repeating the last one first gives the peer's election timer its full length.
+    // On a slow link, bulk data fills the network's queues, so the next heartbeat may be late or
+    // lost. Resend the last heartbeat first, to restart the peer's election timer.
     const Nanos heartbeat_age = now - heartbeat_at_;
     if (is_bulk && queued_heartbeat_.size > 0 && queued_heartbeat_.position < queue_.begin() &&
         is_up() && heartbeat_age > ack_delay_ && heartbeat_age < oldest_repeated_heartbeat) {
@@ -137,7 +139,7 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!paths_.has_tokens(&Path::reserve) && !paths_.has_tokens(&Path::bucket)) return false;
     send_segment({.size = frame.size(), .ahead = frame.whole()}, now);
     deadline_ = base::long_ago;
-    // If datagrams go unanswered, UDP may just have been blocked.
+    // If acknowledgements are overdue, UDP may be blocked, so the caller must send the frame too.
     return age_of(silent_since_, now) < stall_time(now);
 }
 
@@ -207,8 +209,8 @@ Route Channel::route(Nanos now) const {
                                                                                : Route::datagrams;
 }
 
-/// Returns whether packets are acknowledged at once, to speed up repairs. On a long link, that
-/// would only cost bytes.
+/// Returns whether packets are acknowledged immediately, to detect losses sooner. That is not worth
+/// the extra packets if the round trip is much longer than ack_delay_.
 bool Channel::is_hurried(Nanos now) const {
     return is_lossy(now) && paths_.fastest().round_trip < 4 * ack_delay_;
 }
@@ -262,8 +264,8 @@ void Channel::send_probe_or_ack(Nanos now) {
     std::array<char, max_packet_bytes> padding;
     const bool is_trial = now >= probe_at_ && breaker_.wants_trial(now);
     if (is_trial) {
-        // The peer ignores the padding, because it has already delivered these positions.
-        // If it has just started over, it reads a length that never completes.
+        // The padding is sent as data at position 0, which the peer drops as a duplicate. A peer
+        // that has just reset its channel reads 0xffff as a frame length, and delivers nothing.
         padding.fill('\xff');
         packet.data = {padding.data(), static_cast<std::size_t>(std::min<Position>(
                                            size_.data_bytes(now), reported_delivered_))};
@@ -278,10 +280,12 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     packet.received = received_;
     packet.delivered = reassembly_.delivered();
     const bool is_probe = now >= probe_at_;
-    // A lone response needs no acknowledgement: if it is lost, the peer probes, and the reply to
-    // that probe requests one. An idle heartbeat therefore takes only two datagrams.
+    // A response to a waiting peer need not request an acknowledgement: if it is lost, the peer
+    // probes, and the reply to that probe requests one. On an idle link, a heartbeat and its
+    // response therefore take only two datagrams.
     const bool is_response = peer_waits_ && !is_lossy(now);
-    // Acknowledgements must not keep eliciting each other, so each segment causes only one request.
+    // Request an acknowledgement at most once per segment. Otherwise the two sides would
+    // acknowledge each other's acknowledgements forever.
     const bool asks_for_data = awaited_ < last_data_ &&
                                (in_flight_segments_ > 0 || (!packet.data.empty() && !is_response));
     const bool needs_ack = is_probe || asks_for_data ||
@@ -309,9 +313,9 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     return sent_packets_.emplace_back(Sent{.number = sent_, .at = now});
 }
 
-/// Returns how long to wait for an acknowledgement before probing. The interval doubles (RFC 9002,
-/// section 6.2), but pauses at a fifth of a heartbeat, because a lease would not survive a late
-/// probe after a short outage.
+/// Returns how long to wait for an acknowledgement before probing. The interval backs off (RFC
+/// 9002, section 6.2) only up to a fifth of a heartbeat, or 1/64 of the outage if that is more. The
+/// end of a short outage is thus detected before the lease expires.
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
@@ -390,7 +394,7 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
 }
 
 void Channel::note_reordering(Nanos now) {
-    // Until now, each gap in the packet numbers has counted as a loss.
+    // The link reorders packets, so the gaps that marked it as lossy may not have been losses.
     if (now >= reorders_until_) lossy_until_ = base::long_ago;
     reorders_until_ = now + reordering_memory;
 }
@@ -423,7 +427,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
 
     speed_.measure(paths_.fastest(), now);
     detect_losses(now);
-    // A probe has overtaken frames that were sent long before it, so TCP has lost them.
+    // If the peer has received the probe but not the earlier TCP frames, assume that TCP has lost
+    // them, and resend them as datagrams.
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
     if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
         routed_ = std::max(routed_, queue_.repairable_end());
@@ -484,18 +489,20 @@ void Channel::detect_losses(Nanos now) {
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
         if (sent.at >= outage_ended_at_ && !speed_.is_congested(now))
             size_.note_loss(segment.size, now);
-        // The caller of send_ahead() replaces its frame with every heartbeat.
+        // Resend a frame from send_ahead() for one heartbeat interval at most. After that, the next
+        // heartbeat supersedes it.
         const bool is_current =
             now < segment.first_sent_at + heartbeat_ && lost_.size() < replay_window;
         if (is_current || segment.ahead.size() == 0) lost_.push_back(std::move(segment));
     }
-    // A lost packet stays for as long as an acknowledgement can prove the loss spurious.
+    // Keep the record of a lost packet while a late acknowledgement could still cover it.
     const auto is_settled = [&](const Sent& sent) {
         return sent.state == Sent::State::arrived ||
                (sent.state == Sent::State::lost && sent.number + replay_window <= confirmed_);
     };
     while (!sent_packets_.empty() && is_settled(sent_packets_.front())) sent_packets_.pop_front();
-    // One burst of losses is no lasting condition, and TCP suffers from an outage at least as much.
+    // Cap the counts, so that a single burst cannot trip the breaker. Losses during an outage count
+    // even less, because falling back to TCP would not have helped.
     breaker_.note_losses(std::min(losses, max_losses_per_event) + std::min(losses_in_outage, 2),
                          now);
     follow_breaker(now);

@@ -1,10 +1,14 @@
 // Carries frames between two members over datagrams and TCP together, and repairs losses within
 // milliseconds (docs/internals/datagrams.md).
 //
-// Short frames travel as datagrams on every path. Long frames and bursts travel over TCP. If either
-// route stalls, the other one repeats the frames. Token buckets (paths.h) bound the datagrams, and
-// a circuit breaker (breaker.h) leaves overload to TCP. The peer delivers each frame once, in
-// order. Only frames in transit while a channel ends or starts over can arrive twice.
+// Short frames travel as datagrams on every path. Long frames and bursts travel over TCP (the
+// *stream*). The sender *keeps* each frame until it is acknowledged, and if one transport stalls,
+// resends (*repairs*) it over the other. A *probe* is a packet that requests an immediate
+// acknowledgement. A *marker* is a TCP control frame that gives the Position of the next frame.
+//
+// Token buckets (paths.h) limit the datagram rate, and a circuit breaker (breaker.h) falls back to
+// TCP under heavy loss. The peer delivers each frame once, in order. Only frames in transit while a
+// channel ends or restarts can arrive twice.
 //
 //   channel.start(2, now);                  // the peer has two endpoints
 //   channel.connected({}, now);             // the TCP link is open
@@ -26,7 +30,7 @@ namespace quorate::channel {
 
 class Channel {
 public:
-    /// After an outage of this length, the channel leaves its frames to TCP.
+    /// After an outage of this length, the channel falls back to TCP (see stop_keeping()).
     static constexpr Nanos longest_outage = std::chrono::seconds(2);
 
     /// `carrier` must outlive the channel.
@@ -36,7 +40,7 @@ public:
     void set_heartbeat(Nanos heartbeat);
     /// Lowers the size of packets for a path with a small MTU.
     void set_packet_limit(std::size_t bytes) { size_.set_limit(bytes); }
-    /// Starts over with a new process at the peer's endpoint, which has `path_count` endpoints.
+    /// Resets the channel for a new process of the peer. That process has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
     /// Requests an acknowledgement, and repeats the request until it arrives or times out.
     void probe(Nanos now);
@@ -47,20 +51,21 @@ public:
     /// Queues a marker and all unacknowledged frames on a new connection. The caller must first
     /// empty the link's queue, and pass its frames, without markers, as `unsent`.
     void connected(std::span<base::OutgoingFrame> unsent, Nanos now);
-    /// Leaves all frames to TCP until the next connected(), because the link closes or is refused.
+    /// Stops sending frames as datagrams until the next connected(). Call it if the TCP link closes
+    /// or cannot connect.
     void suspend(Nanos now);
     /// Reports that the connection was abandoned because its retransmissions went unanswered.
     void stream_failed(Nanos now);
-    /// Returns whether TCP keeps failing at the same frame. No heartbeat may overtake then, because
-    /// it would keep a leader in office that cannot replicate.
+    /// Returns whether TCP keeps failing at the same frame while datagrams work. send_ahead() then
+    /// refuses heartbeats, so that followers replace a leader that cannot replicate.
     bool is_blocked() const { return stream_failures_ > 1 && paths_.any_is_up(); }
     /// Queues a marker with the current position.
     void mark() { carrier_.stream_marker(queue_.take_marker()); }
 
     // ---- sending ----
     void send(base::OutgoingFrame frame, Nanos now);
-    /// Sends a heartbeat past the queued frames if is_held_up(). It may arrive twice. Returns
-    /// false if the caller must send it in the usual way.
+    /// If is_held_up(), sends a heartbeat as a datagram that overtakes the queued frames, and may
+    /// arrive twice. Returns false if the caller must still send the frame itself.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
     void transmit(Nanos now);
@@ -74,8 +79,8 @@ public:
     void receive_frame(Position& position, Payload frame, Nanos now);
     void receive_marker(Position position) { reassembly_.skip_to(position, carrier_); }
 
-    /// Leaves the unacknowledged frames to TCP and frees them. The next acknowledgement resumes
-    /// datagrams, unless the breaker has tripped.
+    /// Passes all unacknowledged frames to TCP, and frees the channel's copies. Frames then use
+    /// only TCP until an acknowledgement arrives while the breaker is closed.
     void stop_keeping(Nanos now);
 
     // ---- state ----
@@ -84,7 +89,8 @@ public:
     bool is_up() const { return keeps_frames_ && paths_.any_is_up(); }
     /// Returns whether a new frame would wait noticeably behind earlier ones.
     bool is_held_up(Nanos now) const;
-    /// Like is_held_up(), but also returns true if TCP has only just taken a burst or a long frame.
+    /// Like is_held_up(), but also returns true if a burst or long frame is unacknowledged on TCP
+    /// and not yet overdue.
     bool may_be_held_up(Nanos now) const;
     /// Returns whether a new connection could repeat every unacknowledged frame.
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
@@ -107,7 +113,7 @@ private:
         Payload ahead = {};
         Nanos first_sent_at = base::never;
     };
-    /// A packet that an acknowledgement may still describe.
+    /// The record of a sent packet, kept while an acknowledgement may still cover it.
     struct Sent {
         enum class State : std::uint8_t { in_flight, arrived, lost } state = State::in_flight;
         std::uint64_t number = 0;
@@ -156,22 +162,26 @@ private:
     /// The packets from the oldest that has not arrived, in order of their numbers.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// The last heartbeat that was queued in order, until a copy of it has been sent ahead.
+    /// The last heartbeat that send_ahead() left to send(). A copy is sent ahead if the link is
+    /// then held up or bulk data follows, which clears this field.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
     std::size_t in_flight_segments_ = 0;
-    Nanos loss_at_ = base::never;            ///< when the next overtaken packet counts as lost
-    Nanos reorders_until_ = base::long_ago;  ///< extended by each loss that proves spurious
+    Nanos loss_at_ = base::never;  ///< when the next overtaken packet counts as lost
+    /// The link is assumed to reorder packets until this time. Each late arrival extends it.
+    Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
-    Position reported_delivered_ = 0;  ///< by the peer's current process
-    int stream_failures_ = 0;          ///< since the last delivery
+    Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
+    int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
 
     std::uint64_t sent_ = 0;       ///< the last packet number; start() never resets it
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    std::uint64_t outrun_ = 0;  ///< the last unanswered packet that a frame from TCP has followed
+    /// The value of sent_ when a TCP frame last arrived while acknowledgements were overdue. It
+    /// ensures that the breaker counts this evidence at most once per packet.
+    std::uint64_t outrun_ = 0;
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
     Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
     Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
@@ -182,7 +192,7 @@ private:
     std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)
     std::uint64_t received_ = 0;
     Nanos ack_at_ = base::never;
-    bool peer_waits_ = false;  ///< true if the peer probes unless it receives the next packet
+    bool peer_waits_ = false;  ///< true if the peer has requested an acknowledgement not yet sent
     Route peer_route_ = Route::datagrams;
 };
 

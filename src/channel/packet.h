@@ -16,27 +16,27 @@ using Position = std::uint64_t;
 inline constexpr std::size_t max_paths = 4;
 /// With its key id and authentication tag, a packet takes 1,200 bytes, which fit any IPv6 path.
 inline constexpr std::size_t max_packet_bytes = 1176;
-/// A packet's first bytes hold its number and path. A channel never repeats them.
+/// A packet starts with its number and path. The pair is unique in a channel, so it is the nonce.
 inline constexpr std::size_t nonce_bytes = 8;
 /// A longer frame is bulk data, and travels only over TCP.
 inline constexpr std::size_t max_repaired_frame = 16 << 10;
-/// In the sequence of positions, each frame follows its length.
+/// The size of the length prefix before each frame. Positions count these bytes too.
 inline constexpr std::size_t length_bytes = 2;
-/// Packets carry no byte that is this far beyond the receiver's last complete frame.
+/// Packets carry only data within this many bytes after the receiver's last complete frame.
 inline constexpr std::size_t receive_window = 64 << 10;
 
 /// The receiver's measurements of one of the sender's paths.
 struct PathReport {
-    std::uint32_t sequence = 0;  ///< of the newest packet on the path
+    std::uint32_t sequence = 0;  ///< Packet::sequence of the newest packet received on the path
     std::uint32_t echo_us = 0;   ///< that packet's `sent_us`, plus the time since it arrived
-    std::uint16_t loss = 0;      ///< in 65,535ths
+    std::uint16_t loss = 0;      ///< the fraction of packets lost, scaled to 0..65,535
 };
 
-/// How a sender carries short frames. It decides when the peer acknowledges frames from TCP.
+/// How a sender transmits short frames. This determines when the peer acknowledges TCP frames.
 enum class Route : std::uint8_t {
-    datagrams,  ///< promptly
-    tcp_only,   ///< never, because the sender keeps no frames
-    tcp_first,  ///< just often enough for the sender to notice a stall in time
+    datagrams,  ///< as datagrams; the peer acknowledges promptly
+    tcp_only,   ///< over TCP only; the peer does not acknowledge
+    tcp_first,  ///< over TCP, and as datagrams if TCP stalls; the peer delays acknowledgements
 };
 
 struct Packet {
@@ -56,7 +56,7 @@ struct Packet {
 
     /// If true, `data` is one whole frame that may overtake others, and has no position.
     bool is_ahead = false;
-    /// In a packet without ordered data, this is the sender's Route.
+    /// The position of `data`. If `data` is empty or `is_ahead` is set, holds the sender's Route.
     Position position = 0;
     std::string_view data = {};
 };

@@ -41,7 +41,8 @@ private:
     static constexpr std::size_t max_losses = 3;  ///< the RFC's MAX_PROBES
 
     std::size_t full_data_ = max_packet_bytes - max_header_bytes;
-    /// The long packets that were lost since one as long as the shortest of them arrived.
+    /// Counts lost packets with more than base_data. Reset when a packet with at least
+    /// shortest_lost_ bytes of data arrives.
     std::size_t losses_ = 0;
     std::size_t shortest_lost_ = 0;
     base::Nanos reduced_until_ = base::long_ago;

@@ -16,12 +16,14 @@ constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
 constexpr Nanos loss_half_life = std::chrono::seconds(5);
 constexpr Nanos minimum_period = std::chrono::seconds(15);
 constexpr double total_loss = 65535;
-/// Ethernet, IP, UDP, the key id, the tag and a header with one report.
+/// The bytes that a packet adds to its data: Ethernet, IP and UDP headers (42), the key id and
+/// authentication tag (24), and a Packet header with one PathReport (61).
 constexpr std::size_t wire_overhead = 42 + 24 + 61;
 /// A path may send this multiple of what it delivers, which allows for the repair of heavy loss.
 constexpr double tokens_per_delivered_byte = 3;
 constexpr double least_bytes_per_second = 2000;
-/// Enough for a heartbeat, a repetition and a few probes.
+/// The bytes that Path::reserve gains per heartbeat interval: enough for a heartbeat, its
+/// retransmission and a few probes.
 constexpr double reserve_per_heartbeat = 1200;
 
 std::uint32_t wrapped_us(Nanos time) {
@@ -68,7 +70,7 @@ bool Paths::any_is_up() const {
 }
 
 bool Paths::any_is_unconfirmed() const {
-    // The last packet of an exchange is never confirmed.
+    // Allow one unconfirmed packet, because a final acknowledgement is not itself acknowledged.
     return std::ranges::any_of(all(), [](const Path& path) {
         return path.state != PathState::down && path.sent - path.confirmed > 1;
     });
@@ -102,7 +104,8 @@ void Paths::refill(Nanos heartbeat, Nanos now) {
 }
 
 void Paths::credit(std::size_t data_bytes) {
-    // An acknowledgement does not name the path, so the reported losses apportion the credit.
+    // An acknowledgement does not show which path delivered the packet, so credit each path in
+    // proportion to its reported delivery rate.
     double least_loss = 0.99;
     for (const Path& path : all()) {
         if (path.state == PathState::up) least_loss = std::min(least_loss, path.loss);
@@ -167,7 +170,7 @@ bool Paths::receive(const Packet& packet, Nanos now) {
         from.expected /= 2;
         from.missed /= 2;
     }
-    // A long gap is an outage, which the path's state has already shown.
+    // A long gap is an outage, which Path::state reflects. Exclude it from the loss rate.
     const std::uint32_t gap = packet.sequence - from.sequence - 1;
     const std::uint32_t missed = from.number == 0 || gap >= down_after ? 0 : gap;
     from.missed += missed;

@@ -26,9 +26,9 @@ struct Path {
     std::uint32_t confirmed = 0;  ///< the highest sequence number that the peer has reported
     Nanos sent_at = base::long_ago;
     Nanos down_at = base::never;
-    /// Pays for every packet, and is refilled in proportion to the bytes that arrive.
+    /// Limits the send rate on this path. It is refilled in proportion to the acknowledged bytes.
     TokenBucket bucket{48 << 10};
-    /// Pays for heartbeats, acknowledgements and probes that `bucket` cannot pay for.
+    /// Lets heartbeats, acknowledgements and probes be sent while `bucket` is empty.
     TokenBucket reserve{8 << 10};
 
     /// Returns the time within which an immediate acknowledgement is expected.
@@ -52,11 +52,11 @@ public:
     /// Returns the path that is up and has the shortest round trip, or else the first path.
     const Path& fastest() const;
 
-    /// Adds the tokens that accrue with time. The reserve's rate suits this heartbeat interval.
+    /// Adds the tokens that accrue with time. Path::reserve gains a fixed amount per `heartbeat`.
     void refill(Nanos heartbeat, Nanos now);
-    /// Rewards the paths for a packet that has arrived. `data_bytes` is the size of its data.
+    /// Adds tokens to the paths' buckets for an acknowledged packet with `data_bytes` of data.
     void credit(std::size_t data_bytes);
-    /// Returns whether a path that is up can pay for a packet from that source.
+    /// Returns whether any path that is up has tokens in `source`: Path::bucket or Path::reserve.
     bool has_tokens(TokenBucket Path::*source) const;
 
     /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
@@ -68,9 +68,9 @@ public:
 
 private:
     struct Arrivals {
-        std::uint64_t number = 0;  ///< of the newest packet
+        std::uint64_t number = 0;  ///< Packet::number of the newest packet received
         std::uint32_t sequence = 0;
-        std::uint32_t clock_offset_us = 0;  ///< its `sent_us` minus the local time of arrival
+        std::uint32_t clock_offset_us = 0;  ///< that packet's `sent_us` minus its arrival time
         double expected = 0;
         double missed = 0;
         std::uint64_t missing = 0;  ///< bit N is set if `missed` counts the packet `sequence` - N

@@ -15,8 +15,8 @@ public:
 
     /// Adds the data of a packet. Returns false, and stores nothing, if it exceeds the window.
     bool add_bytes(Position position, std::string_view bytes, Carrier& carrier);
-    /// Adds a frame from TCP. It never waits, because TCP also carries the earlier frames that
-    /// were unacknowledged.
+    /// Delivers a frame from TCP at once, unless it is a duplicate. No earlier frame needs to be
+    /// awaited, because the sender passes all unacknowledged frames to TCP in order.
     void add_frame(Position position, Payload frame, Carrier& carrier);
     /// Stops waiting for the frames before `position`, which the sender no longer has. If an older
     /// connection still brings them, they are delivered late.

@@ -5,8 +5,8 @@
 namespace quorate::channel {
 
 namespace {
-/// How long a connection stays on a spare network at least, so that a flapping one causes few
-/// dials.
+/// The minimum time before a connection returns to a preferred path, or leaves a lossy path again.
+/// It limits the redials that a flapping network causes.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
 
 bool is_much_worse(const Path& path, const Path& other) {
@@ -35,9 +35,10 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     const bool can_repeat_all = channel.is_up() && channel.keeps_all();
     if (connection.is_open && !can_repeat_all) return false;
 
-    // A redial repeats a long frame from its start, so frequent outages must not each cause one.
+    // A new connection resends a long frame from its start. Require progress between redials, or
+    // frequent outages could keep that frame from ever completing.
     const bool has_progressed = history.redialled_at_position != channel.acknowledged();
-    // The better path may block TCP, so the attempts are limited.
+    // Rate-limit moves off a lossy path, because a firewall may block TCP on the better one.
     const bool is_lossy = now >= history.left_lossy_path_at + least_time_on_spare &&
                           state == PathState::up && connection.is_open &&
                           is_much_worse(paths[connection.path], paths[best_path]);
@@ -49,7 +50,8 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // If TCP has connected on a path without datagrams, the other path may be blocking TCP.
+    // Leave a path that is down. If datagrams have never worked on it, wait first: TCP may have
+    // connected here because a firewall blocks it on the better path.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

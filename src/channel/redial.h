@@ -29,8 +29,8 @@ struct ConnectionState {
 };
 
 /// Returns the path that a connection on `current` should use, or nullopt if none is up. That is
-/// the first path that is up, unless it loses clearly more than another. The margins keep a
-/// connection from alternating between similar paths.
+/// the first path that is up, unless its loss rate is clearly higher than another's. Hysteresis
+/// keeps a connection from alternating between similar paths.
 std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current);
 
 /// Returns true if the link must abort its connection and dial `best_path`, the result of

@@ -30,7 +30,7 @@ public:
 
     void push(base::OutgoingFrame frame);
     void acknowledge(Position position);
-    /// Passes all kept frames to TCP that it does not have yet.
+    /// Passes to TCP each kept frame that has not been passed yet.
     void stream_all(Carrier& carrier, Nanos now);
     /// Stops keeping the frames. The caller must have called stream_all().
     void discard();

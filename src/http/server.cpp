@@ -52,8 +52,8 @@ public:
     }
 
     Clock::time_point idle_since() const { return idle_since_; }
-    /// Returns the event that advance() needs. A pipelined request is already in `input_`, so it
-    /// only needs room for its response.
+    /// Returns the poll event to wait for before advance(). A pipelined request is already in
+    /// `input_`, so it needs a writable socket, not a readable one.
     pollfd awaited() const {
         const bool sends = !output_.empty() || has_pipelined_;
         return {socket_.get(), static_cast<short>(sends ? POLLOUT : POLLIN), 0};
@@ -66,7 +66,7 @@ public:
         }
         return output_.empty() || transmit();
     } catch (const std::exception&) {
-        return false;  // a request that exhausts memory must not terminate the controller
+        return false;  // running out of memory must not terminate the host program
     }
     /// Sends the rest of the current response, blocking until `deadline` at most.
     void flush(Clock::time_point deadline) {
@@ -143,7 +143,8 @@ void accept_from(int listener, const ServerOptions& options, std::list<Connectio
         } else if (is_retryable(errno) || errno == ECONNABORTED) {
             return;
         } else if (connections.empty()) {
-            // Descriptors or memory have run out, and the listener stays readable.
+            // Descriptors or memory have run out. The listener stays readable, so sleep to avoid a
+            // busy loop.
             return std::this_thread::sleep_for(100ms);
         } else {
             return close_idlest();

@@ -17,14 +17,15 @@ namespace quorate::http {
 using Socket = io::Descriptor;
 
 struct ServerOptions {
-    std::string name;  ///< the subject of error messages
+    std::string name;  ///< identifies this server in error messages
     std::size_t max_connections = 1024;
-    /// Connections also use at most RLIMIT_NOFILE divided by this.
+    /// The number of connections is also limited to RLIMIT_NOFILE / descriptor_divisor.
     unsigned descriptor_divisor = 2;
     bool keep_alive = true;  ///< false ends each connection after one response
 };
 
-/// A forked child closes the server's sockets, and must not destroy the server.
+/// After fork(), the child closes its copies of the sockets. It must not destroy the Server, whose
+/// thread exists only in the parent.
 class Server {
 public:
     /// Runs on the server's thread, and must not block. An exception closes the connection.

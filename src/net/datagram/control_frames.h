@@ -1,6 +1,6 @@
-// Encodes and decodes the frames with which channels manage a TCP connection
-// (docs/internals/datagrams.md, Setup). They go only to a listener that announced channels in its
-// handshake, and never reach the member's loop.
+// Encodes and decodes the control frames that a channel sends over TCP: an *offer* sets up the
+// channel, and a *marker* gives the next frame's position (docs/internals/datagrams.md, Setup).
+// They go only to a listener whose handshake announced channels, and never reach the member's loop.
 #pragma once
 
 #include <map>
@@ -13,18 +13,22 @@
 
 namespace quorate::net {
 
-/// Maps a member's first endpoint to its endpoints on further networks.
+/// Maps a member's first endpoint (`advertise`) to its further endpoints (`also_advertise`).
 using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
-/// Binds its connection to the sender's channel, and supplies the key for datagrams to the sender.
+/// Associates the TCP connection on which it arrives with the sender's channel, and supplies the
+/// key for datagrams to the sender.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's first endpoint
     std::string to = {};    ///< the endpoint that the sender dialled; empty to pass on only `book`
     DatagramKey key = {};
     std::uint64_t peer_channel = 0;  ///< the receiver's channel id as the sender knows it, or 0
-    bool has_socket = false;         ///< if false, another program may have the sender's UDP port
-    AddressBook book = {};           ///< always includes the sender; an empty entry clears
+    /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
+    /// port.
+    bool has_socket = false;
+    /// Always includes the sender. An empty list makes the receiver erase that member's entry.
+    AddressBook book = {};
 };
 
 bool is_control_frame(std::string_view frame);

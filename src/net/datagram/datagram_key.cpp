@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t datagram_tag_bytes = crypto_aead_chacha20poly1305_ietf_ABYTES;
 constexpr std::size_t unencrypted_bytes = key_id_bytes + channel::nonce_bytes;
-/// The cipher's nonce is the constant end of the key id, followed by the packet's nonce.
+/// The cipher's 12-byte nonce is the last 4 bytes of the key id, followed by the packet's nonce.
 constexpr std::size_t nonce_offset =
     unencrypted_bytes - crypto_aead_chacha20poly1305_ietf_NPUBBYTES;
 static_assert(datagram_overhead == key_id_bytes + datagram_tag_bytes);

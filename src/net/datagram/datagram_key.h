@@ -22,7 +22,8 @@ constexpr std::uint64_t channel_of(std::uint64_t key_id) {
     return key_id >> 16;
 }
 
-/// Protects one direction of a channel. The receiver generates it, and sends it in one offer.
+/// The key for one direction of a channel. The receiver of the datagrams generates it, and sends it
+/// in a single ChannelOffer.
 struct DatagramKey {
     /// From the lowest byte: the index of the receiver's socket on a shared port, a count of the
     /// channel's keys, and the receiver's random 48-bit channel id.

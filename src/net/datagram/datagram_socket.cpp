@@ -32,7 +32,8 @@ void set_packet_info(msghdr& header, int level, int type, const Info& info) {
     std::memcpy(CMSG_DATA(message), &info, sizeof info);
 }
 
-/// Needs Linux 4.5, but no privilege.
+/// Makes the kernel use a datagram's first byte as the index of the SO_REUSEPORT socket that
+/// receives it. Returns false on failure. Needs Linux 4.5, but no privilege.
 bool steer_by_first_byte(const Fd& socket) {
     sock_filter code[] = {{BPF_LD | BPF_B | BPF_ABS, 0, 0, 0}, {BPF_RET | BPF_A, 0, 0, 0}};
     const sock_fprog program{2, code};
@@ -120,8 +121,8 @@ bool DatagramSocket::send_by_overflow(std::size_t at, base::Nanos now) {
     const auto try_send = [&] {
         return sendmsg(overflow_.get(), &outgoing_.headers[at].msg_hdr, queued_flags_) >= 0;
     };
-    // Datagrams for a dead network wait seconds for ARP, and occupy the socket's send buffer
-    // meanwhile. They must not block the paths that work.
+    // Datagrams for a dead network fill the socket's send buffer while they wait seconds for ARP.
+    // Use a second socket, and replace it when it fills too, so that working paths are not blocked.
     if (overflow_ && try_send()) return true;
     if (errno != EAGAIN || now < replace_overflow_at_) return false;
     replace_overflow_at_ = now + overflow_socket_life;

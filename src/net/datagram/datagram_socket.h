@@ -47,7 +47,7 @@ public:
     /// path. Without `source`, the kernel chooses the source address.
     void send(const SocketAddress& to, std::string_view datagram, bool is_reachable,
               base::Nanos now, const SocketAddress* source = nullptr);
-    /// Sends the queued datagrams. Only counts errors, which the channel treats as loss.
+    /// Sends the queued datagrams. One that fails is dropped, and counted in send_errors().
     void flush(base::Nanos now);
     std::uint64_t send_errors() const { return send_errors_; }
     /// Returns up to `batch` datagrams, which are valid until the next call.
@@ -62,7 +62,8 @@ private:
         std::array<iovec, batch> vectors = {};
         std::array<mmsghdr, batch> headers = {};
     };
-    /// Returns false if the datagram could not be sent.
+    /// Sends the queued datagram `at` through overflow_, because the main socket's buffer is full.
+    /// Returns false on failure.
     bool send_by_overflow(std::size_t at, base::Nanos now);
 
     const DatagramPort::Slot slot_;

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t max_receive_keys = 4;
 constexpr std::size_t max_offered_peers = 64;
-/// Bounds the queue of a peer that keeps sending offers but reads none.
+/// No offer is renewed while more frames than this are queued. Offers trigger offers in reply, so a
+/// peer that never reads could otherwise grow the queue without limit.
 constexpr std::size_t max_frames_before_offer = 1 << 15;
 /// Without datagrams, an idle link carries a marker this often, to show that TCP still works.
 constexpr base::Nanos stream_keepalive = std::chrono::seconds(1);
@@ -108,7 +109,7 @@ void PeerChannel::accept(const ChannelOffer& offer, const io::FrameArrived& fram
     const bool is_new = channel_of(offer.key.id) != peer_id_ || frame.key != peer_key_;
     connection_ = frame.connection;
     if (is_new) {
-        // The replay window starts over, so no earlier key may stay valid.
+        // start() resets the replay window, so revoke the old keys to keep old packets invalid.
         revoke();
         peer_id_ = channel_of(offer.key.id);
         peer_key_ = frame.key;

@@ -1,7 +1,7 @@
 // Connects the channel::Channel for one peer to its TCP link, its keys and the UDP socket.
 //
 // Invariant: datagrams flow only if the process that accepted this member's connection and the
-// process that sent the last offer have proven the same public key.
+// process that sent the last ChannelOffer have authenticated with the same public key.
 #pragma once
 
 #include <array>
@@ -52,8 +52,9 @@ public:
     void detach();
     bool is_attached() const { return stream_ != nullptr; }
     void set_address(std::size_t path, const SocketAddress& to) { addresses_.at(path) = to; }
-    /// Sends the datagrams of `path` from the address of its last connection, which the peer's
-    /// firewall admits. Without one, the kernel chooses.
+    /// Sets the source address of the datagrams on `path`. Pass the local address of the path's
+    /// last TCP connection, which the peer's firewall is known to admit. By default, the kernel
+    /// chooses.
     void set_source(std::size_t path, const SocketAddress& source) { sources_.at(path) = source; }
     /// Queues an offer with a fresh key, if the link is open.
     void renew_offer();
@@ -67,7 +68,8 @@ public:
     /// Returns false if an offer that arrived as `frame` is outdated or from another member.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the end of a bound connection. The peer may have another one, with a valid offer.
+    /// Handles the end of an incoming connection that carried an offer. If another offer was
+    /// rejected meanwhile, restarts the exchange of offers.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Returns false if the datagram names a current key but is forged or invalid.

@@ -101,7 +101,8 @@ void PeerChannels::collect(bool is_readable, std::span<io::TransportEvent> from_
         const auto binding =
             closed != nullptr ? bindings_.find(closed->connection) : bindings_.end();
         if (binding != bindings_.end()) {
-            // A dead peer's last frames must precede the close, or they would refute its death.
+            // Deliver pending datagrams before the close event. A frame that followed it would make
+            // a crashed peer appear alive.
             if (!std::exchange(is_drained, true)) read_datagrams(batches_before_close);
             binding->second.peer->connection_closed(closed->connection);
             bindings_.erase(binding);
@@ -116,7 +117,7 @@ void PeerChannels::read_datagrams(std::size_t batches) {
         const auto datagrams = host_.socket.receive();
         for (const std::span<char> datagram : datagrams) {
             if (datagram.size() < key_id_bytes) continue;
-            // An unknown id is normal: peers send to a former process until they notice its end.
+            // An unknown id is normal: after this member restarts, peers briefly use its old keys.
             const std::uint64_t key_id = base::load_le64(datagram.data());
             const auto peer = by_id_.find(channel_of(key_id));
             if (peer != by_id_.end() && !peer->second->receive(key_id, datagram)) ++invalid_;
@@ -144,7 +145,7 @@ bool PeerChannels::consume(io::FrameArrived& frame) {
         found->second.peer->channel().receive_marker(*position);
     } else if (const auto offer = decode_offer(bytes)) {
         if (group_of_control_frame(bytes) == host_.group) take_offer(*offer, frame);
-        // The frame is in a buffer of the connection, which will be recycled.
+        // Wipe the secret, because the connection's receive buffer will be reused.
         if (offer->key.secret) sodium_memzero(const_cast<char*>(bytes.data()), bytes.size());
     } else {
         ++invalid_;
@@ -160,7 +161,7 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     PeerChannel& peer = channel_for(offer.from);
     if (!peer.may_accept(frame)) return;
     learn(offer);
-    // A link to another name of this member, such as a seed, gets no channel of its own.
+    // Create no binding if the peer dialled an alias of this member, such as a seed address.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
         offer.key.secret.has_value() != host_.has_keys) {
         return;
@@ -169,7 +170,8 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     bindings_[frame.connection] = {by_endpoint_[offer.from], peer.peer_id()};
 }
 
-/// Copies the offer's address book. A connected member's own statement overrules all others.
+/// Merges the offer's address book into ours. A connected peer's entry is accepted only from that
+/// peer itself.
 void PeerChannels::learn(const ChannelOffer& offer) {
     const auto is_connected = [this](const std::string& endpoint) {
         const auto peer = by_endpoint_.find(endpoint);

@@ -1,5 +1,6 @@
 // Owns a member's channels, one for each peer endpoint, and routes incoming frames and datagrams
-// to them. It also collects the further endpoints of peers. Not thread-safe. No call blocks.
+// to them. It also records peers' further endpoints (MemberOptions::also_advertise). Not
+// thread-safe. No call blocks.
 #pragma once
 
 #include <memory>
@@ -48,7 +49,7 @@ public:
     std::uint64_t send_errors() const { return host_.socket.send_errors(); }
 
 private:
-    /// An incoming connection whose frames have positions in a channel.
+    /// Associates an incoming TCP connection with the channel whose offer arrived on it.
     struct Binding {
         std::shared_ptr<PeerChannel> peer;
         std::uint64_t peer_id = 0;  ///< the binding is outdated once peer->peer_id() differs
@@ -63,7 +64,7 @@ private:
 
     ChannelHost host_;
     const Curve* const curve_;
-    std::uint64_t generation_ = 0;  ///< of the key ring, when revocations were last applied
+    std::uint64_t generation_ = 0;  ///< the key ring's generation at the last apply_revocations()
     base::Nanos heartbeat_ = Timing{}.heartbeat;
     std::unordered_map<std::string, std::shared_ptr<PeerChannel>> by_endpoint_;
     std::unordered_map<std::uint64_t, PeerChannel*> by_id_;

@@ -1,5 +1,5 @@
-// The findings about UDP and further networks. All their problems are warnings, because a member
-// works with TCP on one network.
+// Produces the findings of `quorate doctor` about UDP and redundant networks. These problems are
+// only warnings, because a member needs no more than TCP on one network.
 #include <algorithm>
 #include <map>
 
@@ -77,7 +77,8 @@ void judge_subnet(const std::string& endpoint, std::vector<Finding>& findings) {
          "Give each network its own subnet, or bond the interfaces."});
 }
 
-/// Returns whether the member predates datagrams. A newer one lists a path to each live peer.
+/// Returns whether the member's version lacks datagrams. Newer versions report a path to each live
+/// peer.
 bool predates_datagrams(const wire::Inspection& response) {
     const auto& members = std::get<GroupStatus>(response.answer).members;
     return response.paths.empty() && std::ranges::count(members, true, &MemberInfo::alive) > 1;

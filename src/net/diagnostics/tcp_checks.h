@@ -51,7 +51,7 @@ struct EndpointCheck {
     std::optional<base::Nanos> heard_at = {};
 
     std::optional<TestConnection> call = {};    ///< unset until the host name has been resolved
-    std::vector<SocketAddress> addresses = {};  ///< those that `call` dials
+    std::vector<SocketAddress> addresses = {};  ///< the resolved addresses that `call` dials
     base::Nanos refused_at = base::never;
     /// True if the peer was redialled because it proved to be running after a refused connection
     bool refused_alive = false;

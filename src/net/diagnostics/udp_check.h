@@ -14,7 +14,8 @@ namespace quorate::net {
 
 class UdpCheck {
 public:
-    /// `endpoint` is the advertised one. It supplies the port if `member.listen` leaves that open.
+    /// Binds the UDP port. The port of `endpoint`, the advertised endpoint, is used if `member`
+    /// specifies none.
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
     /// Reads the datagrams that have arrived, and periodically sends one to each other doctor run.

@@ -5,8 +5,8 @@
 // does not change, and every descriptor is polled only for POLLIN. It uses plain ppoll() otherwise,
 // and if the epoll set cannot be created.
 //
-// Except on a real-time thread, the set includes a timer that stays armed between waits. A short
-// timeout in each call would reprogram the hardware timer twice per wait.
+// Except on a real-time thread, timeouts use a timerfd in the epoll set, which stays armed between
+// waits. Passing a short timeout to each wait would reprogram the hardware timer twice per wait.
 //
 // Not thread-safe.
 #pragma once
@@ -52,7 +52,7 @@ private:
     int short_waits_ = 0;    ///< the number of consecutive short waits on list_
     io::Descriptor epoll_;
     io::Descriptor timer_;
-    base::Nanos timer_at_ = base::never;  ///< base::never once the expiry has been reported
+    base::Nanos timer_at_ = base::never;  ///< when timer_ expires; base::never after it has fired
     base::Nanos slept_{};
 };
 

@@ -82,7 +82,8 @@ Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, c
     return Done{};
 }
 
-// Accepted connections inherit the value, and send only handshakes and ACKs.
+// Accepted connections inherit the listener's DSCP. It marks only their handshakes and TCP ACKs,
+// because they send nothing else.
 void StreamInbox::use_dscp(std::uint8_t dscp) {
     if (dscp != 0) set_dscp(listener(), dscp);
 }

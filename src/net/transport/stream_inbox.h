@@ -26,7 +26,8 @@ public:
     /// `share` is null if the port is not shared with other groups. Fails as listen_on() does.
     Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
                   std::unique_ptr<PortShare> share = {});
-    /// Announces channels to diallers. The caller must then handle their control frames.
+    /// Makes handshakes announce support for channels. The caller must then handle the control
+    /// frames that peers send (net/datagram/control_frames.h).
     void announce_channels() { has_channels_ = true; }
     void use_dscp(std::uint8_t dscp);
     /// Returns a UDP socket on the listening port, as DatagramPort::take_slot() does.
@@ -61,7 +62,8 @@ private:
     struct Connection {
         IncomingStream stream;
         const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
-        /// The dialler's address, for a failed CURVE handshake. A reset socket does not report it.
+        /// The dialler's address, for reporting a failed CURVE handshake. It is saved because
+        /// getpeername() fails after a reset.
         std::optional<SocketAddress> from = {};
         std::optional<DeploymentProof> expected = {};
         bool waits = false;  ///< paused until there is memory for the rest of its frame

@@ -25,8 +25,9 @@ constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
-/// After this many rounds of failed dials, datagrams stop too. Otherwise heartbeats would keep a
-/// leader in office that cannot replicate long entries.
+/// After this many failed passes over a link's addresses, its channel stops sending datagrams.
+/// Otherwise heartbeats would prevent the replacement of a leader that cannot replicate long
+/// entries.
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
@@ -79,11 +80,13 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
         link.stream.push(std::move(frame));
         return true;
     }
-    // The socket buffers of a stalled peer hold megabytes, which a small device cannot keep too.
+    // The channel keeps a copy of each unacknowledged frame. If the peer stalls, megabytes of them
+    // can sit in socket buffers, so free the copies to bound memory.
     if (channel->kept_bytes() >
         link.stream.waiting_bytes() + std::max(limits_.link_bytes, least_kept_in_transit))
         channel->stop_keeping(channels_->now());
-    // The peer reads frames, but does not acknowledge them.
+    // More is unacknowledged than any socket buffers hold, so the peer reads without acknowledging.
+    // Treat the link as full.
     if (channel->kept_bytes() > most_in_transit + limits_.frame_bytes + link.stream.waiting_bytes())
         return false;
     channel->send(std::move(frame), channels_->now());

@@ -107,7 +107,7 @@ public:
     void use_channels(PeerChannels& channels) { channels_ = &channels; }
     /// Updates the links' addresses after PeerChannels::take_book_change().
     void update_further_endpoints(base::Nanos now);
-    /// These two implement the functions of io::Transport.
+    /// Implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);
 
@@ -148,9 +148,9 @@ private:
 
         PeerChannel* peer = nullptr;       ///< set while the link is attached to a channel
         std::vector<std::string> further;  ///< the peer's endpoints on further networks
-        /// For each address: 0 if it belongs to `endpoint`, or 1 plus the index in `further`
+        /// The path index of each entry of `addresses`: 0 for `endpoint`, and i + 1 for further[i].
         std::vector<std::size_t> paths;
-        bool timed_out = false;   ///< a dial of the current round was not refused but timed out
+        bool timed_out = false;   ///< a dial in this pass over `addresses` has timed out
         bool wants_dial = false;  ///< dial once, even without queued frames
         std::size_t path_of(std::size_t address) const {
             return paths.empty() ? 0 : paths[address];

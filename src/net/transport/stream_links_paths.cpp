@@ -12,7 +12,8 @@ namespace {
 constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 }  // namespace
 
-/// Prepares the queue of a link whose handshake has just succeeded.
+/// After a handshake, attaches `link` to the peer's channel if it is the main link to a peer that
+/// supports channels. Otherwise removes stale control frames from its queue.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);
@@ -25,7 +26,8 @@ void StreamLinks::attach_channel(Link& link) {
     }
     detach_channel(link);
     std::vector<io::OutgoingFrame> frames = take_data_frames(link.stream);
-    // The reply to a knock may need the spare network.
+    // On a temporary link of knock(), send this member's other endpoints first. The peer may need
+    // them to reply if the first network is down.
     if (link.only_key && link.stream.peer_has_channels()) {
         if (auto addresses = channels_->address_frame()) link.stream.push(std::move(*addresses));
     }
@@ -57,7 +59,7 @@ void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
         return !fixed_address(*base::parse_endpoint(endpoint));
     });
     follow_name(link, now, false);
-    // A dial that began with a single address has a long timeout.
+    // Restart a pending dial. Its long timeout would delay trying the new addresses.
     if (!link.stream.is_connected()) {
         link.search.start_again();
         link.stream.hang_up();
@@ -65,7 +67,8 @@ void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
     }
 }
 
-/// Replaces a connection that would be slower than a new one. The channel repeats its frames.
+/// Redials on the best path if channel::decide_redial() advises it. The channel then resends the
+/// unacknowledged frames.
 void StreamLinks::choose_path(Link& link, base::Nanos now) {
     const channel::Channel& channel = link.peer->channel();
     const bool is_restored = link.peer->take_restored();
@@ -110,7 +113,7 @@ std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint
         link.peer != nullptr ? link.peer->channel().paths() : std::span<const channel::Path>();
     const bool has_datagrams = link.peer != nullptr && link.peer->channel().is_up();
     const bool is_open = link.stream.is_open();
-    // Datagrams begin a few round trips after the connection.
+    // Datagrams start a few round trips after TCP connects, so a new link cannot be judged yet.
     const bool is_starting =
         is_open ? link.peer != nullptr && channels_->now() < link.open_since + time_to_measure
                 : !link.heard && link.rounds == 0;

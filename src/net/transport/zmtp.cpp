@@ -13,7 +13,7 @@ constexpr std::size_t mechanism_at = 12;
 constexpr std::size_t mechanism_bytes = 20;
 
 constexpr std::string_view kind_of_socket = "Socket-Type";
-/// The value is the version of the formats of control frames and datagrams.
+/// The handshake property that announces support for channels. Its value is their format version.
 constexpr std::string_view channels_property = "X-Channels";
 
 constexpr unsigned char more_bit = 1;

@@ -36,7 +36,7 @@ void put_command(std::string& bytes, std::string_view command);
 /// Returns the handshake properties of the dialler or the listener: its socket type, PUSH or PULL.
 /// With `has_channels`, they announce that the listener accepts control frames.
 std::string properties_of(bool dials, bool has_channels = false);
-/// Returns whether `properties` hold that announcement.
+/// Returns whether `properties` announce that the listener accepts a channel's control frames.
 bool announces_channels(std::string_view properties);
 /// Returns whether `properties` has the socket type of a dialler (if `dials`) or of a listener.
 bool are_properties_of(std::string_view properties, bool dials);
