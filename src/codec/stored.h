@@ -8,7 +8,7 @@
 
 namespace quorate::codec {
 
-/// A snapshot stores its `terms` together with its configuration.
+/// Encodes `configuration`. For a snapshot, pass its term history as `terms` to encode that too.
 Payload to_bytes(const raft::Configuration& configuration, const raft::TermHistory& terms = {});
 /// Decodes the result of to_bytes(). Returns nullopt if `bytes` is not a valid configuration.
 std::optional<raft::Configuration> configuration_of(const Payload& bytes,

@@ -1,11 +1,12 @@
 // Bounds the events that wait for the component, by number and by bytes, so that unreplicated
 // messages cannot displace the other events, here called *decisions*.
 //
-// A message is accepted while fewer than `events` events wait, within three quarters of `bytes`.
-// A decision is accepted while fewer than `events` decisions wait, within `bytes`.
+// An unreplicated message is accepted if fewer than EventLimits::events events are queued, and the
+// total size stays within 3/4 of EventLimits::bytes. For a decision, only other decisions count
+// towards the first limit, and all of the second is available.
 //
-// One event of each kind may exceed the byte limit, so that no size is undeliverable. One thread
-// adds events, and one removes them.
+// One message and one decision may exceed the byte limit, so that an event of any size can be
+// delivered. One thread adds events, and one removes them.
 #pragma once
 
 #include <array>
@@ -64,8 +65,8 @@ public:
         return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
     }
 
-    /// Counts `event`, or returns false if it does not fit. It always accepts an EventsLost, which
-    /// the caller posts only if that or the following event fits.
+    /// Counts `event`, or returns false if it does not fit. An EventsLost is always accepted, so
+    /// the caller must first check has_room_for() on it or on the event that follows it.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;
@@ -94,7 +95,8 @@ private:
     std::size_t counted_bytes(const Event& event) const {
         return limits_.bytes == 0 ? 0 : payload_bytes(event);
     }
-    /// A component that has learned of its lease must also learn of its end.
+    /// Returns whether `event` ends a lease that was reported to the component. Such an event must
+    /// never be dropped.
     bool ends_lease(const Event& event) const {
         const auto* lease = std::get_if<LeaseChanged>(&event);
         return lease != nullptr && !lease->held && reported_lease_;

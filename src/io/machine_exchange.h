@@ -30,9 +30,11 @@ struct MachineView {
     /// Each such period has a new number.
     std::uint64_t synced = 0;
     bool supported = true;  ///< false while a member of an older version rules out state machines
-    bool supports_versions = true;  ///< the same for versions and removals
+    /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
+    bool supports_versions = true;
     bool is_observer = false;
-    /// An earlier process of this member may have acknowledged its commands up to this log index.
+    /// Up to this log index, this member's commands may have been submitted before its restart, so
+    /// the application may already have received their replies.
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -43,11 +45,11 @@ struct FailedCommand {
     MemberId sender;
 };
 
-/// Evidence that a replica's state lacks an acknowledged command
-/// (group/machines/checkpoint_rules.h).
+/// Evidence that this replica's state is wrong: at a checkpoint, another replica reported different
+/// replies to its own member's commands (group/machines/checkpoint_rules.h).
 struct Dispute {
-    MemberId claimant;        ///< the replica whose state includes the command
-    std::size_t reports = 0;  ///< the number of replicas at that checkpoint
+    MemberId claimant;        ///< the other replica's member
+    std::size_t reports = 0;  ///< the number of replicas that reported at that checkpoint
 };
 
 /// How the result of snapshot() compared with the snapshot that a replica has just restored. With
@@ -56,9 +58,9 @@ struct Dispute {
 enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or no comparison was due
     reordered,  ///< the same bytes in another order, as from a hash table
-    longer,     ///< as after a change of format
-    altered,    ///< as many bytes but other ones, or the initial state: data may be missing
-    shorter,    ///< data is probably missing
+    longer,     ///< more bytes, as after a change of format
+    altered,    ///< equally long but different, or the initial state: data may be missing
+    shorter,    ///< fewer bytes: data is probably missing
 };
 
 /// The result of a replica's snapshot() for a checkpoint.
@@ -73,28 +75,32 @@ struct LocalSnapshot {
     /// For each submitter, a digest of the replies since the stored snapshot.
     std::map<MemberId, ReplyDigest> reply_digests = {};
     std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
-    /// True if snapshot() has only ever returned the initial state, as that of a stub would.
+    /// True if every snapshot() so far has equalled the initial state, so the machine may be a
+    /// stub.
     bool inert = false;
     /// True if the state may lack data that a newer version has put into the stored snapshot.
     bool downgraded = false;
-    /// True if, at the last checkpoint, this replica's replies contradicted a submitter's
-    /// consensus::ReplyClaim.
+    /// True if, at the last checkpoint, this replica's replies differed from those that their
+    /// submitter had received (consensus::ReplyClaim).
     bool has_unmet_claim = false;
     RoundTrip round_trip = RoundTrip::exact;
 };
 
-/// The values of a replica that change too often to be published, or that other threads write.
+/// The state that a replica shares with the worker through atomics. It changes too often to be
+/// copied in LocalReplica, or is written by both threads.
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
-    /// The digest of the replies to this member's commands (consensus::ReplyClaim), or 0 if there
-    /// is none to propose. It starts at the snapshot `claim_snapshot`, and is 0 while that changes.
+    /// The digest of the replies to this member's commands since the snapshot with the id
+    /// `claim_snapshot`, which the worker proposes as a consensus::ReplyClaim. It is 0 if there is
+    /// nothing to propose, and while `claim_snapshot` is being updated.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// The first thread to set this flag handles the member's commands that a destroyed replica has
-    /// not applied. A leaving worker waives them (see LocalReplica::waived); the component passes
-    /// them to its next replica.
+    /// Decides which thread handles this member's commands that a destroyed replica left unapplied:
+    /// the first to set the flag. The worker, when the member leaves, waives them (see
+    /// LocalReplica::waived). The component's thread passes them to a new replica of the machine.
     std::atomic<bool> rest_taken{false};
-    std::atomic<bool> removed{false};  ///< true once either side has seen the machine's removal
+    /// True once the worker or the component's thread has seen the machine's removal.
+    std::atomic<bool> removed{false};
 };
 
 struct LocalReplica {
@@ -117,11 +123,12 @@ struct LocalReplica {
     bool restoring = false;
     /// True if the replica has been current, and has had no fault or restore since.
     bool ready = false;
-    std::uint64_t current_in = 0;  ///< the MachineView::synced for which it is current, or 0
+    std::uint64_t current_in = 0;  ///< MachineView::synced while the replica is current, or 0
     std::string problem = {};      ///< empty if there is none
     std::uint64_t errors = 0;      ///< the number of problems so far
     std::optional<Error> last_error = {};
-    /// This member's commands that it will never acknowledge, in ascending order.
+    /// The log indexes, ascending, of this member's *waived* commands: those whose success it will
+    /// never report to the application, so that a snapshot may lack their effects.
     std::vector<std::uint64_t> waived = {};
     /// The last command of `member` that this process has applied or waived. Set only if `closed`.
     std::uint64_t last_own = 0;

@@ -24,7 +24,8 @@ struct BlockHeader {
     base::BlockVersion version;
     base::Nanos published{};  ///< Moment::elapsed
     std::uint64_t size = 0;
-    /// True if the block exceeded the capacity. The header then only hides the older blocks.
+    /// True if the block exceeded the capacity. Only its header is stored, so that readers do not
+    /// mistake an older block for the newest.
     bool is_tombstone = false;
 };
 
@@ -121,7 +122,9 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    std::atomic<std::uint64_t> discarded_up_to_{0};  ///< the survivor may raise its epoch above it
+    /// The highest discarded epoch. Blocks above it are valid, because the incarnation that
+    /// survives a split may raise its epoch.
+    std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };
 

@@ -24,8 +24,9 @@ public:
     std::size_t lead_over(std::uint64_t other) const {
         return static_cast<std::size_t>((value_ - other) & count_mask);
     }
-    /// Returns true if `other`, another replica's value(), is known to cover different replies.
-    /// Returns false if that replica is ahead, or is over 64 replies behind.
+    /// Returns true if `other`, another replica's value(), differs from this digest's value after
+    /// the same number of replies. Returns false if that replica is ahead, or over 64 replies
+    /// behind.
     bool contradicts(std::uint64_t other) const {
         const std::size_t behind = lead_over(other);
         if (behind > recent_.size()) return false;

@@ -3,8 +3,9 @@
 //
 //   thread_ = io::Thread(io::Stack::small, [this] { run(); });
 //
-// A thread that is joined or awaited must not need the dynamic loader's lock (thread_cleanup.h). So
-// it must not load a module, as the name service does, or use a thread_local with a destructor.
+// The joining thread may hold the dynamic loader's lock (base/thread_cleanup.h). To avoid deadlock,
+// a thread that is joined or awaited must not take that lock: it must not load a shared library, as
+// getaddrinfo() does, or use a thread_local with a destructor.
 #pragma once
 
 #include <pthread.h>
@@ -64,13 +65,13 @@ public:
             std::terminate();
         stack_.reset();
     }
-    /// Lets the thread outlive this object. Not allowed with Stack::full, which this object may
-    /// own.
+    /// Lets the thread outlive this object. Not allowed with Stack::full, because this object may
+    /// own the stack's memory.
     void detach() {
         if (stack_) std::terminate();
         if (std::exchange(joinable_, false)) pthread_detach(handle_);
     }
-    /// Locks the rest of a partly locked stack, if the system allows it.
+    /// Tries to lock the whole stack in memory. map_full_stack() locks at most its top.
     void lock_stack() {
         if (!stack_) return;
         mlock(static_cast<char*>(stack_.get()) + stack_guard_bytes,

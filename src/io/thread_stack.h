@@ -1,5 +1,6 @@
-// Sizes and maps the stacks of the library's threads. mlockall() counts a stack in full, so stacks
-// of the default size would take more locked memory than everything else (decision 37).
+// Sizes and maps the stacks of the library's threads. mlockall() locks even the unused part of a
+// stack, so default-sized stacks would dominate locked memory
+// (docs/decisions/037-locked-memory.md).
 #pragma once
 
 #include <link.h>
@@ -86,15 +87,16 @@ inline Mapping reserve_pages(std::size_t bytes, int flags = 0) {
     return {address == MAP_FAILED ? nullptr : address, Unmap{bytes}};
 }
 
-/// Returns whether mlockall(MCL_FUTURE) is in effect, which makes the kernel refuse to discard a
-/// new page.
+/// Returns whether mlockall(MCL_FUTURE) is in effect. It tests a new page with MADV_DONTNEED, which
+/// fails on locked memory.
 inline bool locks_new_memory() {
     const Mapping page = reserve_pages(memory_page_bytes());
     if (!page) return errno == EAGAIN;
     return madvise(page.get(), memory_page_bytes(), MADV_DONTNEED) != 0 && errno == EINVAL;
 }
 
-/// Returns whether a stack that glibc keeps for reuse would count against a limit.
+/// Returns whether RLIMIT_AS or RLIMIT_DATA is set. The stacks that glibc caches after their
+/// threads have ended count against these limits.
 inline bool limits_mapped_memory() {
     rlimit limit{};
     return (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) ||
@@ -104,8 +106,8 @@ inline bool limits_mapped_memory() {
 /// The largest guard that a compiler's stack-clash protection assumes (on aarch64).
 inline constexpr std::size_t stack_guard_bytes = 64 << 10;
 
-/// Maps a full stack, and makes `attributes` use it. If new memory is locked, only the stack's top
-/// is. Throws std::system_error on failure.
+/// Maps a Stack::full, and makes `attributes` use it. Under mlockall(MCL_FUTURE), only the top
+/// locked_stack_bytes() are locked. Throws std::system_error on failure.
 inline Mapping map_full_stack(ThreadAttributes& attributes) {
     const auto require = [](bool succeeded) {
         if (!succeeded) throw std::system_error(errno, std::generic_category());
@@ -113,7 +115,8 @@ inline Mapping map_full_stack(ThreadAttributes& attributes) {
     const std::size_t guard = stack_guard_bytes;
     const std::size_t bytes = stack_bytes(Stack::full);
     const std::size_t locked = locks_new_memory() ? locked_stack_bytes() : 0;
-    // A new mapping would count against RLIMIT_MEMLOCK in full, but an unlocked one may grow.
+    // Under MCL_FUTURE, mapping the whole stack would count it all against RLIMIT_MEMLOCK. So map
+    // only the guard, unlock it, and grow it with mremap(), which keeps it unlocked.
     Mapping mapping = reserve_pages(guard, MAP_STACK);
     require(mapping && (locked == 0 || munlock(mapping.get(), guard) == 0));
     void* const grown = mremap(mapping.get(), guard, guard + bytes, MREMAP_MAYMOVE);

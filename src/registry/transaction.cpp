@@ -10,7 +10,7 @@ namespace quorate::registry {
 
 namespace {
 
-/// Replaces the leading slash of a path in refuse_exhausted_sequences().
+/// refuse_exhausted_sequences() makes a path invalid by replacing its leading slash with this byte.
 constexpr char exhausted_mark = '\x01';
 
 Error problem(ErrorCode code, std::string_view path, std::string_view message) {
@@ -92,7 +92,8 @@ std::uint64_t find_free_number(const Children& children, std::string_view name,
 }  // namespace
 
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending) {
-    std::uint64_t raised_to = 0;  // by an earlier SetStat, for any node
+    // The highest children_ever that a SetStat in `parts` has set so far.
+    std::uint64_t raised_to = 0;
     for (Part& part : parts) {
         if (const auto* stat = std::get_if<SetStat>(&part); stat && stat->children_ever > 0)
             raised_to = std::max(raised_to, static_cast<std::uint64_t>(stat->children_ever));

@@ -63,12 +63,12 @@ private:
     std::vector<Recorded>* records_ = nullptr;
 };
 
-/// Makes each sequential Create in `parts` fail whose number could exceed max_sequence_number, if
-/// up to `pending` other nodes are created in `tree` first.
+/// Invalidates each sequential Create in `parts` whose number could exceed max_sequence_number,
+/// assuming that up to `pending` other nodes are created in `tree` first.
 ///
-/// The leader calls this before it appends the transaction. Earlier versions and their logs allow
-/// longer numbers, so a check while applying would make replicas differ. The Create instead gets a
-/// path that is invalid in every version, which Transaction recognizes for its error message.
+/// The leader calls this before it appends the transaction. Earlier versions of Quorate accept
+/// larger numbers, so a check at apply time would make replicas diverge. The Create instead gets a
+/// path that every version rejects. Transaction recognizes that path, and reports the real reason.
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending);
 
 /// Removes the childless node at `path`, and records the change number `at` in its parent.

@@ -38,7 +38,8 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
     return true;
 }
 
-/// Returns false if that connection is not open yet.
+/// Sends `frame` over a second TCP connection, to overtake the first one's backlog. Returns false
+/// if the second connection is not open yet.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) {
         second_ = std::make_shared<TcpConnection>(
@@ -240,7 +241,8 @@ void PacketLink::receive_offer(const Incoming& from, Life addressee) {
 void PacketLink::stream(base::OutgoingFrame frame) {
     if (!is_open_) return unsent_.push_back(std::move(frame));
     const auto receive = [bytes = frame.whole()](PacketLink& link, Incoming& from) {
-        // The frames of a replaced process bypass the channel, and so may arrive twice.
+        // If the sender has since restarted, its old frames bypass the channel and may arrive
+        // twice.
         if (from.sender != link.peer_) return link.owner_.post(io::FrameArrived{bytes, from.id});
         link.channel_.receive_frame(from.position, bytes, link.now());
     };

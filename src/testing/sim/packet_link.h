@@ -10,7 +10,8 @@ namespace quorate::sim {
 
 class PacketTransport;
 
-/// One process's state for one peer. A process's Life serves as its channel id and its key.
+/// A simulated process's link to one peer. The process's id (Life) stands in for the channel id and
+/// the datagram key of the real transport.
 class PacketLink final : channel::Carrier {
 public:
     PacketLink(PacketTransport& owner, std::string endpoint);
@@ -21,7 +22,8 @@ public:
     void monitor();
     /// Leaves the queued frames to TCP. The next send() or monitor() reopens the link.
     void close();
-    /// Does what the host does with the sockets of a process that has ended.
+    /// Simulates the kernel's cleanup of the sockets when this process ends. If `silently`, the
+    /// peer is not notified.
     void vanish(bool silently);
     /// Makes the host of `receiver` reset the connection, if it leads to that process.
     void reset_by(Life receiver);
@@ -61,7 +63,7 @@ private:
 
     PacketTransport& owner_;
     Network& network_;
-    std::vector<std::string> endpoints_;  ///< the peer's, by network
+    std::vector<std::string> endpoints_;  ///< the peer's endpoint on each network
     channel::Channel channel_{*this};
     Life peer_ = 0;
     bool peer_has_our_offer_ = false;
@@ -69,7 +71,7 @@ private:
     io::ConnectionId delivering_ = 0;  ///< the connection to which deliver() attributes frames
 
     std::shared_ptr<TcpConnection> connection_;
-    std::shared_ptr<TcpConnection> second_;  ///< for frames that overtake without datagrams
+    std::shared_ptr<TcpConnection> second_;  ///< carries urgent frames if datagrams cannot
     std::shared_ptr<Incoming> far_end_;
     std::vector<base::OutgoingFrame> unsent_;
     bool is_open_ = false;

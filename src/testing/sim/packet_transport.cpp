@@ -82,7 +82,8 @@ void PacketTransport::receive(Life sender, Input input) {
         return;
     }
     input(link(network().endpoint_of(sender)));
-    // The member's loop runs first, so that its response can carry the acknowledgement.
+    // Delay sending until the member's loop has run, so that its response can carry the
+    // acknowledgement.
     wake(std::chrono::microseconds(51));
 }
 

@@ -34,9 +34,9 @@ public:
     Node node() const { return network().node_of(life()); }
     const Timing& timing() const { return timing_; }
     std::map<std::string, PacketLink>& links() { return links_; }
-    /// Serves all links after `delay`, unless they are served earlier.
+    /// Schedules PacketLink::serve() on all links after `delay`, unless it is scheduled earlier.
     void wake(Nanos delay = {});
-    /// Passes `input` the link for `sender`, as soon as the process runs.
+    /// Calls `input` with the link to `sender`. The call is deferred while this process is stopped.
     void receive(Life sender, Input input);
     /// Returns whether the socket buffer of a stopped process is full.
     bool drops_datagrams() const { return unread_.size() >= 256; }

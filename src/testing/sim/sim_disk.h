@@ -35,8 +35,8 @@ public:
     const base::Lineage& lineage() const { return log_writer_.lineage(); }
     /// Syncs all writes at once, as a real member does before it reports Left.
     void flush() { (void)is_done(log_writer_.sync()); }
-    /// Syncs all writes and records a clean stop. Returns false if the disk is full, held or has
-    /// failed.
+    /// Syncs all writes and records a clean stop. Returns false if the disk is full, has failed, or
+    /// is stalled by hold_for().
     bool stop() { return works() && is_done(log_writer_.stop()); }
     bool works() const { return !failed_ && !fails_ && !full_ && scheduler_.now() >= held_until_; }
 

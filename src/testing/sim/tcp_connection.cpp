@@ -12,7 +12,8 @@ constexpr std::uint64_t tcp_segment_bytes = 1448;
 constexpr std::uint64_t tcp_unsent_bytes = 128 << 10;
 constexpr Nanos tcp_least_timeout = 200ms;
 constexpr Nanos tcp_timer_tick = 4ms;
-/// Separate hosts do not tick together. Any offset that is no multiple of the tick will do.
+/// Offsets each host's timer ticks, so that hosts do not time out in lockstep. It must not be a
+/// multiple of tcp_timer_tick.
 constexpr Nanos tcp_wheel_offset = 11ms;
 constexpr int tcp_most_timeouts = 8;
 }  // namespace
@@ -244,7 +245,8 @@ void TcpConnection::arm_timer(Nanos timeout_at, bool may_probe) {
     const Nanos probe_at =
         now() + 2 * round_trip_ + (segments_.size() > 1 ? 2ms : tcp_least_timeout);
     const Nanos due = timer_probes_ ? std::min(probe_at, timeout_at) : timeout_at;
-    // Each level of Linux's timer wheel spans 63 steps, and is eight times coarser than the last.
+    // Round up as Linux's timer wheel does: each level spans 63 steps, and is eight times coarser
+    // than the previous one.
     Nanos step = tcp_timer_tick;
     while (due - now() >= 63 * step) step *= 8;
     const Nanos phase = from_ * tcp_wheel_offset;

@@ -17,7 +17,8 @@
 
 namespace quorate::sim {
 
-/// Packets and timers keep the connection alive, so it outlives its process as a socket does.
+/// Pending packets and timers share ownership of this object, so it can outlive the simulated
+/// process, as a kernel socket does.
 class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
 public:
     enum class State : std::uint8_t { dialling, greeting, open, refused, closed };
@@ -33,7 +34,7 @@ public:
           changed_(std::move(changed)),
           ended_(std::move(ended)) {}
 
-    /// Sends one SYN. Links redial before TCP would repeat it.
+    /// Sends one SYN. It is never retransmitted, because a link redials before TCP's SYN timeout.
     void dial(const std::string& endpoint);
     /// Queues data for transmit(). Calls `arrival` once it has arrived, after all earlier data.
     void write(std::size_t bytes, Arrival arrival);
@@ -64,12 +65,12 @@ private:
         std::uint64_t begin = 0;
         std::uint64_t end = 0;
         Nanos sent_at{};
-        std::uint64_t sent_as = 0;     ///< the number of its last transmission
+        std::uint64_t sent_as = 0;     ///< the value of transmissions_ when it was last sent
         std::uint64_t arrived_as = 0;  ///< its rank in the order of arrival; 0 until it arrives
         bool is_acknowledged = false;
         bool is_lost = false;
         bool is_retransmitted = false;
-        bool needed_probe = false;  ///< true if only a tail loss probe has brought it
+        bool needed_probe = false;  ///< true if a tail loss probe resent it before it had arrived
     };
 
     Nanos now() const { return network_.scheduler().now(); }

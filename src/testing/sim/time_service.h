@@ -1,6 +1,7 @@
-// Models what the common time services report to the kernel, and passes that through the library's
-// own evaluation. chrony sets `maxerror` to its estimate at each poll. systemd-timesyncd and
-// phc2sys set it to 0. The kernel then adds 500 us per second.
+// Simulates the clock error that common time daemons report to the kernel, and derives an error
+// bound from it with the library's group::KeptBound. At each poll, chrony sets adjtimex's
+// `maxerror` to its estimate, and systemd-timesyncd and phc2sys set it to 0. The kernel adds 500 us
+// per second.
 #pragma once
 
 #include <memory>
@@ -13,10 +14,10 @@ namespace quorate::sim {
 struct ServiceReports {
     bool estimates_error = false;  ///< true for chrony
     Nanos poll_interval{};
-    Nanos since_poll{};  ///< when the service is installed
+    Nanos since_poll{};  ///< the time since the last poll, at the moment of installation
 };
 
-/// Makes `clock` report as such a service does, whatever its true error.
+/// Makes `clock` report the error bound that `service` would cause, whatever its true error.
 inline void install_time_service(SimClock& clock, const ServiceReports& service) {
     clock.set_time_service(true);
     clock.reported_bound = [&clock, service, polled_at = clock.elapsed() - service.since_poll,
