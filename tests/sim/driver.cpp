@@ -65,11 +65,13 @@ template <class World>
 struct Report {
     std::atomic<std::uint64_t> current{0};  ///< the seed it is at; 0: done
     typename World::Tally tally;
+    std::atomic<std::uint64_t> next{
+        0};  ///< in the first report: the first seed that no worker has taken
 };
 
 template <class World>
-void work(Report<World>& report, std::uint64_t from, const Range& range) {
-    for (std::uint64_t seed = from; seed < range.first + range.count; seed += range.jobs) {
+void work(Report<World>& report, std::atomic<std::uint64_t>& next, const Range& range) {
+    for (std::uint64_t seed = next++; seed < range.first + range.count; seed = next++) {
         if (range.only_machines && !has_user_machines(seed)) continue;
         report.current = seed;
         const auto verdict = World::run(
@@ -86,11 +88,11 @@ void work(Report<World>& report, std::uint64_t from, const Range& range) {
 }
 
 template <class World>
-pid_t spawn(Report<World>& report, std::uint64_t from, const Range& range) {
+pid_t spawn(Report<World>& report, std::atomic<std::uint64_t>& next, const Range& range) {
     std::fflush(stdout);
     const pid_t child = fork();
     if (child == 0) {
-        work(report, from, range);
+        work(report, next, range);
         std::fflush(stdout);
         _exit(0);
     }
@@ -107,12 +109,10 @@ typename World::Tally run_range(const Range& range) {
     }
     auto* reports = static_cast<Report<World>*>(memory);
     std::map<pid_t, unsigned> workers;
-    for (unsigned job = 0; job < range.jobs; ++job) {
-        new (&reports[job]) Report<World>;
-        if (range.first + job < range.first + range.count) {
-            workers[spawn(reports[job], range.first + job, range)] = job;
-        }
-    }
+    for (unsigned job = 0; job < range.jobs; ++job) new (&reports[job]) Report<World>;
+    reports->next = range.first;
+    for (unsigned job = 0; job < range.jobs; ++job)
+        workers[spawn(reports[job], reports->next, range)] = job;
     while (!workers.empty()) {
         int status = 0;
         const pid_t ended = wait(&status);
@@ -127,9 +127,7 @@ typename World::Tally run_range(const Range& range) {
                     static_cast<unsigned long long>(seed), World::name, status);
         ++report.tally.seeds;
         ++report.tally.failed;
-        if (seed + range.jobs < range.first + range.count) {
-            workers[spawn(report, seed + range.jobs, range)] = job;
-        }
+        workers[spawn(report, reports->next, range)] = job;
     }
     typename World::Tally total;
     for (unsigned job = 0; job < range.jobs; ++job) total.add(reports[job].tally);

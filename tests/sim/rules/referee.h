@@ -122,6 +122,8 @@ private:
         /// configuration, and how many of its voters live.
         std::uint32_t may_fail = 0;
         std::tuple<bool, std::uint32_t, raft::Index, std::size_t> judged_by;
+        /// Identifies the replicated state that look_at_state() has last checked.
+        std::tuple<IncarnationId, MemberId, raft::Index, raft::Index> checked_state;
         /// Its ordered messages on their way. The incarnation is the one it was in after the turn
         /// in which it asked: the answer may come late, when it is in another.
         struct OnItsWay {

@@ -384,6 +384,12 @@ void Referee::look_at_state(Process& process) {
     const raft::Index index = commands_.applied_by(process.life);
     membership_.applied(process.life, index);
     const consensus::StateMachine& machine = *process.loop->machine();
+    if (resizes()) look_at_size(process);
+    // The state changes only with its applied index, and the checks below are slow in a large
+    // group.
+    Watch& seen = watch(process);
+    const std::tuple state(seen.incarnation, seen.id, index, machine.applied());
+    if (std::exchange(seen.checked_state, state) == state) return;
     const bool becomes_pair = machine.spec().size == 1 && machine.coming_size() == 2;
     if (machine.deployed() > (becomes_pair ? 2 : machine.spec().size)) {
         broken("at most N members are admitted",
@@ -391,7 +397,6 @@ void Referee::look_at_state(Process& process) {
                    std::to_string(machine.spec().size) + " in its roster");
     }
     expect_owners(process.label(), machine);
-    if (resizes()) look_at_size(process);
     for (const auto& [id, poll] : machine.open_polls()) {
         polls_.opened(poll, scheduler_.now());
         look_at_poll(machine, poll);
