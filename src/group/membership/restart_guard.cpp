@@ -11,6 +11,11 @@ namespace {
 /// The limit on the frames that are buffered for one contender. Further frames are dropped.
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
+/// The time after which an original's reply has arrived at the latest, whatever the group's timing
+/// is. If this host has just booted, the original's dial first waits 1 s for its lost SYN, and then
+/// pauses for up to 250 ms.
+constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
+
 bool have_one_host(const std::string& one, const std::string& other) {
     const auto first = base::parse_endpoint(one);
     const auto second = base::parse_endpoint(other);
@@ -143,9 +148,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     // the same time.
     if (self.name != known.name || !have_one_host(self.endpoint, endpoint))
         until += timing.election_min;
-    // Reconnecting to the original's host takes time even if the group's timeouts are very short.
+
     if (!have_one_host(self.endpoint, endpoint))
-        until = std::max(until, contender.first_heard_at + std::chrono::milliseconds(300));
+        until = std::max(until, contender.first_heard_at + longest_reconnect);
     if (group_.has(contender.id) && peer != nullptr && !peer->dead)
         until = std::max(until + timing.election_min, peer->raft_heard_at + timing.peer_timeout);
     return context_.now() >= until;
