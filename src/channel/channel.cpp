@@ -12,6 +12,8 @@ constexpr std::size_t largest_backlog = 32 << 10;
 /// The limit on bytes in flight as datagrams. It is well below the size of Path::bucket, so that
 /// tokens remain for retransmissions after an outage.
 constexpr std::size_t most_in_flight = 12 << 10;
+/// The limit while TCP goes first. A burst of repairs would fill a slow link's queue.
+constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 constexpr std::size_t max_sent_packets = 512;
 /// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
 /// frame after its datagrams have stalled.
@@ -130,7 +132,10 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
-    if (!is_held_up(now)) {
+    // On a slow link, a backlog becomes overdue only after a heartbeat.
+    const bool has_slow_backlog =
+        route(now) == Route::tcp_first && kept_bytes() > max_repaired_frame;
+    if (!is_held_up(now) && !has_slow_backlog) {
         heartbeat_at_ = now;
         queued_heartbeat_ = {queue_.end(), frame.size(), frame.whole()};
         return false;
@@ -175,7 +180,7 @@ void Channel::choose_route(Nanos now) {
         if (is_burst && !is_lossy(now) && !size_.has_black_hole(now)) return stream_all(now);
         routed_ = queue_.end();
     }
-    if (stalled_since_ < now && now - stalled_since_ >= stall_time(now)) stream_all(now);
+    if (age_of(stalled_since_, now) >= stall_time(now)) stream_all(now);
 }
 
 void Channel::stream_all(Nanos now) {
@@ -199,8 +204,16 @@ void Channel::follow_breaker(Nanos now) {
     if (keeps_frames_ && !breaker_.is_closed()) stop_keeping(now);
 }
 
-bool Channel::may_send_data() const {
-    return in_flight_bytes_ < most_in_flight && paths_.has_tokens(&Path::bucket);
+bool Channel::may_send_data(Nanos now) const {
+    const std::size_t window = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
+    return in_flight_bytes_ < window && paths_.has_tokens(&Path::bucket);
+}
+
+bool Channel::is_lossy(Nanos now) const {
+    // If a slow link has a lossless path, TCP moves there or is repaired from there, which takes
+    // less capacity than datagrams on all paths.
+    return now < lossy_until_ && !speed_.is_congested(now) &&
+           !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
 
 Route Channel::route(Nanos now) const {
@@ -217,13 +230,13 @@ bool Channel::is_hurried(Nanos now) const {
 
 /// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
 Nanos Channel::ack_delay_for(Route route) const {
-    return route == Route::tcp_first ? std::max(heartbeat_ / 2, ack_delay_) : ack_delay_;
+    return route == Route::tcp_first ? std::max(heartbeat_ * 3 / 4, ack_delay_) : ack_delay_;
 }
 
 void Channel::send_segments(Nanos now) {
     if (queued_heartbeat_.position > queue_.begin() && is_held_up(now) && !is_blocked())
         send_segment(std::exchange(queued_heartbeat_, {}), now);
-    while (!lost_.empty() && may_send_data()) {
+    while (!lost_.empty() && may_send_data(now)) {
         Segment segment = std::move(lost_.front());
         lost_.pop_front();
         if (segment.ahead.size() == 0) {
@@ -237,7 +250,7 @@ void Channel::send_segments(Nanos now) {
         }
         send_segment(std::move(segment), now);
     }
-    while (next_ < routed_ && may_send_data()) {
+    while (next_ < routed_ && may_send_data(now)) {
         const auto size =
             std::min(static_cast<std::size_t>(routed_ - next_), size_.data_bytes(now));
         send_segment({std::exchange(next_, next_ + size), size}, now);
@@ -306,7 +319,10 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     ack_at_ = base::never;
     peer_waits_ = false;
     sent_at_ = now;
-    paths_.send(packet, carrier_, now);
+    // On a slow link, a copy would only queue behind the frame that it repeats.
+    const bool repeats_stream =
+        !packet.is_ahead && !packet.data.empty() && packet.position < queue_.streamed();
+    paths_.send(packet, carrier_, now, repeats_stream && speed_.is_slow(now));
     // In an outage, the records of probes would accumulate.
     if (sent_packets_.size() >= max_sent_packets)
         std::erase_if(sent_packets_, [](const Sent& sent) { return sent.segment.size == 0; });
@@ -323,7 +339,9 @@ Nanos Channel::probe_interval(Nanos now) const {
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
     const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
-    const Nanos timeout = paths_.timeout() + (is_hurried(now) ? Nanos{} : delay);
+    const Nanos timeout =
+        (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
+        (is_hurried(now) ? Nanos{} : delay);
     // Without recent loss, the peer is more likely busy than unreachable.
     const Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
@@ -340,7 +358,7 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     const Position begin = std::exchange(position, position + length_bytes + frame.size());
     reassembly_.add_frame(begin, std::move(frame), carrier_);
     // TCP works while datagrams go unanswered, so UDP is blocked or throttled.
-    if (keeps_frames_ && silent_since_ < now && now - silent_since_ >= stall_time(now) &&
+    if (keeps_frames_ && age_of(silent_since_, now) >= stall_time(now) &&
         std::exchange(outrun_, sent_) != sent_) {
         breaker_.note_losses(max_losses_per_event / 2, now);
         follow_breaker(now);
@@ -425,7 +443,7 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames_) probe_at_ = base::never;
     if (breaker_.is_closed()) keeps_frames_ = !is_suspended_;
 
-    speed_.measure(paths_.fastest(), now);
+    speed_.measure(paths_.of_stream(), now);
     detect_losses(now);
     // If the peer has received the probe but not the earlier TCP frames, assume that TCP has lost
     // them, and resend them as datagrams.
@@ -487,8 +505,8 @@ void Channel::detect_losses(Nanos now) {
         --in_flight_segments_;
         lossy_until_ = now + loss_memory;
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
-        if (sent.at >= outage_ended_at_ && !speed_.is_congested(now))
-            size_.note_loss(segment.size, now);
+        if (sent.at >= outage_ended_at_)
+            size_.note_loss(segment.size, now, speed_.is_congested(now));
         // Resend a frame from send_ahead() for one heartbeat interval at most. After that, the next
         // heartbeat supersedes it.
         const bool is_current =

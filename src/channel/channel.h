@@ -51,6 +51,8 @@ public:
     /// Queues a marker and all unacknowledged frames on a new connection. The caller must first
     /// empty the link's queue, and pass its frames, without markers, as `unsent`.
     void connected(std::span<base::OutgoingFrame> unsent, Nanos now);
+    /// Records which path the connection uses.
+    void set_stream_path(std::size_t path) { paths_.set_stream_path(path); }
     /// Stops sending frames as datagrams until the next connected(). Call it if the TCP link closes
     /// or cannot connect.
     void suspend(Nanos now);
@@ -135,13 +137,13 @@ private:
     void detect_losses(Nanos now);
     void note_reordering(Nanos now);
     void follow_breaker(Nanos now);
-    bool may_send_data() const;
+    bool may_send_data(Nanos now) const;
     Nanos probe_interval(Nanos now) const;
     Nanos stall_time(Nanos now) const;
     Route route(Nanos now) const;
     Nanos ack_delay_for(Route route) const;
     bool is_hurried(Nanos now) const;
-    bool is_lossy(Nanos now) const { return now < lossy_until_ && !speed_.is_congested(now); }
+    bool is_lossy(Nanos now) const;
 
     Carrier& carrier_;
     Paths paths_;

@@ -12,7 +12,7 @@ namespace quorate::channel {
 
 class LinkSpeed {
 public:
-    /// Updates the classification. Call it after each round-trip sample of the fastest path.
+    /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
     void measure(const Path& path, Nanos now) {
         using namespace std::chrono_literals;
         const Nanos round_trip = std::min(path.latest_round_trip, path.round_trip);

@@ -69,6 +69,19 @@ bool Paths::any_is_up() const {
     return std::ranges::count(all(), PathState::up, &Path::state) > 0;
 }
 
+bool Paths::has_lossless_alternative() const {
+    return std::ranges::count(all(), PathState::up, &Path::state) > 1 &&
+           std::ranges::any_of(all(), [](const Path& path) {
+               return path.state == PathState::up && path.loss < 0.005;
+           });
+}
+
+const Path& Paths::of_stream() const {
+    return stream_path_ < count_ && outgoing_[stream_path_].state == PathState::up
+               ? outgoing_[stream_path_]
+               : fastest();
+}
+
 bool Paths::any_is_unconfirmed() const {
     // Allow one unconfirmed packet, because a final acknowledgement is not itself acknowledged.
     return std::ranges::any_of(all(), [](const Path& path) {
@@ -124,7 +137,7 @@ bool Paths::has_tokens(TokenBucket Path::*source) const {
     });
 }
 
-void Paths::send(Packet& packet, Carrier& carrier, Nanos now) {
+void Paths::send(Packet& packet, Carrier& carrier, Nanos now, bool avoids_stream) {
     const std::size_t bytes = wire_overhead + packet.data.size();
     const bool may_use_reserve = packet.is_ahead || packet.data.empty();
     packet.sent_us = wrapped_us(now);
@@ -140,6 +153,11 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now) {
     for (std::size_t i = 0; i < count_; ++i) {
         Path& path = outgoing_[i];
         if (any_up && path.state == PathState::down && now < path.sent_at + down_path_interval)
+            continue;
+        if (avoids_stream && i == stream_path_ &&
+            std::ranges::any_of(all(), [&](const Path& other) {
+                return &other != &path && other.state == PathState::up && other.bucket.has_tokens();
+            }))
             continue;
         const bool is_paid =
             path.bucket.take(bytes) || (may_use_reserve && path.reserve.take(bytes));

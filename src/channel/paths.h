@@ -45,6 +45,11 @@ public:
 
     std::span<const Path> all() const { return std::span(outgoing_).first(count_); }
     bool any_is_up() const;
+    /// Returns whether several paths are up, and one of them loses no packets.
+    bool has_lossless_alternative() const;
+    void set_stream_path(std::size_t path) { stream_path_ = path; }
+    /// Returns the path of the TCP connection, or fastest() if that path is not up.
+    const Path& of_stream() const;
     /// Returns whether a path that is not known to be down has unconfirmed packets.
     bool any_is_unconfirmed() const;
     /// Returns the timeout of the fastest path, preferring paths that are up.
@@ -61,7 +66,8 @@ public:
 
     /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
     /// that is down gets only an occasional copy. A path without tokens gets none.
-    void send(Packet& packet, Carrier& carrier, Nanos now);
+    /// If `avoids_stream`, the path of the TCP connection gets none while another path can send.
+    void send(Packet& packet, Carrier& carrier, Nanos now, bool avoids_stream = false);
     /// Records the arrival of a packet, which may be a copy, and applies its reports. Returns true
     /// if a later packet had overtaken it on its own path.
     bool receive(const Packet& packet, Nanos now);
@@ -78,6 +84,7 @@ private:
     };
 
     std::size_t count_;
+    std::size_t stream_path_ = 0;
     std::array<Path, max_paths> outgoing_ = {};
     std::array<Arrivals, max_paths> incoming_ = {};
 };

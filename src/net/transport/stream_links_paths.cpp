@@ -74,6 +74,7 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
     const bool is_restored = link.peer->take_restored();
     const auto paths = channel.paths();
     if (paths.size() < 2 && !is_restored) return;
+    link.peer->channel().set_stream_path(link.path_of(link.at));
     const auto best_path = channel::choose_path(channel, link.path_of(link.at));
     std::size_t best = 0;
     while (best < link.addresses.size() && link.path_of(best) != best_path) ++best;

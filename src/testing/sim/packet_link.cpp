@@ -42,11 +42,16 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
 /// if the second connection is not open yet.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) {
-        second_ = std::make_shared<TcpConnection>(
-            network_, owner_.node(), lan_, [] {}, [](Life) {});
+        second_ =
+            std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
         second_->dial(endpoints_.front());
+        second_dialled_at_ = now();
+        unsent_ahead_.clear();
     }
-    if (second_->state() != TcpConnection::State::open) return false;
+    if (second_->state() != TcpConnection::State::open) {
+        unsent_ahead_.push_back(frame);
+        return false;
+    }
     second_->write(stream_header_bytes + frame.size(),
                    at_peer([frame](PacketLink& link, Incoming& from) {
                        link.owner_.post(io::FrameArrived{frame, from.id});
@@ -65,6 +70,10 @@ void PacketLink::monitor() {
 Nanos PacketLink::serve() {
     channel_.set_heartbeat(std::max(owner_.timing().heartbeat, owner_.timing().election_min / 3));
     if (connection_) check_connection();
+    if (second_ && second_->state() == TcpConnection::State::open) {
+        for (const Payload& frame : std::exchange(unsent_ahead_, {}))
+            send_over_second_connection(frame);
+    }
     choose_network();
     channel_.transmit(now());
     const bool needs_dial = !connection_ && (wants_dial_ || channel_.is_up() || !unsent_.empty());
@@ -93,14 +102,16 @@ std::span<const io::MeasuredPath> PacketLink::paths() const {
 
 // ---- the outgoing connection ----
 
+std::function<void()> PacketLink::waker() const {
+    return [&network = network_, life = owner_.life()] {
+        if (PacketTransport* transport = network.transport(life)) transport->wake();
+    };
+}
+
 void PacketLink::dial() {
     far_end_ = std::make_shared<Incoming>(Incoming{owner_.life(), network_.next_connection()});
     connection_ = std::make_shared<TcpConnection>(
-        network_, owner_.node(), lan_,
-        [&network = network_, life = owner_.life()] {
-            if (PacketTransport* transport = network.transport(life)) transport->wake();
-        },
-        at_peer([](PacketLink& link, Incoming& from) {
+        network_, owner_.node(), lan_, waker(), at_peer([](PacketLink& link, Incoming& from) {
             link.owner_.post(io::ConnectionClosed{from.id});
         }));
     connection_->dial(endpoints_.front());
@@ -126,7 +137,9 @@ void PacketLink::check_connection() {
     if (state == State::closed) return hang_up();
     if (now() < check_at_) return;
     check_at_ = now() + dead_connection_check;
-    if (second_ && (second_->is_dead() || second_->state() == TcpConnection::State::dialling ||
+    if (second_ && (second_->is_dead() ||
+                    (second_->state() == TcpConnection::State::dialling &&
+                     now() >= second_dialled_at_ + longest_dial_time) ||
                     second_->state() > TcpConnection::State::open))
         std::exchange(second_, nullptr)->abort(true);
     if (!connection_->is_dead()) return;
@@ -137,6 +150,7 @@ void PacketLink::check_connection() {
 /// Replaces a connection that would be slower than a new one.
 void PacketLink::choose_network() {
     const bool is_restored = std::exchange(is_restored_, false);
+    channel_.set_stream_path(lan_);
     const auto best = channel::choose_path(channel_, lan_);
     if (!best) return;
     const bool is_connected = connection_ && connection_->state() != TcpConnection::State::dialling;

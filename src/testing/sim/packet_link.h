@@ -50,6 +50,7 @@ private:
     Nanos now() const { return network_.scheduler().now(); }
     bool is_backlogged() const { return is_open_ && connection_->backlog() > 0; }
     bool send_over_second_connection(const Payload& frame);
+    std::function<void()> waker() const;
     void dial();
     void check_connection();
     void choose_network();
@@ -72,6 +73,8 @@ private:
 
     std::shared_ptr<TcpConnection> connection_;
     std::shared_ptr<TcpConnection> second_;  ///< carries urgent frames if datagrams cannot
+    Nanos second_dialled_at_{};
+    std::vector<Payload> unsent_ahead_;  ///< frames that wait for `second_` to open
     std::shared_ptr<Incoming> far_end_;
     std::vector<base::OutgoingFrame> unsent_;
     bool is_open_ = false;
