@@ -4,13 +4,34 @@
 
 namespace quorate::consensus {
 
-void SeenRequests::settle(OfMember& session, std::uint64_t below) {
-    if (below <= session.base) return;
-    const std::uint64_t gone =
-        std::min<std::uint64_t>(below - session.base, session.applied.size());
-    session.applied.erase(session.applied.begin(),
-                          session.applied.begin() + static_cast<std::ptrdiff_t>(gone));
-    session.base = below;
+namespace {
+
+/// Returns the first range that begins above `serial`.
+auto range_after(SeenRequests::OfMember& session, std::uint64_t serial) {
+    return std::ranges::upper_bound(session.applied, serial, {}, &SeenRequests::Range::serial);
+}
+
+}  // namespace
+
+void SeenRequests::settle(OfMember& session, std::uint64_t below, std::uint64_t serial) {
+    session.base = std::max({session.base, below, serial < window ? 0 : serial - window + 1});
+    while (!session.applied.empty() && session.applied.front().serial < session.base) {
+        Range& first = session.applied.front();
+        const std::uint64_t gone = std::min(session.base - first.serial, first.count);
+        first = {session.base, first.index + gone, first.count - gone};
+        if (first.count == 0) session.applied.pop_front();
+    }
+}
+
+bool SeenRequests::apply_range(MemberId member, const Range& range, std::uint64_t settled_below) {
+    const auto found = members_.find(member);
+    if (found == members_.end()) return false;
+    OfMember& session = found->second;
+    if (range.serial < session.base || range.serial - session.base < session.span()) return false;
+    session.applied.push_back(range);
+    session.last_index = range.index + range.count - 1;
+    settle(session, settled_below, range.serial + range.count - 1);
+    return true;
 }
 
 std::optional<std::uint64_t> SeenRequests::apply(MemberId member, const Request& request,
@@ -20,23 +41,24 @@ std::optional<std::uint64_t> SeenRequests::apply(MemberId member, const Request&
     OfMember& session = at->second;
     if (fresh) session.base = std::min(settled_below, serial);
     if (serial < session.base) return 0;
-    const std::uint64_t window_begin = serial < window ? 0 : serial - window + 1;
-    settle(session, std::max(std::min(settled_below, serial), window_begin));
-    const std::uint64_t place = serial - session.base;
-    if (place < session.applied.size() && session.applied[place] != 0) {
-        return session.applied[place];
+    settle(session, std::min(settled_below, serial), serial);
+    if (serial - session.base >= session.span()) {
+        session.applied.push_back({serial, index});
+    } else {
+        const auto after = range_after(session, serial);
+        if (after != session.applied.begin()) {
+            const Range& range = *std::prev(after);
+            if (serial - range.serial < range.count) return range.index + (serial - range.serial);
+        }
+        if (!again) return 0;
+        session.applied.insert(after, {serial, index});
     }
-    const bool in_turn = place >= session.applied.size();
-    if (!in_turn && !again) return 0;
-    if (in_turn) session.applied.resize(place + 1, 0);
-    session.applied[place] = index;
     session.last_index = index;
     return std::nullopt;
 }
 
 void SeenRequests::was_refused(MemberId member, std::uint64_t serial) {
-    OfMember& session = members_.at(member);
-    session.applied[serial - session.base] |= refused;
+    std::prev(range_after(members_.at(member), serial))->index |= refused;
 }
 
 void SeenRequests::bound(std::size_t most, const std::function<bool(MemberId)>& is_in) {
@@ -51,7 +73,7 @@ void SeenRequests::bound(std::size_t most, const std::function<bool(MemberId)>& 
 }
 
 bool SeenRequests::add(MemberId member, OfMember session) {
-    return member && session.applied.size() <= window &&
+    return member && session.span() <= window &&
            members_.emplace(member, std::move(session)).second;
 }
 

@@ -23,7 +23,7 @@ class SeenRequests {
 public:
     /// The maximum range of serial numbers that one member may have outstanding.
     static constexpr std::uint64_t window = 65536;
-    /// A flag in OfMember::applied that marks a rejected request. No log index has this bit set.
+    /// A flag in Range::index that marks a rejected request. No log index has this bit set.
     static constexpr std::uint64_t refused = std::uint64_t{1} << 63;
 
     struct Request {
@@ -31,23 +31,37 @@ public:
         std::uint64_t settled_below = 0;
         bool again = false;
     };
+    /// Requests with consecutive serial numbers that were applied at consecutive log indexes.
+    struct Range {
+        std::uint64_t serial = 0;  ///< of the first request
+        /// The index of the first request. If a request was rejected and changed nothing, it has a
+        /// range of its own with the `refused` bit.
+        std::uint64_t index = 0;
+        std::uint64_t count = 1;
+    };
     struct OfMember {
-        /// The serial number of applied.front(). Requests with lower numbers are ignored.
-        std::uint64_t base = 0;
-        /// For each serial number, the log index at which the request was applied, or 0 if it was
-        /// not. The `refused` bit is set if the request was rejected and changed nothing.
-        base::RecyclingDeque<std::uint64_t> applied;
+        /// Returns the number of serial numbers from `base` up to the highest applied one.
+        std::uint64_t span() const {
+            return applied.empty() ? 0 : applied.back().serial - base + applied.back().count;
+        }
+
+        std::uint64_t base = 0;               ///< Requests with lower serial numbers are ignored.
+        base::RecyclingDeque<Range> applied;  ///< sorted, disjoint, and not below `base`
         std::uint64_t last_index = 0;
     };
 
     /// Decides whether the caller must apply `request` of `member`, which is at log index `index`.
     /// - For a new request, records it and returns nullopt: the caller must apply it.
-    /// - For a duplicate, returns the request's element of OfMember::applied.
+    /// - For a duplicate, returns the original's index, with its `refused` bit.
     /// - For a serial number below OfMember::base, returns 0.
     /// - For a request that was overtaken by a higher serial number, returns 0, and its sender
     ///   reports an unknown outcome. But if `request.again` marks it as a retry, it counts as new.
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
+    /// Records all requests of `range` as apply() would, and returns true. Changes nothing and
+    /// returns false unless they follow all earlier requests of a known member. `settled_below`
+    /// must not exceed their last serial number.
+    bool apply_range(MemberId member, const Range& range, std::uint64_t settled_below);
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.
     void was_refused(MemberId member, std::uint64_t serial);
@@ -62,7 +76,8 @@ public:
     bool add(MemberId member, OfMember session);
 
 private:
-    static void settle(OfMember& session, std::uint64_t below);
+    /// Forgets the requests below `below`, and those outside the window that ends at `serial`.
+    static void settle(OfMember& session, std::uint64_t below, std::uint64_t serial);
 
     std::map<MemberId, OfMember> members_;
 };

@@ -132,8 +132,11 @@ void write_seen(schema_log::SeenRequests::Builder builder, MemberId member,
     write_id(builder.getMember(), member);
     builder.setBase(seen.base);
     builder.setLastIndex(seen.last_index);
-    auto applied = builder.initApplied(count_of(seen.applied.size()));
-    for (unsigned i = 0; i < seen.applied.size(); ++i) applied.set(i, seen.applied[i]);
+    auto applied = builder.initApplied(count_of(seen.span()));
+    for (const SeenRequests::Range& range : seen.applied) {
+        for (std::uint64_t i = 0; i < range.count; ++i)
+            applied.set(static_cast<unsigned>(range.serial - seen.base + i), range.index + i);
+    }
 }
 
 bool read_seen(schema_log::SeenRequests::Reader reader, SeenRequests& all) {
@@ -142,7 +145,10 @@ bool read_seen(schema_log::SeenRequests::Reader reader, SeenRequests& all) {
     seen.last_index = reader.getLastIndex();
     const auto applied = reader.getApplied();
     if (applied.size() > SeenRequests::window) return false;
-    for (const std::uint64_t index : applied) seen.applied.push_back(index);
+    for (unsigned i = 0; i < applied.size(); ++i) {
+        if (seen.base + i < seen.base) return false;
+        if (applied[i] != 0) seen.applied.push_back({seen.base + i, applied[i]});
+    }
     return all.add(read_id<MemberId>(reader.getMember()), std::move(seen));
 }
 
@@ -212,7 +218,7 @@ Payload StateMachine::serialize_beginning() const {
         words += words_per_poll + action.electorate.size() * words_per_id;
     }
     for (const auto& [member, session] : seen_requests_.all()) {
-        words += words_per_session + session.applied.size();
+        words += words_per_session + session.span();
     }
     words += words_of(departed_);
     const bool has_machines = !user_machines_.all().empty();

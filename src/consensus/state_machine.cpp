@@ -43,6 +43,17 @@ Effects StateMachine::apply(std::uint64_t index, const Payload& command) {
     return effects;
 }
 
+bool StateMachine::apply_run(const OrderedRun& run) {
+    QUORATE_CHECK(run.first_index > applied_, "runs must be applied once, in index order");
+    const OrderedMessage& first = run.messages.front();
+    if (find_member(first.from) == nullptr ||
+        !seen_requests_.apply_range(
+            first.from, {first.request, run.first_index, run.messages.size()}, run.settled_below))
+        return false;
+    applied_ = run.first_index + run.messages.size() - 1;
+    return true;
+}
+
 void StateMachine::take(std::uint64_t index, OrderedMessage& command, Effects& effects) {
     // Proposed while its sender was in, appended after it was evicted: nobody's message any more.
     if (find_member(command.from) == nullptr) return;

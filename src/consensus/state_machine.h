@@ -19,6 +19,7 @@
 #include "base/recycling.h"
 #include "consensus/commands.h"
 #include "consensus/machines_parser.h"
+#include "consensus/ordered_run.h"
 #include "consensus/seen_requests.h"
 #include "quorate/spec.h"
 #include "registry/registry.h"
@@ -274,6 +275,10 @@ public:
     /// for which there is no place: at most places() members that are no observers are in the
     /// roster.
     Effects apply(std::uint64_t index, const Payload& command);
+    /// Applies a run that is not empty, and returns true; the caller delivers its messages. Changes
+    /// nothing and returns false if one of them may be a duplicate or lack a sender; the caller
+    /// then uses apply().
+    bool apply_run(const OrderedRun& run);
 
     const Founding& founding() const { return founding_; }
     const GroupSpec& spec() const { return founding_.spec; }

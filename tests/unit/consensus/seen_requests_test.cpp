@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/random.h"
 #include "tests/unit/consensus/group_story.h"
 
 namespace quorate::consensus {
@@ -72,6 +73,64 @@ TEST(StateMachineSeenRequests, DetectADuplicateAfterAnEvictionOrASnapshotRestore
     ASSERT_TRUE(restored);
     group.machine = std::move(*restored);
     EXPECT_TRUE(std::holds_alternative<Repeated>(group.apply(message).front()));
+}
+
+TEST(SeenRequests, FindEachRequestOfARangeAndAcceptARetryInAGap) {
+    SeenRequests sessions;
+    EXPECT_FALSE(sessions.apply(member(1), {1, 1}, 10));
+    ASSERT_TRUE(sessions.apply_range(member(1), {5, 20, 4}, 1));
+    EXPECT_FALSE(sessions.apply_range(member(1), {8, 30, 2}, 1));
+    EXPECT_EQ(sessions.apply(member(1), {3, 1}, 31), 0U);
+    EXPECT_FALSE(sessions.apply(member(1), {3, 1, true}, 32));
+    sessions.was_refused(member(1), 3);
+    EXPECT_EQ(sessions.apply(member(1), {3, 1, true}, 33), 32 | SeenRequests::refused);
+    EXPECT_EQ(sessions.apply(member(1), {7, 6}, 34), 22U);
+    EXPECT_EQ(sessions.apply(member(1), {5, 1}, 35), 0U);
+}
+
+/// Returns mostly consecutive messages, with gaps, duplicates, retries and a sender outside the
+/// roster.
+std::vector<Payload> draw_messages(base::Random& random) {
+    std::vector<Payload> log;
+    std::uint64_t sender = 1;
+    for (std::uint64_t serial = 1000; log.size() < 2000; ++serial) {
+        if (random.one_in(15)) sender = 1 + random.below(4);
+        if (random.one_in(10)) serial = serial + random.below(9) - 5;
+        if (random.one_in(1000)) serial += SeenRequests::window;
+        OrderedMessage message{member(sender), serial, 0, Payload("x"),
+                               serial + 1 - random.below(40)};
+        message.again = random.one_in(5);
+        log.push_back(encode(message));
+    }
+    return log;
+}
+
+TEST(OrderedRuns, HaveTheSameResultAsTheirEntries) {
+    base::Random random(7);
+    const std::vector<Payload> log = draw_messages(random);
+    StateMachine singly = GroupStory(3).machine;
+    StateMachine in_runs = singly;
+    std::size_t accepted = 0;
+    for (std::size_t next = 0; next < log.size();) {
+        OrderedRun run;
+        std::size_t end = next;
+        while (end < log.size() && (end == next || !random.one_in(8)) &&
+               run.extend(100 + end, log[end]))
+            ++end;
+        const bool is_applied = in_runs.apply_run(run);
+        for (; next < end; ++next) {
+            const Effects effects = singly.apply(100 + next, log[next]);
+            if (is_applied) {
+                ASSERT_TRUE(std::holds_alternative<Ordered>(effects.at(0)));
+                ++accepted;
+            } else {
+                (void)in_runs.apply(100 + next, log[next]);
+            }
+        }
+        ASSERT_EQ(in_runs.serialize(), singly.serialize());
+        if (random.one_in(20)) in_runs = *StateMachine::restore(in_runs.serialize());
+    }
+    EXPECT_GT(accepted, log.size() / 3);
 }
 
 }  // namespace
