@@ -75,15 +75,20 @@ struct Context {
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;
+    /// When a HelloReply last arrived late, which indicates a congested network
+    /// (discovery_rules.h).
+    Nanos congested_at = base::long_ago;
     Nanos uses_hubs_until = base::never;  ///< see hubs.h
     struct {
         base::MajorityTime majority_time;
         /// The time until which this member waits for its first measurement of the majority time.
         /// It is base::never while no leader is known, and long_ago if no measurement is awaited.
         Nanos pending_until = base::never;
-        /// True once this member has seen an agreed timed action. Until then, the worker avoids
+        /// When this member first requested or saw a timed action. Until then, the worker avoids
         /// adjtimex() under a seccomp filter, which might kill the process for that call.
-        bool has_seen_action = false;
+        Nanos first_action_at = base::never;
+
+        void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }
     } wall_clocks;
     /// The time when the loop last resumed after being stalled for election_min or longer. Failure
     /// detection ignores the silence of peers before this time.

@@ -75,13 +75,34 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// Returns whether `command` must wait for the first commit of a durable incarnation. Join and
-/// Leave never wait. Any other command waits until a commit shows that the founding has succeeded,
-/// because a durable incarnation is never abandoned once its log holds such a command. To preserve
-/// the order, the command also waits while earlier commands are still queued.
-bool Appender::is_too_early(const consensus::Command& command) const {
-    return context_.options.spec.durable && (group_.raft->commit_index() == 0 || !early_.empty()) &&
-           !consensus::is_of_the_roster(command);
+/// A durable incarnation is never abandoned once its log holds a command other than Join and Leave,
+/// so such commands wait until a commit shows that the founding has succeeded. To preserve the
+/// order, commands also wait behind queued ones.
+bool Appender::is_deferring() const {
+    return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
+}
+
+/// The requests of the dropped commands end as unknown_outcome.
+void Appender::drop_queues_of_earlier_term() {
+    if (std::exchange(early_in_, group_.term()) == group_.term()) return;
+    early_.clear();
+    early_bytes_ = 0;
+    unstamped_.clear();
+}
+
+/// Queues `command` for take_early(), or returns would_block if the queue is full.
+std::optional<Error> Appender::defer(const consensus::Command& command, Payload& bytes) {
+    drop_queues_of_earlier_term();
+    if (early_bytes_ >= context_.options.member.uncommitted_bytes) {
+        return Error{ErrorCode::would_block,
+                     "too much data waits for the new leader's log (uncommitted_bytes is " +
+                         std::to_string(context_.options.member.uncommitted_bytes) +
+                         "): retry shortly"};
+    }
+    if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
+    early_bytes_ += bytes.size();
+    early_.push_back(bytes);
+    return std::nullopt;
 }
 
 std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes) {
@@ -100,13 +121,7 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
         if (auto refusal = consensus::find_refusal_of_retiming(group_.machine->level()))
             return refusal;
     }
-    if (is_too_early(command)) {
-        if (early_in_ != group_.term()) early_.clear();
-        early_in_ = group_.term();
-        if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
-        early_.push_back(bytes);
-        return std::nullopt;
-    }
+    if (is_deferring() && !consensus::is_of_the_roster(command)) return defer(command, bytes);
     return take_now(command, bytes);
 }
 
@@ -128,7 +143,10 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     // Append the buffered votes first, so that a leaving member's vote is counted.
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
-    if (asks && polls_.is_full()) {
+    const bool waits_for_clocks = clocks_.must_defer(command, *group_.machine);
+    // A cancellation may arrive twice (Forwarder::send_copy_ahead()).
+    if ((asks && polls_.is_full()) ||
+        (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,
                      "too many open votes and actions (open_polls is " +
                          std::to_string(context_.options.member.open_polls) +
@@ -146,16 +164,19 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         change->now_ms = context_.realtime_ms();
         bytes = {};
     }
+    if (waits_for_clocks) {
+        drop_queues_of_earlier_term();
+        unstamped_.push_back(command);
+        return std::nullopt;
+    }
     if (ActionClocks::needs_stamp(command)) {
-        if (!clocks_.put_stamp_on(command, *group_.machine))
-            return Error{ErrorCode::would_block,
-                         "the leader has not yet compared the members' clocks: retry shortly"};
+        clocks_.put_stamp_on(command, *group_.machine);
         bytes = {};
     }
     if (bytes.size() == 0) {
         bytes = context_.copy_budget.charged(consensus::encode(command));
     }
-    auto error = put_in(command, bytes);
+    auto error = put_in(kind_of(command), bytes);
     if (!error && asks) polls_.will_open();
     return error;
 }
@@ -172,35 +193,41 @@ std::optional<Error> Appender::raise_level(std::uint16_t level, const Error& uns
     });
     if (!supported) return unsupported;
     const consensus::RaiseLevel raise{level};
-    if (auto error = put_in(raise, consensus::encode(raise))) return error;
+    if (auto error = put_in(kind_of(raise), consensus::encode(raise))) return error;
     raised_in_ = group_.term();
     raised_to_ = level;
     return std::nullopt;
 }
 
-std::optional<Error> Appender::put_in(const consensus::Command& command, Payload bytes) {
+std::optional<Error> Appender::put_in(raft::EntryKind kind, Payload bytes) {
     if (group_.raft->handing_on()) {
         return Error{ErrorCode::no_leader,
                      "a leadership transfer is in progress: retry after the leader_elected event"};
     }
-    const Result<raft::Index> index =
-        group_.raft->propose(context_.time, std::move(bytes), kind_of(command));
+    const Result<raft::Index> index = group_.raft->propose(context_.time, std::move(bytes), kind);
     if (!index) return index.error();
     context_.measurements.proposed(*index, context_.now());
     return std::nullopt;
 }
 
 void Appender::append(const consensus::Command& command) {
-    (void)put_in(command, consensus::encode(command));
+    (void)put_in(kind_of(command), consensus::encode(command));
 }
 
 void Appender::take_early() {
-    // Drop commands from an earlier term. Their requests end as unknown_outcome.
-    if (!early_.empty() && early_in_ != group_.term()) early_.clear();
-    if (early_.empty() || !group_.leads() || group_.raft->commit_index() == 0) return;
+    if (early_.empty() && unstamped_.empty()) return;
+    drop_queues_of_earlier_term();
+    if (!group_.leads()) return;
+    // take_now() queues a command again if it must still wait.
+    for (consensus::Command& command : std::exchange(unstamped_, {})) {
+        Payload bytes;
+        (void)take_now(command, bytes);
+    }
+    if (group_.raft->commit_index() == 0) return;
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
         Payload bytes = std::move(early_.front());
         early_.pop_front();
+        early_bytes_ -= bytes.size();
         // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
         if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
     }

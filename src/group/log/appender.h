@@ -36,6 +36,8 @@ public:
 
     /// Returns whether this member is the leader and is not transferring leadership.
     bool is_open() const { return group_.leads() && !group_.raft->handing_on(); }
+    /// Returns whether take() currently queues all commands but Join and Leave.
+    bool is_deferring() const;
 
     /// Accepts `command` for the log, or returns the reason for rejecting it. This member must be
     /// the leader. `bytes` is the encoded command; if it is empty, take() encodes the command when
@@ -45,16 +47,18 @@ public:
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice.
     void append(const consensus::Command& command);
-    /// Appends the commands that a durable group's leader held back, as far as the copy budget
+    /// Appends an encoded command without checking it, or returns Raft's reason for rejecting it.
+    std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
+    /// Appends the commands that take() has queued, as far as the copy budget
     /// allows. Appends nothing before the incarnation's first commit. Call it in every loop
     /// iteration.
     void take_early();
 
 private:
-    bool is_too_early(const consensus::Command& command) const;
+    void drop_queues_of_earlier_term();
+    std::optional<Error> defer(const consensus::Command& command, Payload& bytes);
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
     std::optional<Error> raise_level(std::uint16_t level, const Error& unsupported);
-    std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
 
     Context& context_;
     const GroupState& group_;
@@ -62,8 +66,12 @@ private:
     const ActionClocks& clocks_;
     PollManager& polls_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
-    raft::Term early_in_ = 0;    ///< The term in which `early_` was filled.
-    raft::Term raised_in_ = 0;   ///< The term in which raise_level() last succeeded.
+    std::size_t early_bytes_ = 0;
+    /// Requests and cancellations of actions that wait for the comparison of the clocks. Other
+    /// commands overtake them.
+    std::vector<consensus::Command> unstamped_;
+    raft::Term early_in_ = 0;   ///< The term in which both queues were filled.
+    raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
     std::uint16_t raised_to_ = 0;
 };
 

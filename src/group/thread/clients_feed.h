@@ -24,16 +24,16 @@ class ClientsFeed {
 public:
     // ---- the worker ----
     /// Passes `news` to `send`, and then publishes `tree`. If the component has a backlog of more
-    /// than a million registry changes, first drops the changes from `news` and marks it as
+    /// than 128 MiB of registry changes, first drops the changes from `news` and marks it as
     /// incomplete (`lists_all`).
     template <class Send>
     void publish(io::ClientNews news, const registry::Tree& tree, Send&& send) {
-        constexpr std::size_t most_changes = 1'000'000;
-        if (changes_.load(std::memory_order_relaxed) > most_changes) {
+        constexpr std::size_t max_bytes = 128 << 20;
+        if (bytes_.load(std::memory_order_relaxed) > max_bytes) {
             news.changes.clear();
             news.lists_all = false;
         }
-        changes_.fetch_add(news.changes.size(), std::memory_order_relaxed);
+        bytes_.fetch_add(bytes_of(news), std::memory_order_relaxed);
         const std::uint64_t changed_at = news.changed_at;
         send(std::move(news));
         shown_.show({tree, changed_at});
@@ -54,7 +54,7 @@ public:
         while (!news_.empty() && news_.front().changed_at <= changed_at()) {
             const io::ClientNews next = std::move(news_.front());
             news_.pop_front();
-            changes_.fetch_sub(next.changes.size(), std::memory_order_relaxed);
+            bytes_.fetch_sub(bytes_of(next), std::memory_order_relaxed);
             take(next);
         }
     }
@@ -62,12 +62,22 @@ public:
     std::uint64_t changed_at() const { return shown_.now().changed_at; }
 
 private:
+    static std::size_t bytes_of(const io::ClientNews& news) {
+        std::size_t bytes = 0;
+        for (const registry::Recorded& change : news.changes) {
+            bytes += sizeof change + change.path.size();
+            for (const auto& access : change.access)
+                bytes += sizeof access + access.identity.size();
+        }
+        return bytes;
+    }
+
     struct PublishedTree {
         registry::Tree tree;
         std::uint64_t changed_at = 0;
     };
     SingleReaderValue<PublishedTree> shown_;
-    std::atomic<std::size_t> changes_{0};  ///< registry changes sent but not yet consumed
+    std::atomic<std::size_t> bytes_{0};  ///< of the registry changes sent but not yet consumed
     /// The updates that the component has received but follow() has not passed on yet. Only the
     /// component's thread uses them.
     std::deque<io::ClientNews> news_;

@@ -62,10 +62,15 @@ bool ActionClocks::waits_for_measurement(const consensus::ActionTerms& terms) co
 }
 
 bool ActionClocks::must_wait(const io::RequestAction& request) const {
-    if (!is_comparison_pending()) return false;
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
+    // Under a seccomp filter, the median may not yet reflect that this clock is synchronised.
+    if (context_.now() - 2 * context_.timing().election_min <
+            context_.wall_clocks.first_action_at &&
+        !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
+        return true;
+    if (!is_comparison_pending()) return false;
     if (!good_enough_for(terms)) return waits_for_measurement(terms);
     // This member's clock or the leader's may be wrong. Wait for the majority time if the action is
     // far enough ahead to allow that.
@@ -206,13 +211,25 @@ bool ActionClocks::needs_stamp(const consensus::Command& command) {
            std::holds_alternative<consensus::CancelAction>(command);
 }
 
-bool ActionClocks::put_stamp_on(consensus::Command& command,
+bool ActionClocks::must_defer(const consensus::Command& command,
+                              const consensus::StateMachine& machine) const {
+    if (!needs_stamp(command)) return false;
+    if (const auto* open = std::get_if<consensus::OpenPoll>(&command))
+        return doubts_rejection(*open->action);
+    const PollId id = std::get<consensus::CancelAction>(command).poll;
+    const consensus::Poll* poll = machine.find_poll(id);
+    if (poll != nullptr && poll->action) return doubts_rejection(*poll->action);
+    const auto armed = machine.actions().find(id);
+    return armed != machine.actions().end() && doubts_rejection(armed->second.terms);
+}
+
+void ActionClocks::put_stamp_on(consensus::Command& command,
                                 const consensus::StateMachine& machine) const {
     if (auto* open = std::get_if<consensus::OpenPoll>(&command)) {
         open->stamp = stamp(open->action->clock);
         // A requester of version 0.1.0 sends no accumulated error, so use the leader's.
         if (open->action->strayed == Nanos{0}) open->action->strayed = open->stamp.strayed;
-        return !doubts_rejection(*open->action);
+        return;
     }
     auto& cancel = std::get<consensus::CancelAction>(command);
     const consensus::Poll* poll = machine.find_poll(cancel.poll);
@@ -220,11 +237,9 @@ bool ActionClocks::put_stamp_on(consensus::Command& command,
     cancel.stamp = {};
     if (poll != nullptr && poll->action) {
         cancel.stamp = stamp(poll->action->clock);
-        return !doubts_rejection(*poll->action);
+    } else if (armed != machine.actions().end()) {
+        cancel.stamp = stamp_for(armed->second.terms);
     }
-    if (armed == machine.actions().end()) return true;
-    cancel.stamp = stamp_for(armed->second.terms);
-    return !doubts_rejection(armed->second.terms);
 }
 
 }  // namespace quorate::group

@@ -61,9 +61,11 @@ public:
                                              bool may_be_relative) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
+    /// Returns true if `command` opens or cancels an action for which doubts_rejection() holds.
+    bool must_defer(const consensus::Command& command,
+                    const consensus::StateMachine& machine) const;
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.
-    /// Returns false if doubts_rejection() holds, so that the command must be retried.
-    bool put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
+    void put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
 
 private:
     consensus::ActionTerms choose_clock(const io::RequestAction& request,

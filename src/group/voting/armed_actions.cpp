@@ -54,7 +54,7 @@ void ArmedActions::on_heartbeat() {
 /// `is_stored` is true for an action that a restarted member finds in the log or snapshot before
 /// the group has readmitted it.
 void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
-    context_.wall_clocks.has_seen_action = true;
+    context_.wall_clocks.note_action(context_.now());
     if (!base::is_among(context_.self, action.electorate)) return;
     const consensus::ActionTerms& terms = action.terms;
     if (was_settled(action.poll, terms)) return PollAuditLog(context_).settled_before(action);

@@ -51,7 +51,7 @@ public:
     /// RequestClocks::as_requested().
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
-        context_.wall_clocks.has_seen_action |= poll.action.has_value();
+        if (poll.action) context_.wall_clocks.note_action(context_.now());
         request_clocks_.opened(poll, machine, context_.time);
     }
     void woke(const io::ActionWoke& woke);

@@ -35,9 +35,13 @@ void WallClockMonitor::on_raft_step() {
 
 bool WallClockMonitor::trusts_own_clock() {
     const MemberOptions& member = context_.options.member;
-    if (!member.clock_error && context_.now() >= query_kernel_at_) {
-        query_kernel_at_ = context_.now() + std::chrono::seconds(1);
-        if (context_.wall_clocks.has_seen_action || !context_.clock.is_filtered())
+    if (member.clock_error) return true;
+    const Nanos first_action_at = context_.wall_clocks.first_action_at;
+    const bool has_seen_action = first_action_at != base::never;
+    if (context_.now() >= queried_kernel_at_ + std::chrono::seconds(1) ||
+        (has_seen_action && queried_kernel_at_ <= first_action_at)) {
+        queried_kernel_at_ = context_.now();
+        if (has_seen_action || !context_.clock.is_filtered())
             is_synchronised_ = context_.clock.is_synchronised(member.clock);
     }
     return is_synchronised_;

@@ -59,8 +59,8 @@ private:
     io::Mailbox& mailbox_;
     std::pair<MemberId, raft::Term> leader_;
     Nanos led_since_{};
-    bool is_synchronised_ = true;
-    Nanos query_kernel_at_ = base::long_ago;
+    bool is_synchronised_ = false;  ///< false while unknown
+    Nanos queried_kernel_at_ = base::long_ago;
     /// On the leader, GroupTime::strayed when it last computed a median; 0 if that failed.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;

@@ -27,6 +27,8 @@ public:
     Nanos action_time(ActionClock) override { return realtime(); }
     /// How far the wall clock really is from the truth; of one that is far off nobody can say.
     std::optional<Nanos> error_bound(ActionClock) override;
+    bool is_filtered() override { return has_seccomp_filter; }
+    bool has_seccomp_filter = false;
     bool is_synchronised(ActionClock clock) override {
         return reported_bound ? has_time_service_ : error_bound(clock).has_value();
     }

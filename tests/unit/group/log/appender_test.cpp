@@ -89,6 +89,27 @@ TEST(Appender, DefersCommandsUntilADurableGroupsFirstCommit) {
     EXPECT_FALSE(appender.take(resize, bytes)) << "it waits";
     appender.take_early();
     EXPECT_EQ(here.length(), before);
+    here.context.options.member.uncommitted_bytes = bytes.size();
+    EXPECT_EQ(appender.take(resize, bytes).value().code, ErrorCode::would_block);
+}
+
+TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
+    Appending here;
+    const raft::Index before = here.length();
+    consensus::OpenPoll open{
+        .poll = consensus::poll(1), .requester = member(2), .request = 1, .timeout = 1s};
+    open.action = consensus::ActionTerms{here.context.now() - 1s, 1ms, 1ms,
+                                         here.context.options.member.clock};
+    here.appender->handle_proposal(here.from(2), {1, consensus::encode(open)});
+    here.appender->take_early();
+    EXPECT_TRUE(here.sent<wire::ProposalReply>().empty());
+    here.appender->handle_proposal(here.from(3),
+                                   {7, consensus::encode(consensus::Resize{member(3), 7, 5})});
+    EXPECT_EQ(here.length(), before + 1) << "other commands do not wait";
+
+    here.context.wall_clocks.pending_until = base::long_ago;
+    here.appender->take_early();
+    EXPECT_TRUE(std::holds_alternative<consensus::OpenPoll>(here.last()));
 }
 
 }  // namespace
