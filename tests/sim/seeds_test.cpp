@@ -151,6 +151,29 @@ TEST(Seeds, AReplicaReportsTheLossOfAStateThatItRestoredButCouldNotVerify) {
     }
 }
 
+void expect_packet_seeds_pass(std::initializer_list<std::uint64_t> seeds) {
+    for (const std::uint64_t seed : seeds) {
+        const Verdict verdict = run_packet_seed(seed, {.dimensions = *parse_dimensions("all")});
+        EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    }
+}
+
+TEST(Seeds, ACloneWaitsUntilItsOriginalHasReconnected) {
+    expect_packet_seeds_pass({92100115, 92100448});
+}
+
+TEST(Seeds, HellosDoNotKeepANarrowNetworkSaturated) {
+    expect_packet_seeds_pass({88000061, 88000262, 92100255});
+}
+
+TEST(Seeds, VotesOvertakeBulkDataOnLongLinks) {
+    expect_packet_seeds_pass({92100736, 92100790});
+}
+
+TEST(Seeds, RepairsDoNotOverloadTwoNarrowNetworks) {
+    expect_packet_seeds_pass({92100403, 92106525});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});

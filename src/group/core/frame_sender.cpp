@@ -17,6 +17,8 @@ bool is_sign_of_life(const wire::Body& body) {
     if (raft != nullptr) return raft::is_sign_of_life(raft->message);
     return std::holds_alternative<wire::Hello>(body) ||
            std::holds_alternative<wire::HelloReply>(body) ||
+           std::holds_alternative<wire::FoundingProposal>(body) ||
+           std::holds_alternative<wire::FoundingAck>(body) ||
            std::holds_alternative<wire::KeepSession>(body) ||
            std::holds_alternative<wire::SessionKept>(body) ||
            std::holds_alternative<wire::KeepClients>(body) ||

@@ -21,7 +21,7 @@ constexpr std::size_t contacts_among_members = 2;
 /// Returns whether full contact lists, whose total size grows with the cube of the number of
 /// members, would load the network.
 bool sends_few_contacts(const Context& context, const Peers& peers) {
-    return peers.peer_count() > context.options.crowd / 2;
+    return peers.peer_count() > context.options.crowd / 2 || is_congested(context);
 }
 
 /// Appends the voters that do not reply to this member.
@@ -431,6 +431,7 @@ void PeerDiscovery::back_off(MemberId id, const std::string& endpoint) {
     if (found == peers_.greetings().end() || (peer != nullptr && answers(context_, peers_, *peer)))
         return;
     if (in_a_crowd(context_, peers_)) return;  // Hellos are already rare
+    context_.congested_at = context_.now();
     HelloTarget& target = found->second;
     target.next_at = std::max(target.next_at, target.sent_at + 4 * context_.timing().heartbeat);
 }
@@ -452,8 +453,12 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     const bool is_growing =
         (!greeting->answered || reply.standing.quorum) && !group_.was_inside && uses_hubs(context_);
     if (is_growing) prolong_use_of_hubs(context_, false);
-    greeting->answered = true;
+    // The first reply also takes the time for two dials.
+    const bool was_answered = std::exchange(greeting->answered, true);
     const Nanos asked_at = greeting->asked_at(reply.nonce);
+    if (was_answered && asked_at >= context_.stall_ended_at &&
+        context_.now() - asked_at > context_.timing().election_min / 2)
+        context_.congested_at = context_.now();
     std::erase_if(greeting->hellos,
                   [&](const HelloTarget::Sent& sent) { return sent.at < asked_at; });
     greeting->owner = from.sender;

@@ -186,9 +186,10 @@ bool QuorumWatch::is_alive(MemberId id) const {
     const Peer* peer = peers_.find(id);
     if (peer == nullptr) return false;
     if (seen_.is_presumed) return answers(context_, peers_, *peer);
-    // In a large group, few members campaign and Hellos are rare, so allow a longer silence.
-    const Nanos between_hellos =
-        in_a_crowd(context_, peers_) ? 2 * greeting_beat(context_, peers_) : Nanos{};
+    // In a large or congested group, Hellos are rare, so allow a longer silence.
+    const Nanos between_hellos = in_a_crowd(context_, peers_) || is_congested(context_)
+                                     ? 2 * greeting_beat(context_, peers_)
+                                     : Nanos{};
     return peer->heard_at + 2 * election_max + between_hellos >= context_.now();
 }
 
