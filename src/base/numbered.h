@@ -25,8 +25,13 @@ class Numbered {
 public:
     /// Stores `value` under `number`, replacing any existing value.
     void add(std::uint64_t number, Value value) {
+        if (places_.empty() || places_.back().number < number) {
+            places_.push_back({number, std::move(value)});
+            ++held_;
+            return;
+        }
         const std::size_t place = place_of(number);
-        if (place == places_.size() || places_[place].number != number) {
+        if (places_[place].number != number) {
             places_.insert(at(place), {number, std::nullopt});
         }
         if (!places_[place].value) ++held_;
@@ -34,6 +39,13 @@ public:
     }
     /// Removes and returns the value for `number`, or returns nullopt if there is none.
     std::optional<Value> take(std::uint64_t number) {
+        if (!places_.empty() && places_.front().number == number) {
+            std::optional<Value> first = std::move(places_.front().value);
+            places_.pop_front();
+            --held_;
+            close_gaps();
+            return first;
+        }
         const std::size_t place = place_of(number);
         if (!holds(place, number)) return std::nullopt;
         std::optional<Value> taken = std::exchange(places_[place].value, std::nullopt);

@@ -77,6 +77,17 @@ public:
         return true;
     }
 
+    /// Counts `count` decisions with `bytes` of data, or returns false if they may not all fit.
+    bool try_add_decisions(std::size_t count, std::size_t bytes) {
+        if (counts_[decision] + count > limits_.events) return false;
+        if (limits_.bytes > 0) {
+            if (bytes_[message] + bytes_[decision] + bytes > limits_.bytes) return false;
+            bytes_[decision] += bytes;
+        }
+        counts_[decision] += count;
+        return true;
+    }
+
     void remove(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return;

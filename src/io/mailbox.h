@@ -14,6 +14,7 @@
 
 #include "base/group_time.h"
 #include "base/majority_time.h"
+#include "base/recycling.h"
 #include "base/time.h"
 #include "io/clients.h"
 #include "io/machine_exchange.h"
@@ -204,6 +205,8 @@ inline bool must_arrive(const Event& event) {
            (disk != nullptr && disk->state == DiskState::failed);
 }
 
+using EventList = base::RecyclingVector<Event>;
+
 class Mailbox {
 public:
     virtual ~Mailbox() = default;
@@ -211,6 +214,11 @@ public:
     bool post(Event event) { return accept(event); }
     /// The same without a copy: what is taken is moved from, what is refused stays as it was.
     virtual bool accept(Event& event) = 0;
+    /// Reserves space for `count` ordered messages with `bytes` of data. Returns the list to which
+    /// the caller must append them in this loop iteration, or null if it must use accept().
+    virtual EventList* reserve_ordered(std::size_t /*count*/, std::size_t /*bytes*/) {
+        return nullptr;
+    }
     /// Returns false if `event` does not fit now (EventBudget).
     virtual bool has_room_for(const Event& /*event*/) const { return true; }
     /// When the component last gave a sign of life (CLOCK_MONOTONIC); base::never while it waits

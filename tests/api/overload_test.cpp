@@ -68,5 +68,23 @@ TEST(FullEventQueue, AcceptsOneEventOfEachKindThatExceedsTheByteLimit) {
     EXPECT_EQ(plant.resume(), "rO-");
 }
 
+TEST(FullEventQueue, CountsEachMessageOfABurst) {
+    for (const CoordinatorOptions& limit :
+         {CoordinatorOptions{.mailbox_events = 16}, CoordinatorOptions{.mailbox_bytes = 16'000}}) {
+        StalledLeader plant(limit);
+        std::vector<std::uint64_t> indexes;
+        for (int burst = 0; burst < 4; ++burst) {
+            for (int i = 0; i < 6; ++i)
+                plant.groups[1]->send_ordered(std::string(1000, 'x'), [&](const RequestDone& done) {
+                    indexes.push_back(done.index);
+                });
+            plant.cluster.run_for(20ms);
+        }
+        EXPECT_EQ(plant.resume(), std::string(16, 'O') + "-");
+        ASSERT_EQ(indexes.size(), 24U);
+        for (std::size_t i = 0; i < indexes.size(); ++i) EXPECT_EQ(indexes[i], indexes[0] + i);
+    }
+}
+
 }  // namespace
 }  // namespace quorate::testing

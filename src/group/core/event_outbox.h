@@ -36,6 +36,13 @@ public:
     bool expects_result(PollId poll) const { return open_polls_.contains(poll); }
 
     void post(Event event);
+    /// Calls Mailbox::reserve_ordered(), or returns null if earlier events or losses must be posted
+    /// first.
+    io::EventList* reserve_ordered(std::size_t count, std::size_t bytes) {
+        return kept_.empty() && replay_.empty() && lost_ == 0
+                   ? mailbox_.reserve_ordered(count, bytes)
+                   : nullptr;
+    }
     /// All of these, whatever room there is. Once, before anything else of the log.
     /// The new events behind them may take `max_bytes`, unless that is 0.
     void replay(std::deque<Event> events, std::size_t max_bytes = 0);

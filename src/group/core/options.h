@@ -20,7 +20,7 @@ namespace quorate::group {
 /// Optional callbacks that let tests and traces observe the loop. They must not modify its state.
 struct LoopProbe {
     std::function<void(const wire::Header&)> accepted;  ///< Called for each accepted frame.
-    /// Called for each committed entry, just before it is applied.
+    /// Called for each committed entry, before its events are posted.
     std::function<void(std::uint64_t index, const raft::Entry&)> applied;
     std::function<void()> gives_up;  ///< Called just before the member abandons its incarnation.
     /// Called with each line that is passed to Context::log_info().

@@ -69,21 +69,54 @@ std::optional<Error> Proposer::propose(consensus::Command command) {
     return propose(Origin{}, std::move(command));
 }
 
-std::size_t Proposer::begin_run(std::span<const io::Command> commands) {
-    // Limits the buffer that the messages share, because a component that retains one message keeps
-    // the whole buffer allocated.
-    constexpr std::size_t max_run_bytes = 32'000;
+std::size_t Proposer::send_run(std::span<io::Command> commands) {
+    const bool leads = group_.leads();
+    if (!consensus::has_ordered_bytes || context_.options.member.role == Role::witness ||
+        check_can_commit() ||
+        (leads && (!inside_.appender->is_open() || inside_.appender->is_deferring())))
+        return 0;
+    // A component that keeps one message keeps its whole buffer.
+    const std::size_t max_bytes = std::min<std::size_t>(32'000, context_.options.copied_a_turn);
     std::size_t count = 0;
     std::size_t bytes = 0;
     for (const io::Command& command : commands) {
         const auto* message = std::get_if<io::SendOrdered>(&command);
-        if (message == nullptr || message->for_machine) break;
+        if (message == nullptr || message->for_machine || (message->as_leader && !leads)) break;
         const std::size_t size = consensus::RunEncoder::encoded_size(message->data.size());
-        if (bytes + size > max_run_bytes) break;
+        if (bytes + size > max_bytes ||
+            requests_.size() + count >= context_.options.member.mailbox_commands)
+            break;
         bytes += size;
         ++count;
     }
-    if (count > 1) run_.begin(bytes);
+    if (count < 2) return 0;
+
+    consensus::RunEncoder encoder;
+    encoder.begin(bytes);
+    const RequestId offset = context_.outbox.requests_before();
+    const raft::Term term = group_.term();
+    const Nanos deadline = context_.now() + request_timeout;
+    consensus::OrderedMessage ordered{
+        context_.self,
+        0,
+        context_.message_time(),
+        {},
+        settled_below(offset + std::get<io::SendOrdered>(commands.front()).request)};
+    for (io::Command& command : commands.first(count)) {
+        auto& message = std::get<io::SendOrdered>(command);
+        const RequestId serial = ordered.request = offset + message.request;
+        ordered.as_leader = message.as_leader;
+        ordered.data = std::move(message.data);
+        Payload encoded = context_.copy_budget.charged(encoder.encode(ordered));
+        if (!leads) {
+            inside_.forwarder->add(serial, encoded);
+        } else if (const auto error =
+                       inside_.appender->put_in(raft::EntryKind::application, encoded)) {
+            context_.failed(serial, *error);
+            continue;
+        }
+        requests_.add(serial, {serial, term, deadline, std::move(encoded), message.as_leader});
+    }
     return count;
 }
 
@@ -235,8 +268,6 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     if (staged != nullptr) {
         consensus::write_ordered_head(*message, staged->header());
         bytes = staged->padded();
-    } else if (message != nullptr && consensus::has_ordered_bytes) {
-        bytes = context_.copy_budget.charged(run_.encode(*message));
     }
     if (leads) {
         if (auto error = inside_.appender->take(command, bytes)) return error;
@@ -284,8 +315,7 @@ void Proposer::refused(const wire::ProposalReply& reply) {
         inside_.refused_until = context_.now() + context_.timing().election_max;
     }
     refuse(reply.request, *ended, full ? ErrorCode::would_block : ErrorCode::no_leader,
-           full ? "the leader has too many uncommitted entries or open votes, or has not yet "
-                  "compared the clocks: retry shortly"
+           full ? "the leader has too many uncommitted entries or open votes: retry shortly"
                 : "the leader has stepped down or is transferring leadership: retry after the "
                   "leader_elected event");
 }

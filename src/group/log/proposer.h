@@ -53,9 +53,11 @@ public:
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
-    /// Prepares one buffer for the short ordered messages at the front of `commands`, and returns
-    /// their number.
-    std::size_t begin_run(std::span<const io::Command> commands);
+    /// Proposes the short ordered messages at the front of `commands` as a run in one buffer, and
+    /// returns their number.
+    /// Returns 0 if the first command needs the checks of send_ordered(). The requests have the
+    /// component's numbers.
+    std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
     /// short, and most components would only retry.
@@ -128,7 +130,6 @@ private:
     const GroupState& group_;
     const QuorumWatch& watch_;
     Requests requests_;
-    consensus::RunEncoder run_;
     std::deque<WaitingChange> changes_;  ///< Registry changes that wait for a leader, in order.
     /// State that is reset when this member leaves its incarnation.
     struct Inside {

@@ -31,7 +31,7 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       sync_handler_(sync_handler),
       steps_(std::move(steps)),
       writes_(*group.raft, store, last_write, steps_.send),
-      may_apply_(context.options.applied_a_turn),
+      may_apply_(cost_outside_runs * context.options.applied_a_turn),
       may_send_(context.options.sent_a_turn),
       applied_index_(group.raft->handed_out()) {}
 
@@ -45,8 +45,12 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
+        // Assume that the next entries are of the same kind as the last one.
+        const std::size_t slice = was_in_run_
+                                      ? std::min(may_apply_, context_.options.applied_a_turn)
+                                      : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
         raft::Output output =
-            group_.raft->take_output(context_.time, std::move(used_output_), may_apply_);
+            group_.raft->take_output(context_.time, std::move(used_output_), slice);
         const bool idle = output.idle();
         // While a disk write is pending, Raft expects a persisted() call for every output, so
         // process even an empty one.
@@ -81,16 +85,45 @@ void RaftDriver::carry_out(raft::Output& output) {
         __builtin_prefetch(entry.data.view().data());  // overlaps the cache misses of apply()
         bytes += entry.data.size();
     }
-    may_apply_ -= std::min(may_apply_, bytes);
     applied_at_ = context_.now();
-    for (const raft::Entry& entry : output.committed) apply(entry);
+    apply_all(output.committed);
     free_compacted(output.committed.size(), bytes);
     compact_log(output.committed.back().index);
+}
+
+/// Applies ordered messages in runs where possible, and all other entries one by one.
+void RaftDriver::apply_all(const raft::Entries& entries) {
+    const bool uses_runs = entries.size() > 1 && context_.options.member.role != Role::witness;
+    for (auto next = entries.begin(); next != entries.end();) {
+        auto end = next;
+        std::size_t bytes = 0;
+        for (; uses_runs && end != entries.end() && end->kind == raft::EntryKind::application &&
+               end->term == applied_term_ && run_.extend(end->index, end->data);
+             ++end)
+            bytes += end->data.size();
+        if (end == next) {
+            apply(*end++);
+        } else if (group_.machine->apply_run(run_)) {
+            const auto& probe = context_.options.probe.applied;
+            for (; probe && next != end; ++next) probe(next->index, *next);
+            applied_index_ = group_.machine->applied();
+            applied_bytes_ += bytes;
+            was_in_run_ = true;
+            may_apply_ -= std::min(may_apply_, bytes);
+            steps_.take_run(run_);
+        } else {
+            for (; next != end; ++next) apply(*next);
+        }
+        run_.clear();
+        next = end;
+    }
 }
 
 void RaftDriver::apply(const raft::Entry& entry) {
     if (context_.options.probe.applied) context_.options.probe.applied(entry.index, entry);
     applied_index_ = entry.index;
+    was_in_run_ = false;
+    may_apply_ -= std::min(may_apply_, cost_outside_runs * entry.data.size());
     first_term_ = std::min(first_term_, group_.term());
     if (entry.term > applied_term_) {
         applied_term_ = entry.term;

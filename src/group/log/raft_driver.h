@@ -112,6 +112,8 @@ public:
         Writes::Send send;
         /// Handles an effect of an applied entry; may move from it.
         std::function<void(consensus::Effect&)> take_effect;
+        /// Delivers the messages of an applied run; may move from them.
+        std::function<void(consensus::OrderedRun&)> take_run;
         /// Installs a snapshot from the leader.
         std::function<void(const raft::Snapshot&)> take_state;
     };
@@ -126,7 +128,7 @@ public:
     void note_reboot() { first_term_ = ~raft::Term{0}; }
 
     void begin_turn() {
-        may_apply_ = context_.options.applied_a_turn;
+        may_apply_ = cost_outside_runs * context_.options.applied_a_turn;
         may_send_ = context_.options.sent_a_turn;
     }
     void process_output();
@@ -152,8 +154,13 @@ public:
     bool is_before_start() const { return applied_term_ < first_term_; }
 
 private:
+    /// How many times as much of the budget a byte takes if its entry is applied alone instead of
+    /// in a run.
+    static constexpr std::size_t cost_outside_runs = 4;
+
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry);
+    void apply_all(const raft::Entries& entries);
     void compact_log(raft::Index applied);
     /// Frees `count` compacted entries, and further ones until their data totals `bytes`.
     void free_compacted(std::size_t count, std::size_t bytes);
@@ -164,8 +171,10 @@ private:
     SyncHandler& sync_handler_;
     const Steps steps_;
     Writes writes_;
+    consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.
+    bool was_in_run_ = false;    ///< Whether the last entry was applied in a run.
     raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
-    std::size_t may_apply_ = 0;  ///< The bytes of entries that this loop iteration may still apply.
+    std::size_t may_apply_ = 0;  ///< The bytes of runs that this loop iteration may still apply.
     /// The bytes of entries and snapshots that this loop iteration may still send.
     std::size_t may_send_ = 0;
     Nanos applied_at_ = base::long_ago;

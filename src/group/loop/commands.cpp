@@ -294,10 +294,16 @@ struct GroupLoop::Impl::Commands {
 /// ActionWoke, which is always handled at once.
 void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
-    for (std::size_t next = 0, run_end = 0; next < commands.size(); ++next) {
-        if (next >= run_end && backlog_.empty())
-            run_end = next + proposer_.begin_run(commands.subspan(next));
-        io::Command& command = commands[next];
+    for (std::size_t next = 0; next < commands.size();) {
+        const bool may_send_run = next + 1 < commands.size() && came_in_ && !finished_ &&
+                                  !context_.leaving && backlog_.empty() &&
+                                  early_requests_.empty() && !context_.copy_budget.is_spent();
+        if (const std::size_t sent =
+                may_send_run ? proposer_.send_run(commands.subspan(next)) : 0) {
+            next += sent;
+            continue;
+        }
+        io::Command& command = commands[next++];
         if (auto* woke = std::get_if<io::ActionWoke>(&command)) {
             Commands{*this}(*woke);  // This is a notification, so it may overtake requests.
         } else if (!backlog_.empty() || !try_command(command)) {
@@ -370,6 +376,7 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
             "Kind::coordinated");
         return;
     }
+    if (std::holds_alternative<io::RequestAction>(command)) context_.wall_clocks.note_action(now());
     const bool waits = !early_requests_.empty() || must_queue(command);
     // A vote or cancellation concerns an earlier poll, and must not wait for a new action.
     const bool overtakes = came_in_ && (std::holds_alternative<io::SendVote>(command) ||

@@ -84,14 +84,10 @@ struct GroupLoop::Impl::Effects {
         if (message.from == context.self) {
             loop.proposer_.applied(RequestDone{message.request, {}, effect.index, {}});
         }
-        // Deliver the message if this member is in the roster at this point of the log. With
-        // replay_from, deliver it even if this member is not, for example after an eviction. A
-        // witness delivers no messages.
-        const bool wants_all = context.options.member.replay_from.has_value();
-        if (!(context.joined || wants_all) || context.options.member.role == Role::witness) return;
+        if (!loop.delivers_messages()) return;
         // This entry is the last applied entry, so applied_term() is its term.
-        context.outbox.post(
-            loop.message_of(std::move(effect), loop.inside_->driver.applied_term()));
+        context.outbox.post(loop.message_of(std::move(effect.message), effect.index,
+                                            loop.inside_->driver.applied_term()));
     }
 
     void operator()(const consensus::Repeated& effect) const {
@@ -244,12 +240,37 @@ void GroupLoop::Impl::take_effect(consensus::Effect& effect) {
     std::visit(Effects{*this}, effect);
 }
 
-Message GroupLoop::Impl::message_of(consensus::Ordered&& effect, raft::Term term) const {
-    consensus::OrderedMessage& message = effect.message;
+/// Returns whether ordered messages reach the component at this point of the log. The member must
+/// be in the roster, unless it has replay_from. A witness delivers no messages.
+bool GroupLoop::Impl::delivers_messages() const {
+    const MemberOptions& member = context_.options.member;
+    return (context_.joined || member.replay_from) && member.role != Role::witness;
+}
+
+void GroupLoop::Impl::take_run(consensus::OrderedRun& run) {
+    const bool is_own = run.messages.front().from == context_.self;
+    const bool delivers = delivers_messages();
+    io::EventList* const reserved =
+        delivers ? context_.outbox.reserve_ordered(run.messages.size(), run.data_bytes) : nullptr;
+    const raft::Term term = inside_->driver.applied_term();
+    raft::Index index = run.first_index;
+    for (consensus::OrderedMessage& message : run.messages) {
+        if (is_own) proposer_.applied(RequestDone{message.request, {}, index, {}});
+        if (reserved != nullptr) {
+            reserved->emplace_back(message_of(std::move(message), index, term));
+        } else if (delivers) {
+            context_.outbox.post(message_of(std::move(message), index, term));
+        }
+        ++index;
+    }
+}
+
+Message GroupLoop::Impl::message_of(consensus::OrderedMessage&& message, raft::Index index,
+                                    raft::Term term) const {
     return {message.from,
             std::move(message.data),
             true,
-            effect.index,
+            index,
             message.sent_ns,
             context_.message_time(),
             message.as_leader,

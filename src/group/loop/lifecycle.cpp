@@ -114,7 +114,8 @@ void GroupLoop::Impl::replay(ReplayedLog again) {
     // Move the messages one by one, so that a replay of a million messages is not in memory twice.
     for (; !again.messages.empty(); again.messages.pop_front()) {
         ReplayedLog::ReplayedMessage& replayed = again.messages.front();
-        events.emplace_back(message_of(std::move(replayed.message), replayed.term));
+        events.emplace_back(
+            message_of(std::move(replayed.message.message), replayed.message.index, replayed.term));
     }
     context_.outbox.replay(std::move(events), context_.options.member.mailbox_bytes);
 }
@@ -149,6 +150,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
                 },
             .send = [this](const std::vector<raft::Outgoing>& messages) { send_raft(messages); },
             .take_effect = [this](consensus::Effect& effect) { take_effect(effect); },
+            .take_run = [this](consensus::OrderedRun& run) { take_run(run); },
             .take_state = [this](const raft::Snapshot& snapshot) { take_state(snapshot); }});
     proposer_.entered(inside_->appender, inside_->forwarder);
     inside_->own_votes.on_late_vote(

@@ -101,9 +101,12 @@ private:
 
     // ---- effects.cpp: the effects of applied entries and snapshots ----
     void take_effect(consensus::Effect& effect);
+    void take_run(consensus::OrderedRun& run);
+    bool delivers_messages() const;
     struct Effects;
     /// Returns the Message event for an ordered message. `term` is the term of its log entry.
-    Message message_of(consensus::Ordered&& effect, raft::Term term) const;
+    Message message_of(consensus::OrderedMessage&& message, raft::Index index,
+                       raft::Term term) const;
     /// Installs a snapshot from the leader in place of the entries that it covers.
     void take_state(const raft::Snapshot& snapshot);
 
@@ -231,6 +234,12 @@ private:
     /// conflicted with this member's committed entries. Each call that cannot confirm such a
     /// conflict sets it to the current time.
     Nanos not_overruled_at_{};
+    /// The last leader, if its log has conflicted with this member's committed entries, and since
+    /// when.
+    struct {
+        MemberId leader;
+        Nanos since = base::never;
+    } conflict_;
 
     // ---- status and diagnostics ----
     DiagnosticsCollector diagnostics_{context_,          group_, peers_,  sender_, transport_,

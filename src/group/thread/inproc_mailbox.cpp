@@ -210,6 +210,12 @@ bool InprocMailbox::accept(Event& event) {
     return true;
 }
 
+io::EventList* InprocMailbox::reserve_ordered(std::size_t count, std::size_t bytes) {
+    if (!budget_.try_add_decisions(count, bytes)) return nullptr;
+    if (batch_.empty()) batch_.reserve(std::max(former_batch_, count));
+    return &batch_;
+}
+
 void InprocMailbox::post_batch(EventBatch* batch) {
     EventBatch* const previous = std::exchange(last_batch_, batch);
     std::size_t run = batches_.load(std::memory_order_acquire);

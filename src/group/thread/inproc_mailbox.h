@@ -68,6 +68,7 @@ public:
 
     // ---- the worker's side: one thread ----
     bool accept(Event& event) override;
+    io::EventList* reserve_ordered(std::size_t count, std::size_t bytes) override;
     bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
     base::Nanos component_silent_since() const override { return published_.silent_since(); }
     void publish(const GroupStatus& status) override { published_.set_status(status); }

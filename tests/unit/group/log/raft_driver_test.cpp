@@ -36,6 +36,11 @@ struct Replicating : AmongOthers {
                         const auto* ordered = std::get_if<consensus::Ordered>(&effect);
                         if (ordered != nullptr) heard.push_back(ordered->message.data.str());
                     },
+                .take_run =
+                    [this](const consensus::OrderedRun& run) {
+                        for (const auto& message : run.messages)
+                            heard.push_back(message.data.str());
+                    },
                 .take_state = [](const raft::Snapshot&) { FAIL() << "none was given"; }});
     }
     void say(const std::string& text) {
