@@ -183,14 +183,28 @@ void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
-    const Peer* leader = since == base::never ? nullptr : peers_.find(group_.leader());
-    if (leader != nullptr) ask_for_proof(group_.leader());
+    // A restored leader may have a slower timing, so that this member loses it between two
+    // heartbeats.
+    if (!inside_ || group_.leader()) {
+        const MemberId id = since == base::never ? MemberId{} : group_.leader();
+        if (id != conflict_.leader) conflict_ = {id, since};
+    }
+    const Peer* leader = conflict_.leader ? peers_.find(conflict_.leader) : nullptr;
+    if (leader != nullptr) ask_for_proof(conflict_.leader);
+    // Without this member, the leader may never get the lease that would decide the conflict.
+    if (leader != nullptr && context_.run > 0 && !context_.admitted)
+        context_.set_join_problem(
+            "the data directory has committed entries that the leader lacks, because a member was "
+            "restored from an outdated copy: start all members; if no leader gets a lease, run "
+            "`quorate recover` on the directory to keep");
     const bool leads = leader != nullptr && leader->standing.lease &&
                        leader->standing.incarnation == group_.incarnation() &&
-                       leader->answered_at >= since && leader->answered_at + election_max >= now();
+                       leader->answered_at >= conflict_.since &&
+                       leader->answered_at + election_max >= now();
     if (!leads) not_overruled_at_ = now();
     // Do not count time during which this member was stalled and could not send Hellos.
-    return now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
+    return since != base::never &&
+           now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
 }
 
 /// Handles a group that continues without entries that this member knows to be committed. That can

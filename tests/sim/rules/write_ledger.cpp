@@ -106,7 +106,11 @@ void WriteLedger::track_runs(const Process& process) {
         clone_tokens_.insert(start.token);
     track_reach(process);
     for (Copy& copy : copies_) {
-        if (copy.witnesses || copy.node != process.node || copy.member != self) continue;
+        if (copy.node != process.node || copy.member != self) continue;
+        const bool is_admitted = process.loop->machine()->last_start(self) == start;
+        if (is_admitted && !copy.was_admitted_unseen.has_value())
+            copy.was_admitted_unseen = is_unrecognizable(copy, process);
+        if (copy.witnesses) continue;
         copy.witnesses.emplace();
         for (auto& [node, runs] : known_runs_) {
             if (runs[self] > copy.run) copy.witnesses->insert(node);
@@ -191,14 +195,17 @@ void WriteLedger::check_survivor(const Process& leader) const {
     }
 }
 
+bool WriteLedger::is_unrecognizable(const Copy& copy, const Process& process) const {
+    return copy.witnesses && std::ranges::none_of(*copy.witnesses, [&](Node node) {
+               return !damaged_.contains(node) && world_.runs(node) &&
+                      !world_.network().is_cut(node, process.node);
+           });
+}
+
 void WriteLedger::fail(const Process& process, const std::string& rule,
                        const std::string& details) {
-    const auto can_object = [&](Node node) {
-        return !damaged_.contains(node) && world_.runs(node) &&
-               !world_.network().is_cut(node, process.node);
-    };
     for (const Copy& copy : copies_) {
-        if (copy.witnesses && std::ranges::none_of(*copy.witnesses, can_object))
+        if (copy.was_admitted_unseen == true || is_unrecognizable(copy, process))
             world_.counters().exempt_rollback = 1;
     }
     if (!is_void()) broken(rule, details);

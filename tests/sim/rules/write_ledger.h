@@ -72,8 +72,13 @@ private:
         std::uint64_t run = 0;
         /// The machines that knew a later start when the copy first ran; nullopt until then.
         std::optional<std::set<Node>> witnesses = {};
+        /// Whether the copy was unrecognizable when it applied its first Join; nullopt until then.
+        std::optional<bool> was_admitted_unseen = {};
     };
     std::vector<Copy> copies_;
+    /// Returns whether `copy` is in use, and no intact machine in reach of `process` knows a later
+    /// start.
+    bool is_unrecognizable(const Copy& copy, const Process& process) const;
     std::map<MemberId, Node> originals_;    ///< the machine on which each id first ran
     std::set<std::uint32_t> clone_tokens_;  ///< of the starts on any other machine
     /// For a process and a machine, the last time at which that machine was off or out of its
