@@ -227,8 +227,7 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     if (of_sender >= max_waiting_frames_of_one || waiting_.size() >= max_waiting_frames ||
         waiting_bytes_ >= max_waiting_bytes) {
         context_.drops.overflow += messages.messages.size();
-        order_.add_lost(from.sender, lost + messages.messages.size());
-        return;
+        return add_loss_behind_waiting(from, lost + messages.messages.size());
     }
     // Make frames expire in order of arrival, even if peer_timeout was just shortened. Otherwise
     // the loss of a later frame could be reported before an earlier frame is delivered.
@@ -237,6 +236,21 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     waiting_.push_back({from, messages, lost, until});
     waiting_bytes_ += bytes_of(messages);
     if (acquainted) admit_waiting();
+}
+
+/// Records a loss that must be reported after the sender's queued frames. An empty frame marks its
+/// position.
+void Messages::add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost) {
+    const auto last = std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const Waiting& each) {
+        return each.header.sender == from.sender;
+    });
+    if (last == waiting_.rend()) {
+        order_.add_lost(from.sender, lost);
+    } else if (last->messages.messages.empty()) {
+        last->lost += lost;
+    } else {
+        waiting_.push_back({from, {}, lost, waiting_.back().until});
+    }
 }
 
 void Messages::admit_waiting() {

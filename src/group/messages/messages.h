@@ -107,6 +107,7 @@ private:
     bool send_to_roster(wire::AppMessages messages);
     bool send_to_one(MemberId to, wire::AppMessages messages);
     void take_in_order(const wire::Header& from, const wire::AppMessages& messages);
+    void add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost);
     void take_held(MemberId sender);
     /// Drops the sender's queued frames, and returns the number of messages that are lost with
     /// them.

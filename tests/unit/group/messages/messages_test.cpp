@@ -64,6 +64,17 @@ TEST(Messages, AreBufferedUntilTheirSenderHasJoined) {
     EXPECT_EQ(messages[0].from, member(4));
 }
 
+TEST(Messages, ThatOverflowTheBufferAreReportedAfterTheBufferedOnes) {
+    Talker here;
+    for (std::uint64_t i = 0; i < 1030; ++i)
+        here.messages.arrived(here.from(4), Talker::frame(i + 1, i, "x"));
+    here.known.machine->apply(1, consensus::encode(consensus::Leave{member(3), Departure::lost}));
+    here.known.machine->apply(2, consensus::encode(consensus::Join{consensus::record(4)}));
+    here.messages.admit_waiting();
+    ASSERT_EQ(here.mailbox.events.size(), 1025U);
+    EXPECT_EQ(std::get<MessagesLost>(here.mailbox.events.back()).count, 6U);
+}
+
 TEST(Messages, DoNotExpireBeforeEarlierOnesWhenThePeerTimeoutShrinks) {
     Talker here;
     here.context.options.spec.timing.peer_timeout = 4s;
