@@ -70,8 +70,13 @@ void WriteLedger::on_frame(const Process& process, const wire::Header& header) {
 
 void WriteLedger::track_reach(const Process& process) {
     for (Node node = 0; node < world_.machines(); ++node) {
-        if (!world_.runs(node) || world_.network().is_cut(node, process.node))
-            unreachable_at_[{process.life, node}] = world_.scheduler().now();
+        // After a partition, a dial may still wait a second for its lost SYN.
+        const bool is_cut = world_.network().is_cut(node, process.node);
+        if (!is_cut && world_.runs(node)) continue;
+        Nanos& until = unreachable_at_[{process.life, node}];
+        until =
+            std::max(until, world_.scheduler().now() +
+                                std::chrono::seconds(is_cut && world_.profile().lans > 0 ? 1 : 0));
     }
 }
 
