@@ -99,8 +99,8 @@ bool Channel::waits_for_stream() const {
 
 bool Channel::is_held_up(Nanos now) const {
     if (!keeps_frames_ || kept_bytes() == 0) return false;
-    return next_ < routed_ ||
-           age_of(queue_.streaming_since(), now) > paths_.timeout() + 2 * ack_delay_for(route(now));
+    return next_ < routed_ || age_of(queue_.streaming_since(), now) >
+                                  paths_.timeout() + ack_delay_ + ack_delay_for(route(now));
 }
 
 bool Channel::may_be_held_up(Nanos now) const {
@@ -230,7 +230,7 @@ bool Channel::is_hurried(Nanos now) const {
 
 /// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
 Nanos Channel::ack_delay_for(Route route) const {
-    return route == Route::tcp_first ? std::max(heartbeat_ * 3 / 4, ack_delay_) : ack_delay_;
+    return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
 void Channel::send_segments(Nanos now) {
@@ -448,7 +448,11 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     // If the peer has received the probe but not the earlier TCP frames, assume that TCP has lost
     // them, and resend them as datagrams.
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
-    if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
+    if (speed_.is_congested(now) && LinkSpeed::has_queue(paths_.fastest()) &&
+        !size_.has_black_hole(now)) {
+        // TCP loses frames because the link is full, and repeating them would halve its capacity.
+        if (routed_ <= queue_.streamed()) routed_ = next_;
+    } else if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
         routed_ = std::max(routed_, queue_.repairable_end());
         if (next_ < routed_ && route(now) == Route::tcp_first) lossy_until_ = now + loss_memory;
     }
@@ -505,8 +509,10 @@ void Channel::detect_losses(Nanos now) {
         --in_flight_segments_;
         lossy_until_ = now + loss_memory;
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
-        if (sent.at >= outage_ended_at_)
-            size_.note_loss(segment.size, now, speed_.is_congested(now));
+        // A full queue drops long packets first, like an MTU hole.
+        if (sent.at >= outage_ended_at_ &&
+            !(speed_.is_congested(now) && LinkSpeed::has_queue(path)))
+            size_.note_loss(segment.size, now);
         // Resend a frame from send_ahead() for one heartbeat interval at most. After that, the next
         // heartbeat supersedes it.
         const bool is_current =

@@ -12,12 +12,17 @@ namespace quorate::channel {
 
 class LinkSpeed {
 public:
+    /// Returns whether the path's latest round trips indicate a queue.
+    static bool has_queue(const Path& path) {
+        return std::min(path.latest_round_trip, path.round_trip) >
+               2 * path.least_round_trip + std::chrono::milliseconds(25);
+    }
     /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
     void measure(const Path& path, Nanos now) {
         using namespace std::chrono_literals;
         const Nanos round_trip = std::min(path.latest_round_trip, path.round_trip);
         slow_.update(round_trip > 2ms, now);
-        congested_.update(round_trip > 2 * path.least_round_trip + 25ms, now);
+        congested_.update(has_queue(path), now);
     }
     /// Returns whether the round-trip time has recently stayed above that of a LAN.
     bool is_slow(Nanos now) const { return now < slow_.until; }

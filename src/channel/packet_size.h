@@ -25,11 +25,10 @@ public:
     bool has_black_hole(base::Nanos now) const { return now < reduced_until_; }
 
     /// Reports that a packet with this much data was lost, although a later packet has arrived.
-    /// A congested link also drops long packets first, so it needs three times as many losses.
-    void note_loss(std::size_t data, base::Nanos now, bool is_congested = false) {
+    void note_loss(std::size_t data, base::Nanos now) {
         if (data <= base_data) return;
         shortest_lost_ = losses_ == 0 ? data : std::min(shortest_lost_, data);
-        if (++losses_ < (is_congested ? 3 : 1) * max_losses) return;
+        if (++losses_ < max_losses) return;
         reduced_until_ = now + std::chrono::seconds(15);
     }
     void note_arrival(std::size_t data) {

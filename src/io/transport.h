@@ -102,6 +102,11 @@ public:
     virtual bool send_ahead(const std::string& endpoint, OutgoingFrame frame) {
         return send(endpoint, std::move(frame));
     }
+    /// Like send_ahead(), but never as a datagram, so that short frames do not overtake long ones
+    /// of the same sequence.
+    virtual bool stream_ahead(const std::string& endpoint, OutgoingFrame frame) {
+        return send_ahead(endpoint, std::move(frame));
+    }
     /// So much waits on the link that a sign of life would come late behind it.
     virtual bool is_held_up(const std::string& /*endpoint*/) const { return false; }
     /// Also returns true while TCP carries frames that would hold up a slow link.

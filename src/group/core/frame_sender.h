@@ -39,6 +39,10 @@ public:
     /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
     /// lost or arrive twice.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
+    /// Works like send_ahead() for frames that must stay in order among themselves.
+    bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
+        return note(transport_.stream_ahead(endpoint, std::move(frame)));
+    }
     /// Records that `bytes` of *bulk data* were queued for `to`: unreplicated messages or forwarded
     /// commands.
     void note_bulk(MemberId to, std::size_t bytes);

@@ -318,10 +318,11 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         if (!links_.reaches(outgoing.to)) continue;
         diagnostics_.sent(outgoing.to, outgoing.message);
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
-        if (append != nullptr && overtakes_bulk(outgoing.to)) {
-            sender_.send_ahead(sender_.endpoint_of(outgoing.to),
-                               wire::encode_for_sending(
-                                   sender_.frame_to(outgoing.to, timekeeper_.frame_for(outgoing))));
+        if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&
+            overtakes_bulk(outgoing.to)) {
+            sender_.stream_ahead(sender_.endpoint_of(outgoing.to),
+                                 wire::encode_for_sending(sender_.frame_to(
+                                     outgoing.to, timekeeper_.frame_for(outgoing))));
             continue;
         }
         if (append == nullptr || append->entries.empty()) {

@@ -117,12 +117,14 @@ bool StreamLinks::is_backlogged(const Link& link) const {
            (stream.is_backlogged() ? short_wait_bytes : write_budget_per_link());
 }
 
-bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
+bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
+                             bool may_be_datagram) {
     const auto found = links_.find(endpoint);
     if (found == links_.end() || frame.size() > limits_.frame_bytes)
         return send(endpoint, std::move(frame));
     Link& link = found->second;
-    if (link.peer != nullptr && link.peer->channel().send_ahead(frame, channels_->now()))
+    if (may_be_datagram && link.peer != nullptr &&
+        link.peer->channel().send_ahead(frame, channels_->now()))
         return true;
     if (!is_backlogged(link) && push(link, frame)) return true;
     if (!link.stream.is_open() || (link.peer != nullptr && link.peer->channel().is_blocked()))

@@ -53,7 +53,8 @@ public:
     /// Queues a heartbeat. If the link is congested or full, the frame goes as a datagram, or over
     /// a second connection that is opened on first use, so that it does not wait behind long
     /// frames. Returns false if the frame could not be queued.
-    bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
+    bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
+                    bool may_be_datagram = true);
     bool is_held_up(const std::string& endpoint) const;
     bool may_be_held_up(const std::string& endpoint) const;
     /// Writes the queue of every link that has at most 64 KiB queued. Longer queues and the second

@@ -244,6 +244,10 @@ bool TcpTransport::send_ahead(const std::string& endpoint, io::OutgoingFrame fra
     return impl_->links_.send_ahead(endpoint, std::move(frame));
 }
 
+bool TcpTransport::stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
+    return impl_->links_.send_ahead(endpoint, std::move(frame), false);
+}
+
 bool TcpTransport::is_held_up(const std::string& endpoint) const {
     return impl_->links_.is_held_up(endpoint);
 }

@@ -78,7 +78,7 @@ public:
     void taken(const io::TransportEvent& event);
 
     // ---- what SimTransport calls ----
-    enum class Order : std::uint8_t { kept, ahead };
+    enum class Order : std::uint8_t { kept, ahead, streamed_ahead };
     bool send(Life from, const std::string& endpoint, Payload frame, Order order);
     /// What was sent last takes longer than a frame should.
     bool is_held_up(Life from, const std::string& endpoint) const;
@@ -221,6 +221,9 @@ public:
     }
     bool send_ahead(const std::string& to, io::OutgoingFrame frame) override {
         return queue(to, frame.whole(), Network::Order::ahead);
+    }
+    bool stream_ahead(const std::string& to, io::OutgoingFrame frame) override {
+        return queue(to, frame.whole(), Network::Order::streamed_ahead);
     }
     bool is_held_up(const std::string& to) const override { return network_.is_held_up(life_, to); }
     void close(const std::string& to) override { network_.close(life_, to); }

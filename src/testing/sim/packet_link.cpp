@@ -29,7 +29,7 @@ PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
 
 bool PacketLink::send(const Payload& frame, Network::Order order) {
     if (order == Network::Order::ahead && channel_.send_ahead(frame, now())) return true;
-    if (order == Network::Order::ahead && is_backlogged() && !channel_.is_blocked() &&
+    if (order != Network::Order::kept && is_backlogged() && !channel_.is_blocked() &&
         send_over_second_connection(frame))
         return true;
     const std::size_t waiting = is_open_ ? connection_->backlog() : unsent_.size();
@@ -39,7 +39,7 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
 }
 
 /// Sends `frame` over a second TCP connection, to overtake the first one's backlog. Returns false
-/// if the second connection is not open yet.
+/// if the second connection is not open yet, so that the frame waits for it.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) {
         second_ =
