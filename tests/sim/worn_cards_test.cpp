@@ -233,6 +233,22 @@ TEST_F(Cards, AHungDiskIsReportedAndDoesNotCountAsASpareVoter) {
     }
 }
 
+TEST_F(Cards, ALeaderThatCannotCommitIsReplacedOnlyIfTheOthersCan) {
+    const Node leader = world_.leader().value();
+    const Node follower = (leader + 1) % 3;
+    const Node remote = (leader + 2) % 3;
+    world_.process(leader)->disk->hold_for(200s);
+    world_.kill(remote);
+    EXPECT_FALSE(world_.run_until(20s, [&] { return !world_.process(leader)->holds_lease(); }));
+
+    world_.network().cut(leader, remote);
+    world_.network().cut(remote, leader);
+    world_.start(remote);
+    run_for(5s);
+    write(follower, "/after");
+    EXPECT_TRUE(has(follower, "/after"));
+}
+
 TEST_F(Cards, SlowDisksElectALeader) {
     expect_failover([](Node) { return 80ms; });
 }

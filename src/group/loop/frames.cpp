@@ -104,12 +104,19 @@ void GroupLoop::Impl::take_datagram(const Payload& bytes) {
     discovery_.heard_beacon(frame->header, *beacon);
 }
 
+void GroupLoop::Impl::note_leaderless(const wire::Header& from) {
+    if (inside_ && from.incarnation == group_.incarnation() &&
+        group_.raft->configuration().is_voter(from.sender))
+        inside_->stuck_leader.on_leaderless_voter(context_, *group_.raft);
+}
+
 void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body& body) {
     struct Visitor {
         Impl& loop;
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
             loop.discovery_.greeted(from, m);
+            if (!m.standing.leader) loop.note_leaderless(from);  // A witness requests no votes.
             loop.founding_.note_data(from, m.self, m.standing);
             if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))
                 loop.inside_->rivals.note_epoch(m.standing);
@@ -280,6 +287,8 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         if (install != nullptr) joining_.take_state(from, *install);
         if (!inside_) return;
     } else {
+        if (inside_->stuck_leader.ignores(message, now())) return;
+        if (std::holds_alternative<raft::ElectionRequest>(message)) note_leaderless(from);
         diagnostics_.arrived(from.sender, message);
         watch_.on_raft_message(from.sender, message);
         if (group_.leads() && inside_->lost_entries.are_shown_by(from, message, *group_.raft)) {

@@ -343,6 +343,7 @@ void GroupLoop::Impl::on_heartbeat() {
         });
     }
     if (inside_) {
+        if (store_ != nullptr) inside_->stuck_leader.on_heartbeat(context_, *group_.raft);
         inside_->leadership_transfer.on_heartbeat();
         inside_->own_votes.on_heartbeat();
         inside_->expiry.on_heartbeat();

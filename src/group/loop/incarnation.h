@@ -18,6 +18,7 @@
 //   They are reset, because this member takes a new id when it abandons an incarnation.
 #pragma once
 
+#include "group/lease/stuck_leader_watch.h"
 #include "group/log/appender.h"
 #include "group/log/proposer.h"
 #include "group/log/raft_driver.h"
@@ -64,6 +65,7 @@ struct Incarnation {
     ReplicaReporter replica_reporter;
     RaftDriver driver;
     RollbackDetector lost_entries;
+    StuckLeaderWatch stuck_leader;
 };
 
 }  // namespace quorate::group

@@ -95,6 +95,7 @@ private:
     void go_on_with_requests();
     void fail_early_requests(ErrorCode code, const char* why);
 
+    void note_leaderless(const wire::Header& from);
     void take_raft(const wire::Header& from, const raft::Message& message);
     void send_raft(const std::vector<raft::Outgoing>& messages);
     bool overtakes_bulk(MemberId follower) const;

@@ -1,0 +1,59 @@
+// Lets a durable follower abandon a leader that keeps its lease but cannot commit.
+//
+// A member with a hung disk still sends and answers heartbeats. If the leader's quorum includes
+// such a member, the followers' support blocks an election that a voter out of the leader's reach
+// could complete. Without such a voter, no election could succeed, so the leader keeps its lease.
+// Ignoring a leader is as safe as a partition.
+#pragma once
+
+#include <utility>
+
+#include "group/core/context.h"
+#include "raft/raft.h"
+
+namespace quorate::group {
+
+class StuckLeaderWatch {
+public:
+    /// Records the progress of the commit index. Call it every heartbeat.
+    void on_heartbeat(const Context& context, const raft::Raft& raft) {
+        const std::pair progress(raft.term(), raft.commit_index());
+        if (std::exchange(progress_, progress) != progress ||
+            raft.log().last_index() == raft.commit_index())
+            progressed_at_ = context.now();
+    }
+
+    /// Call it when another voter reports that it has no leader.
+    void on_leaderless_voter(const Context& context, const raft::Raft& raft) {
+        const Nanos now = context.now();
+        const Nanos timeout = context.timing().election_max;
+        if (std::exchange(reported_at_, now) + 4 * timeout + context.timing().peer_timeout < now)
+            first_reported_at_ = now;
+        // A voter that has just started may not have heard the leader yet.
+        if (now < first_reported_at_ + 2 * timeout ||
+            progressed_at_ > now - request_timeout - timeout ||
+            raft.role() != raft::Role::follower || !raft.leader() ||
+            raft.writing_since() != base::never)
+            return;
+        ignored_term_ = progress_.first;
+        ignores_until_ = now + 4 * timeout;
+    }
+
+    /// Returns whether the caller must drop `message`.
+    bool ignores(const raft::Message& message, Nanos now) const {
+        const auto* append = std::get_if<raft::Append>(&message);
+        return now < ignores_until_ && append != nullptr && append->term == ignored_term_ &&
+               append->commit <= progress_.second;
+    }
+
+private:
+    std::pair<raft::Term, raft::Index> progress_;
+    Nanos progressed_at_ = base::never;  ///< when an entry last committed, or none was uncommitted
+    /// The first and last of the current series of calls to on_leaderless_voter().
+    Nanos first_reported_at_{};
+    Nanos reported_at_ = base::long_ago;
+    raft::Term ignored_term_ = 0;
+    Nanos ignores_until_ = base::long_ago;
+};
+
+}  // namespace quorate::group
