@@ -1,5 +1,6 @@
 #include "group/log/appender.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "registry/transaction.h"
@@ -144,8 +145,12 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
     const bool waits_for_clocks = clocks_.must_defer(command, *group_.machine);
-    // A cancellation may arrive twice (Forwarder::send_copy_ahead()).
-    if ((asks && polls_.is_full()) ||
+    const auto queued_polls = std::ranges::count_if(unstamped_, [](const auto& each) {
+        return std::holds_alternative<consensus::OpenPoll>(each);
+    });
+    // unstamped_ may hold twice open_polls, because each cancellation may arrive twice
+    // (Forwarder::send_copy_ahead()).
+    if ((asks && polls_.is_full(static_cast<std::size_t>(queued_polls))) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,
                      "too many open votes and actions (open_polls is " +
@@ -217,7 +222,7 @@ void Appender::append(const consensus::Command& command) {
 void Appender::take_early() {
     if (early_.empty() && unstamped_.empty()) return;
     drop_queues_of_earlier_term();
-    if (!group_.leads()) return;
+    if (!is_open()) return;
     // take_now() queues a command again if it must still wait.
     for (consensus::Command& command : std::exchange(unstamped_, {})) {
         Payload bytes;

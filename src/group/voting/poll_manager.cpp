@@ -76,8 +76,9 @@ void PollManager::on_turn() {
     }
 }
 
-bool PollManager::is_full() const {
-    return machine_.open_polls().size() + polls_to_open_ >= context_.options.member.open_polls;
+bool PollManager::is_full(std::size_t queued) const {
+    return machine_.open_polls().size() + polls_to_open_ + queued >=
+           context_.options.member.open_polls;
 }
 
 Nanos PollManager::next_deadline(bool leads) const {

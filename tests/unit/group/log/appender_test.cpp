@@ -96,8 +96,11 @@ TEST(Appender, DefersCommandsUntilADurableGroupsFirstCommit) {
 TEST(Appender, QueuesAnActionThatSeemsTooLateUntilTheClocksAreCompared) {
     Appending here;
     const raft::Index before = here.length();
-    consensus::OpenPoll open{
-        .poll = consensus::poll(1), .requester = member(2), .request = 1, .timeout = 1s};
+    consensus::OpenPoll open{.poll = consensus::poll(1),
+                             .requester = member(2),
+                             .request = 1,
+                             .topic = {},
+                             .timeout = 1s};
     open.action = consensus::ActionTerms{here.context.now() - 1s, 1ms, 1ms,
                                          here.context.options.member.clock};
     here.appender->handle_proposal(here.from(2), {1, consensus::encode(open)});
