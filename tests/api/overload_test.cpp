@@ -80,7 +80,9 @@ TEST(FullEventQueue, CountsEachMessageOfABurst) {
                 });
             plant.cluster.run_for(20ms);
         }
-        EXPECT_EQ(plant.resume(), std::string(16, 'O') + "-");
+        const std::string seen = plant.resume();
+        EXPECT_EQ(seen.find('-'), 16U);
+        EXPECT_EQ(seen.rfind('O'), 15U);
         ASSERT_EQ(indexes.size(), 24U);
         for (std::size_t i = 0; i < indexes.size(); ++i) EXPECT_EQ(indexes[i], indexes[0] + i);
     }

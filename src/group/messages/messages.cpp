@@ -224,7 +224,9 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     // The sender may have applied its own or this member's Join entry before this member has. Queue
     // the frame until both are in the local roster, so that no message between roster members is
     // lost. If the queue is full, drop the frame and count its messages as lost.
-    if (of_sender >= max_waiting_frames_of_one || waiting_.size() >= max_waiting_frames ||
+    const auto frames =
+        static_cast<std::size_t>(std::ranges::count(waiting_, false, &Waiting::is_marker));
+    if (of_sender >= max_waiting_frames_of_one || frames >= max_waiting_frames ||
         waiting_bytes_ >= max_waiting_bytes) {
         context_.drops.overflow += messages.messages.size();
         return add_loss_behind_waiting(from, lost + messages.messages.size());
@@ -246,10 +248,10 @@ void Messages::add_loss_behind_waiting(const wire::Header& from, std::uint64_t l
     });
     if (last == waiting_.rend()) {
         order_.add_lost(from.sender, lost);
-    } else if (last->messages.messages.empty()) {
+    } else if (last->is_marker) {
         last->lost += lost;
     } else {
-        waiting_.push_back({from, {}, lost, waiting_.back().until});
+        waiting_.push_back({from, {}, lost, waiting_.back().until, true});
     }
 }
 

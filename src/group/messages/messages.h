@@ -100,6 +100,7 @@ private:
         /// The number of the sender's messages that were lost just before this frame.
         std::uint64_t lost = 0;
         Nanos until{};
+        bool is_marker = false;  ///< True if no frame is kept, and this element only holds `lost`.
     };
 
     void flush(Batch& batch);
