@@ -161,7 +161,7 @@ private:
     bool keeps_frames_ = false;  ///< false while TCP alone is responsible for delivery
     Position next_ = 0;          ///< the bytes from next_ to routed_ wait for a datagram
     Position routed_ = 0;
-    /// The packets from the oldest that has not arrived, in order of their numbers.
+    /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
     /// The last heartbeat that send_ahead() left to send(). A copy is sent ahead if the link is

@@ -39,7 +39,8 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
 }
 
 /// Sends `frame` over a second TCP connection, to overtake the first one's backlog. Returns false
-/// if the second connection is not open yet, so that the frame waits for it.
+/// if the second connection is not open yet. The frame is then queued for it, and the caller also
+/// sends it on the first.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) {
         second_ =
