@@ -144,7 +144,9 @@ void draw_disks(base::Random& random, Profile& profile) {
 
 void draw_clocks(base::Random& random, Profile& profile) {
     profile.member.clock = random.one_in(3) ? ActionClock::tai : ActionClock::realtime;
-    if (random.one_in(2)) profile.member.clock_error = 500us;
+    // A leader of an older version compares no clocks, so its group needs clock_error under these
+    // time services.
+    if (random.one_in(2) || profile.updates) profile.member.clock_error = 500us;
     profile.member.clock_drift = MemberOptions{}.clock_drift;
     profile.usual_clocks = true;
     profile.weights[static_cast<std::size_t>(Fault::step_wall_clock)] =
