@@ -104,12 +104,28 @@ void WriteLedger::on_damage(Node node) {
     std::erase_if(data_seen_at_, [node](const auto& each) { return each.second == node; });
 }
 
+/// A follower may apply a Join before it has synced it, and then loses it in a power cut.
+void WriteLedger::forget_unsynced_runs(const Process& process) {
+    std::vector<Learned>& learned = learned_[process.node];
+    for (; !learned.empty() && learned.back().life != process.life &&
+           learned.back().applied > process.loop->raft()->log().last_index();
+         learned.pop_back()) {
+        const Learned& lost = learned.back();
+        known_runs_[process.node][lost.member] = lost.former_run;
+        for (Copy& copy : copies_) {
+            if (copy.witnesses && copy.member == lost.member && lost.former_run <= copy.run)
+                copy.witnesses->erase(process.node);
+        }
+    }
+}
+
 void WriteLedger::track_runs(const Process& process) {
     const MemberId self = process.loop->id();
     const base::Start start = process.disk->lineage().latest();
     if (originals_.try_emplace(self, process.node).first->second != process.node)
         clone_tokens_.insert(start.token);
     track_reach(process);
+    forget_unsynced_runs(process);
     for (Copy& copy : copies_) {
         if (copy.node != process.node || copy.member != self) continue;
         const bool is_admitted = process.loop->machine()->last_start(self) == start;
@@ -123,8 +139,11 @@ void WriteLedger::track_runs(const Process& process) {
     }
     auto& runs = known_runs_[process.node];
     runs[self] = process.disk->run();
-    for (const auto& member : process.loop->machine()->roster())
-        runs[member.id] = std::max(runs[member.id], member.run);
+    for (const auto& member : process.loop->machine()->roster()) {
+        if (member.run > runs[member.id])
+            learned_[process.node].push_back({member.id, std::exchange(runs[member.id], member.run),
+                                              process.applied(), process.life});
+    }
 }
 
 void WriteLedger::on_recovery(IncarnationId from, raft::Index last, IncarnationId to) {

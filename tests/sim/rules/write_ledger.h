@@ -49,6 +49,7 @@ private:
     };
     void check_founding(const Process& founder);
     void track_runs(const Process& process);
+    void forget_unsynced_runs(const Process& process);
     void track_reach(const Process& process);
     void note_moved_card(const Process& receiver, const wire::Header& header);
     void check_lease_holder(const Process& leader);
@@ -66,6 +67,14 @@ private:
     std::set<Node> damaged_;
     /// For each machine, the newest start of each member that its roster has listed.
     std::map<Node, std::map<MemberId, std::uint64_t>> known_runs_;
+    struct Learned {
+        MemberId member;
+        std::uint64_t former_run = 0;
+        raft::Index applied = 0;
+        Life life = 0;
+    };
+    /// For each machine, the changes to known_runs_ in their order.
+    std::map<Node, std::vector<Learned>> learned_;
     struct Copy {
         Node node = 0;
         MemberId member;
