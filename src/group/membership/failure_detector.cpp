@@ -87,6 +87,13 @@ void FailureDetector::starts_again(MemberId id, base::Start start) {
     if (peers_.is_dead(id)) lift(id);
 }
 
+void FailureDetector::note_endpoint(const MemberRecord& member) {
+    const Peer* peer = peers_.find(member.id);
+    if (peer != nullptr && peer->dead && !peer->sent_farewell && !peer->intro.endpoint.empty() &&
+        peer->intro.endpoint != member.endpoint)
+        lift(member.id);
+}
+
 void FailureDetector::reconsider() {
     const Nanos timeout = 2 * context_.timing().peer_timeout;
     for (const auto& [id, peer] : peers_.all()) {

@@ -50,6 +50,9 @@ public:
     /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
     /// election_max ago, unless it is a volatile member that sent a Farewell.
     void speaks(MemberId id);
+    /// Revives `member` if it was declared dead at another endpoint than the roster lists. Call it
+    /// before Peers::introduce().
+    void note_endpoint(const MemberRecord& member);
     /// Records another start of the durable member `id`. The member is then considered alive, even
     /// if it was declared dead or sent a Farewell.
     void starts_again(MemberId id, base::Start start);
