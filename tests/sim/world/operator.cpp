@@ -68,6 +68,9 @@ void Operator::lose_one() {
 }
 
 void Operator::resize() {
+    // Incidents expects the set of machines to stay the same.
+    if (world_.profile().has_incidents() && world_.scheduler().now() >= world_.profile().chaos)
+        return;
     const std::uint32_t size = world_.profile().resize_to;
     if (!grows() && !can_spare(world_.profile().spec.size - size)) {
         world_.scheduler().after(random_.between(300ms, 3s), [this] { resize(); });
