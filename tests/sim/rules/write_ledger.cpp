@@ -220,6 +220,8 @@ void WriteLedger::check_survivor(const Process& leader) const {
 }
 
 bool WriteLedger::is_unrecognizable(const Copy& copy, const Process& process) const {
+    // A sole voter elects itself without waiting for its observers.
+    if (copy.witnesses && world_.size() == 1) return true;
     return copy.witnesses && std::ranges::none_of(*copy.witnesses, [&](Node node) {
                return !damaged_.contains(node) && world_.runs(node) &&
                       !world_.network().is_cut(node, process.node);
