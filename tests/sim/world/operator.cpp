@@ -118,6 +118,11 @@ void Operator::look() {
         world_.set_size(world_.profile().resize_to);
         if (grows()) start_the_new();
     }
+    // If no group has ever formed, there is none to resize, and the members that have the new size
+    // need the new machines.
+    if (grows() && world_.counters().elections == 0 &&
+        world_.scheduler().now() > world_.profile().chaos + 20s)
+        start_the_new();
     // A group that was founded anew, too, by members that were started before that.
     if (has_other_size()) ask();
     look_later();
