@@ -322,10 +322,13 @@ void GroupLoop::Impl::look_for_group() {
         return;
     }
     if (founding_.is_under_way()) founding_.on_turn();
+    const MemberId former = context_.self;
     if (!inside_ && joining_.on_turn()) {
         founding_.restart_wait();
         context_.set_join_problem({});
     }
+    // Senders count their messages to a new id from 0.
+    if (context_.self != former) messages_.reset();
     if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
 }
 
