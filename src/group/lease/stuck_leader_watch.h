@@ -19,8 +19,10 @@ public:
     void on_heartbeat(const Context& context, const raft::Raft& raft) {
         const std::pair progress(raft.term(), raft.commit_index());
         if (std::exchange(progress_, progress) != progress ||
-            raft.log().last_index() == raft.commit_index())
+            raft.log().last_index() == raft.commit_index()) {
             progressed_at_ = context.now();
+            ignores_until_ = base::long_ago;
+        }
     }
 
     /// Call it when another voter reports that it has no leader.
