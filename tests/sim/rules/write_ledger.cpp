@@ -133,6 +133,9 @@ void WriteLedger::track_runs(const Process& process) {
             copy.was_admitted_unseen = is_unrecognizable(copy, process);
         if (copy.witnesses) continue;
         copy.witnesses.emplace();
+        // A sole voter elects itself without waiting for its observers.
+        if (world_.size() == 1 && process.loop->raft()->configuration().voters == std::vector{self})
+            continue;
         for (auto& [node, runs] : known_runs_) {
             if (runs[self] > copy.run) copy.witnesses->insert(node);
         }
@@ -220,8 +223,6 @@ void WriteLedger::check_survivor(const Process& leader) const {
 }
 
 bool WriteLedger::is_unrecognizable(const Copy& copy, const Process& process) const {
-    // A sole voter elects itself without waiting for its observers.
-    if (copy.witnesses && world_.size() == 1) return true;
     return copy.witnesses && std::ranges::none_of(*copy.witnesses, [&](Node node) {
                return !damaged_.contains(node) && world_.runs(node) &&
                       !world_.network().is_cut(node, process.node);
