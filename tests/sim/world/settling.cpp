@@ -168,6 +168,7 @@ std::optional<std::string> Settling::who_is_behind() {
 
 /// The clocks are set, as by NTP: they run at rates of their own, and were stepped by faults.
 void Settling::set_clocks() {
+    clocks_set_at_ = std::min(clocks_set_at_, world_.scheduler().now());
     for (Node node = 0; node < world_.machines(); ++node) {
         SimClock& clock = world_.clock(node);
         clock.step_realtime(SimClock::true_realtime(world_.scheduler().now()) - clock.realtime());
@@ -229,7 +230,12 @@ void Settling::watch(Process& process, const Event& event) {
         if (done->request == action_ && done->ok()) action_poll_ = done->poll;
         const bool ours =
             done->request == message_ || done->request == vote_ || done->request == action_;
-        if (ours && world_.profile().dimensions.clocks && !done->ok() &&
+        // After a resize to two members, no majority outvotes a wrong clock. Actions must then be
+        // refused until the members have measured its correction.
+        const bool may_be_tied = world_.size() < 3 && world_.profile().spec.size >= 3 &&
+                                 world_.scheduler().now() - clocks_set_at_ <
+                                     2 * world_.profile().spec.timing.election_max;
+        if (ours && world_.profile().dimensions.clocks && !may_be_tied && !done->ok() &&
             done->error->code == ErrorCode::clock_unsynchronised) {
             broken("timed actions work under ordinary time services", done->error->message);
         }

@@ -34,6 +34,7 @@ private:
 
     World& world_;
     Workload& workload_;
+    Nanos clocks_set_at_ = base::never;  ///< the time of the first set_clocks()
     bool acted_ = false;
     Life actor_ = 0;
     RequestId message_ = 0;
