@@ -8,6 +8,7 @@
 #include "group/membership/discovery_rules.h"
 #include "group/membership/founders.h"
 #include "group/membership/hubs.h"
+#include "group/membership/rivals.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
@@ -339,11 +340,11 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 /// members.
 ///
 /// The exception is a founding that too few members persisted. Two conditions must hold. The
-/// incarnation holds no data (is_empty), so none is lost. And so many members are free to found
+/// incarnation has committed no data, so none is lost. And so many members are free to found
 /// (count_ungrouped) that the remaining members cannot form a quorum of this incarnation.
 bool QuorumWatch::can_be_replaced() const {
-    const bool has_committed = !is_unused();
-    if (has_committed && !is_empty()) return false;
+    if (was_used(group_.raft->commit_index())) return false;
+    if (!is_empty() && may_have_committed_data(context_, group_, peers_, {})) return false;
     // With slow disks, the first election takes several writes, during which the voters seem
     // absent.
     const auto is_present = [&](MemberId id) {
@@ -361,9 +362,9 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // The other founders may have left without learning of the first commit. If most of them
-        // are witnesses, they need this member to found again.
-        if (has_committed) return visible_outsiders(context_, peers_).size() >= needed;
+        // The other founders may have left without learning of the first commit or request. They
+        // may then be unable to found again until this member leaves too.
+        if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };
     // Also try the size from this member's options if it exceeds the stored size. The operator may

@@ -31,15 +31,24 @@ bool Rivals::yields_to(const wire::Standing& theirs) const {
     return prevails(theirs, ours);
 }
 
-/// Returns whether this incarnation may have committed application data. It cannot have if every
-/// quorum includes a voter that stored no data before it moved to `rival` (see derive_id()).
-bool Rivals::may_have_committed_data(IncarnationId rival) const {
-    return raft::is_quorum(group_.raft->configuration(), [&](MemberId voter) {
-        return std::ranges::none_of(peers_.all(), [&](const auto& peer) {
-            return peer.second.standing.incarnation == rival &&
-                   derive_id(peer.first, voter) == peer.first;
+bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
+                             IncarnationId destination) {
+    const auto may_store_data = [&](MemberId voter) {
+        return std::ranges::none_of(peers.all(), [&](const auto& each) {
+            const auto& [id, peer] = each;
+            // The voter was in no incarnation before it joined, too, so an old status proves
+            // nothing.
+            const bool is_current = destination || (id != voter && answers(context, peers, peer));
+            return is_current && peer.standing.incarnation == destination &&
+                   derive_id(id, voter) == id;
         });
-    });
+    };
+    // An entry may have committed under a configuration that a later entry replaces.
+    const raft::Log& log = group.raft->log();
+    for (raft::Index index = group.raft->commit_index(); index <= log.last_index(); ++index) {
+        if (raft::is_quorum(log.configuration_at(index), may_store_data)) return true;
+    }
+    return false;
 }
 
 bool Rivals::has_stored_data(const Peer& rival) const {
@@ -47,8 +56,9 @@ bool Rivals::has_stored_data(const Peer& rival) const {
     // Uncommitted entries count as data only against a rival of protocol level 6 or higher. A
     // member with data never yields to a rival below that level (see meet()), so it would wait
     // forever if the other founders had founded the group again.
-    const bool counts_uncommitted = rival.intro.level >= consensus::level_of_fleets &&
-                                    may_have_committed_data(rival.standing.incarnation);
+    const bool counts_uncommitted =
+        rival.intro.level >= consensus::level_of_fleets &&
+        may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
     return counts_uncommitted ? !watch_.is_empty() : watch_.was_used(group_.raft->commit_index());
 }
 

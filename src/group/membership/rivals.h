@@ -21,6 +21,12 @@ bool prevails(const wire::Standing& one, const wire::Standing& other);
 /// `former` acknowledged no write, which they cannot assume of a member whose disk was replaced.
 MemberId derive_id(MemberId fresh, MemberId former);
 
+/// Returns whether application data beyond this member's commit index may have committed. It cannot
+/// have if every quorum includes a voter that abandoned `group` without data (see derive_id()) and
+/// is now in the incarnation `destination`, or in none if that is empty.
+bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
+                             IncarnationId destination);
+
 class Rivals {
 public:
     Rivals(Context& context, const GroupState& group, Peers& peers, const QuorumWatch& watch)
@@ -41,7 +47,6 @@ public:
 
 private:
     bool yields_to(const wire::Standing& theirs) const;
-    bool may_have_committed_data(IncarnationId rival) const;
     bool has_coexisted_with(const wire::Standing& theirs);
     void report_split(IncarnationId rival);
 
