@@ -157,7 +157,9 @@ void Channel::transmit(Nanos now) {
     if (now >= std::min(probe_at_, ack_at_)) send_probe_or_ack(now);
     const bool awaits_delivery =
         keeps_frames_ && queue_.acknowledged() < queue_.end() &&
-        (confirmed_ < awaited_ || in_flight_segments_ == 0 || queue_.is_all_streamed());
+        (confirmed_ < awaited_ || in_flight_segments_ == 0 || queue_.is_all_streamed() ||
+         std::ranges::any_of(sent_packets_,
+                             [this](const Sent& sent) { return may_be_queued(sent); }));
     if (awaits_delivery) stalled_since_ = std::min(stalled_since_, now);
     const bool awaits_ack = confirmed_ < awaited_ && !is_suspended_ &&
                             (keeps_frames_ || age_of(silent_since_, now) < longest_outage);
@@ -322,11 +324,14 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     // On a slow link, a copy would only queue behind the frame that it repeats.
     const bool repeats_stream =
         !packet.is_ahead && !packet.data.empty() && packet.position < queue_.streamed();
-    paths_.send(packet, carrier_, now, repeats_stream && speed_.is_slow(now));
+    const auto only_path =
+        repeats_stream && speed_.is_slow(now) ? paths_.beside_stream() : std::nullopt;
+    paths_.send(packet, carrier_, now, only_path);
     // In an outage, the records of probes would accumulate.
     if (sent_packets_.size() >= max_sent_packets)
         std::erase_if(sent_packets_, [](const Sent& sent) { return sent.segment.size == 0; });
-    return sent_packets_.emplace_back(Sent{.number = sent_, .at = now});
+    return sent_packets_.emplace_back(
+        Sent{.number = sent_, .at = now, .only_path = only_path, .sequence = packet.sequence});
 }
 
 /// Returns how long to wait for an acknowledgement before probing. The interval backs off (RFC
@@ -472,8 +477,10 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
                                      : segment.size > 0 && segment.ahead.size() == 0 &&
                                            segment.position + segment.size <= packet.delivered;
         if (!has_arrived) continue;
-        if (std::exchange(sent.state, Sent::State::arrived) == Sent::State::lost)
+        if (std::exchange(sent.state, Sent::State::arrived) == Sent::State::lost) {
             note_reordering(now);
+            size_.note_arrival(sent.lost_bytes);
+        }
         paths_.credit(segment.size);
         if (sent.is_trial) breaker_.note_trial(true, now);
         if (segment.size > 0 || route(now) == Route::tcp_first) breaker_.note_delivery();
@@ -482,6 +489,15 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
         in_flight_bytes_ -= max_header_bytes + std::exchange(sent.segment, {}).size;
         --in_flight_segments_;
     }
+}
+
+/// Returns whether `sent` took a single path, on which no later packet is known to have arrived.
+/// Packets on other paths overtake that path's queue, so their arrival indicates no loss.
+bool Channel::may_be_queued(const Sent& sent) const {
+    if (!sent.only_path) return false;
+    const Path& path = paths()[*sent.only_path];
+    return path.state == PathState::up &&
+           static_cast<std::int32_t>(sent.sequence - path.confirmed) > 0;
 }
 
 /// Declares a packet lost if a later one has arrived, and 9/8 of a round trip have passed (RFC
@@ -496,7 +512,7 @@ void Channel::detect_losses(Nanos now) {
     int losses_in_outage = 0;
     for (Sent& sent : sent_packets_) {
         if (sent.number >= confirmed_) break;
-        if (sent.state != Sent::State::in_flight) continue;
+        if (sent.state != Sent::State::in_flight || may_be_queued(sent)) continue;
         if (now < sent.at + threshold) {
             loss_at_ = sent.at + threshold;
             break;
@@ -504,6 +520,7 @@ void Channel::detect_losses(Nanos now) {
         sent.state = Sent::State::lost;
         if (sent.is_trial) breaker_.note_trial(false, now);
         Segment segment = std::exchange(sent.segment, {});
+        sent.lost_bytes = segment.size;
         if (segment.size == 0) continue;
         in_flight_bytes_ -= max_header_bytes + segment.size;
         --in_flight_segments_;

@@ -122,6 +122,11 @@ private:
         Nanos at{};
         Segment segment = {};   ///< of size 0 if the packet has no data
         bool is_trial = false;  ///< true for a full-size probe
+        /// The size of `segment` when the packet was declared lost.
+        std::size_t lost_bytes = 0;
+        /// For a packet that took only one path: that path, and its Packet::sequence there.
+        std::optional<std::size_t> only_path = std::nullopt;
+        std::uint32_t sequence = 0;
     };
 
     void choose_route(Nanos now);
@@ -135,6 +140,7 @@ private:
     void apply_acknowledgement(const Packet& packet, Nanos now);
     void settle_arrivals(const Packet& packet, Nanos now);
     void detect_losses(Nanos now);
+    bool may_be_queued(const Sent& sent) const;
     void note_reordering(Nanos now);
     void follow_breaker(Nanos now);
     bool may_send_data(Nanos now) const;

@@ -137,7 +137,19 @@ bool Paths::has_tokens(TokenBucket Path::*source) const {
     });
 }
 
-void Paths::send(Packet& packet, Carrier& carrier, Nanos now, bool avoids_stream) {
+std::optional<std::size_t> Paths::beside_stream() const {
+    std::optional<std::size_t> best;
+    for (std::size_t i = 0; i < count_; ++i) {
+        const Path& path = outgoing_[i];
+        if (i != stream_path_ && path.state == PathState::up && path.bucket.has_tokens() &&
+            (!best || path.loss < outgoing_[*best].loss))
+            best = i;
+    }
+    return best;
+}
+
+void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
+                 std::optional<std::size_t> only_path) {
     const std::size_t bytes = wire_overhead + packet.data.size();
     const bool may_use_reserve = packet.is_ahead || packet.data.empty();
     packet.sent_us = wrapped_us(now);
@@ -154,11 +166,7 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now, bool avoids_stream
         Path& path = outgoing_[i];
         if (any_up && path.state == PathState::down && now < path.sent_at + down_path_interval)
             continue;
-        if (avoids_stream && i == stream_path_ &&
-            std::ranges::any_of(all(), [&](const Path& other) {
-                return &other != &path && other.state == PathState::up && other.bucket.has_tokens();
-            }))
-            continue;
+        if (only_path && i != *only_path) continue;
         const bool is_paid =
             path.bucket.take(bytes) || (may_use_reserve && path.reserve.take(bytes));
         if (!is_paid) continue;

@@ -66,8 +66,11 @@ public:
 
     /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
     /// that is down gets only an occasional copy. A path without tokens gets none.
-    /// If `avoids_stream`, the path of the TCP connection gets none while another path can send.
-    void send(Packet& packet, Carrier& carrier, Nanos now, bool avoids_stream = false);
+    /// If `only_path` is set, no other path gets a copy.
+    void send(Packet& packet, Carrier& carrier, Nanos now,
+              std::optional<std::size_t> only_path = std::nullopt);
+    /// Returns the least lossy path that is up, has tokens and does not carry TCP, or nullopt.
+    std::optional<std::size_t> beside_stream() const;
     /// Records the arrival of a packet, which may be a copy, and applies its reports. Returns true
     /// if a later packet had overtaken it on its own path.
     bool receive(const Packet& packet, Nanos now);
