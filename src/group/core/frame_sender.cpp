@@ -9,6 +9,9 @@ namespace {
 /// The number of queued bytes from which has_bulk_for() can be true. A shorter queue delays the
 /// next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
+/// Appends overtake only this much bulk data or more. If they overtook a backlog of other Appends,
+/// the follower would reject them, and Raft would resend all entries in flight.
+constexpr std::size_t least_overtaken_bytes = 64 << 10;
 
 /// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive
 /// before a timeout expires and whose meaning does not depend on earlier frames.
@@ -48,14 +51,23 @@ bool FrameSender::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
 }
 
 void FrameSender::note_bulk(MemberId to, std::size_t bytes) {
-    std::size_t& queued = bulk_bytes_[to];
-    queued = std::min(queued + bytes, least_bulk_bytes);
+    bulk_bytes_[to] += bytes;
 }
 
 bool FrameSender::has_bulk_for(MemberId to) const {
     const auto queued = bulk_bytes_.find(to);
-    return queued != bulk_bytes_.end() && queued->second == least_bulk_bytes &&
+    return queued != bulk_bytes_.end() && queued->second >= least_bulk_bytes &&
            transport_.may_be_held_up(endpoint_of(to));
+}
+
+bool FrameSender::weigh_against_bulk(MemberId to, const raft::Append& append) {
+    const auto found = bulk_bytes_.find(to);
+    if (found == bulk_bytes_.end()) return false;
+    // An overloaded link never drains, so assume that bulk data leaves as fast as entries do.
+    std::uint64_t& queued = found->second;
+    for (const raft::Entry& entry : append.entries)
+        queued -= std::min<std::uint64_t>(queued, entry.data.size());
+    return queued >= least_overtaken_bytes && has_bulk_for(to);
 }
 
 void FrameSender::forget_sent_bulk() {

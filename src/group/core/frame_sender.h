@@ -48,6 +48,9 @@ public:
     void note_bulk(MemberId to, std::size_t bytes);
     /// Returns whether queued bulk data may delay the next frame to `to`.
     bool has_bulk_for(MemberId to) const;
+    /// Records that `append` is about to be sent to `to`. Returns whether enough bulk data remains
+    /// queued to justify stream_ahead().
+    bool weigh_against_bulk(MemberId to, const raft::Append& append);
     /// Resets the count of bulk data for each link that has drained. Call it once per heartbeat.
     void forget_sent_bulk();
 
@@ -102,7 +105,7 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     io::Transport& transport_;
-    base::RecyclingMap<MemberId, std::size_t> bulk_bytes_;
+    base::RecyclingMap<MemberId, std::uint64_t> bulk_bytes_;  ///< Estimates of queued bulk data.
     std::map<MemberId, std::string> endpoints_;  ///< Endpoints of current and former members.
     std::map<MemberId, std::string> moved_;      ///< Newer endpoints of members that have moved.
 };

@@ -312,9 +312,9 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
 /// Returns whether Appends to `follower` should overtake the queued unreplicated messages. That
 /// requires few bytes in flight, because Raft resends Appends that arrive out of order. Returns
 /// false while this leader is leaving, because its Leave entry must arrive after its messages.
-bool GroupLoop::Impl::overtakes_bulk(MemberId follower) const {
+bool GroupLoop::Impl::overtakes_bulk(MemberId follower, const raft::Append& append) {
     constexpr std::size_t short_pipeline = 128 << 10;
-    return sender_.has_bulk_for(follower) && !context_.leaving &&
+    return sender_.weigh_against_bulk(follower, append) && !context_.leaving &&
            group_.raft->bytes_in_flight(follower) <= short_pipeline;
 }
 
@@ -328,7 +328,7 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         diagnostics_.sent(outgoing.to, outgoing.message);
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&
-            overtakes_bulk(outgoing.to)) {
+            overtakes_bulk(outgoing.to, *append)) {
             sender_.stream_ahead(sender_.endpoint_of(outgoing.to),
                                  wire::encode_for_sending(sender_.frame_to(
                                      outgoing.to, timekeeper_.frame_for(outgoing))));

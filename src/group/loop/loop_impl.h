@@ -98,7 +98,7 @@ private:
     void note_leaderless(const wire::Header& from);
     void take_raft(const wire::Header& from, const raft::Message& message);
     void send_raft(const std::vector<raft::Outgoing>& messages);
-    bool overtakes_bulk(MemberId follower) const;
+    bool overtakes_bulk(MemberId follower, const raft::Append& append);
 
     // ---- effects.cpp: the effects of applied entries and snapshots ----
     void take_effect(consensus::Effect& effect);

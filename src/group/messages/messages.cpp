@@ -129,8 +129,9 @@ bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
     messages.before = receiver.count;
-    sender_.note_bulk(to, bytes_of(messages));
+    const std::size_t bytes = bytes_of(messages);
     const bool taken = sender_.send_to(to, std::move(messages));
+    if (taken) sender_.note_bulk(to, bytes);
     if (taken) sent_.add(receiver, count, context_.now());
     return taken;
 }
@@ -147,7 +148,7 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
             sender_.endpoint_of(member),
             frame.messages_for(member.id, sender_.addressed_run_of(member.id), receiver.count));
         if (taken) sent_.add(receiver, count, context_.now());
-        sender_.note_bulk(member.id, bytes);
+        if (taken) sender_.note_bulk(member.id, bytes);
         all &= taken;
     }
     return all;

@@ -26,6 +26,7 @@ struct NotingTransport final : io::Transport {
     std::vector<std::string> knocked;
     std::string own = "tcp://10.0.0.1:5601";
     bool is_full = false;
+    bool held_up = false;
     std::size_t longest = 1 << 30;  ///< send() rejects longer frames
     base::PublicKey own_key = {};
     bool lets_all_in = true;
@@ -35,6 +36,7 @@ struct NotingTransport final : io::Transport {
         if (fits) frames.push_back({endpoint, frame.whole()});
         return fits;
     }
+    bool is_held_up(const std::string&) const override { return held_up; }
     void close(const std::string& endpoint) override { closed.push_back(endpoint); }
     void close_others(const std::function<bool(const std::string&)>& in_use) override {
         for (const std::string& endpoint : linked) {
