@@ -493,6 +493,7 @@ private:
             Index before = 0;
             Index last = 0;
             std::size_t bytes = 0;
+            Nanos sent_at{};  ///< on the monotonic clock
         };
         std::vector<InFlight> in_flight;  ///< unacknowledged Appends with entries
         std::size_t in_flight_bytes = 0;

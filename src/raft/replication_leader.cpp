@@ -176,6 +176,15 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
         leading_.held_back = true;  // and what is committed is told with the next piece
         return false;
     }
+    // On a full link, the headers of short Appends would take most of the capacity. So while an
+    // Append is overdue, collect a batch that grows with the backlog, or wait for the next round.
+    // A leader that is about to step down may have no later chance to send.
+    const Index unsent = end - std::min(end, progress.next - 1);
+    if (unsent < progress.in_flight.size() / 4 &&
+        progress.in_flight_bytes / progress.in_flight.size() < options_.max_append_bytes / 4 &&
+        progress.in_flight.front().sent_at + options_.election_min < now.monotonic &&
+        !leading_.round_due && !leading_.transfer && is_voter())
+        return false;
     const bool more = progress.next <= end && progress.in_flight.size() < options_.max_in_flight &&
                       progress.in_flight_bytes < options_.max_in_flight_bytes;
     if (!more && !leading_.round_due && progress.commit_told >= leading_.notices.index())
@@ -195,7 +204,7 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
         progress.next += entries.size();  // optimistic: the pipeline doesn't wait (section 10.2.1)
         std::size_t bytes = 0;
         for (const Entry& entry : entries) bytes += counted_bytes(entry);
-        progress.in_flight.push_back({prev, progress.next - 1, bytes});
+        progress.in_flight.push_back({prev, progress.next - 1, bytes, now.monotonic});
         progress.in_flight_bytes += bytes;
         progress.resume_at = leading_.pace.resume_after(progress.resume_at, bytes);
     }

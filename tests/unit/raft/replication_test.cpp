@@ -67,6 +67,28 @@ TEST(Replication, ThePipelineDoesNotWaitForAcknowledgementsUpToItsBound) {
     EXPECT_EQ(solo.last<Append>(2)->entries.back().index, 6u) << "and on it goes";
 }
 
+TEST(Replication, CollectsEntriesOnlyForAFollowerWhoseAppendsAreOverdue) {
+    Solo solo(timing(1));
+    solo.establish();
+    solo.forget();
+    for (int i = 0; i < 20; ++i) solo.propose();
+    EXPECT_EQ(solo.count<Append>(2), 20u);
+    const Nanos overdue_at = solo.now.monotonic + timing(1).election_min;
+    while (solo.now.monotonic <= overdue_at) {
+        solo.acknowledge(3);
+        solo.wait_for_timer();
+    }
+    solo.forget();
+    for (int i = 0; i < 7; ++i) solo.propose();
+    EXPECT_EQ(solo.count<Append>(3), 7u);
+    ASSERT_EQ(solo.count<Append>(2), 1u);
+    EXPECT_EQ(solo.last<Append>(2)->entries.size(), 5u);
+
+    const Nanos round_at = solo.now.monotonic + timing(1).heartbeat;
+    while (solo.count<Append>(2) == 1 && solo.now.monotonic < round_at) solo.wait_for_timer();
+    EXPECT_EQ(solo.last<Append>(2)->entries.size(), 2u) << "the next round carries the rest";
+}
+
 TEST(Replication, AppendsKeepTheirBounds) {
     Options options = timing(1);
     options.max_append_entries = 4;
