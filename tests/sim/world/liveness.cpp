@@ -118,8 +118,13 @@ bool Liveness::is_core(const Nodes& nodes) const {
     if (has_witness_ahead_of_voters(nodes, seats)) return false;
     const bool lacks_seats = !profile.limits_voters() && seats.seats < profile.spec.size &&
                              seats.voters.size() >= seats.seats;
-    return (lacks_seats && ids.size() >= profile.spec.founders()) ||
-           raft::is_quorum(seats, [&](MemberId id) { return base::is_among(id, ids); });
+    if (lacks_seats && ids.size() >= profile.spec.founders()) return true;
+    // A founder that crashed before it stored the founding is no voter, even if it stored its id.
+    for (const Node node : nodes) {
+        const Process& process = *world_.process(node);
+        if (process.incarnation() != newest->incarnation()) std::erase(ids, process.loop->id());
+    }
+    return raft::is_quorum(seats, [&](MemberId id) { return base::is_among(id, ids); });
 }
 
 Liveness::Nodes Liveness::make_core() {
