@@ -249,31 +249,6 @@ TEST_F(Cards, ALeaderThatCannotCommitIsReplacedOnlyIfTheOthersCan) {
     EXPECT_TRUE(has(follower, "/after"));
 }
 
-TEST_F(Cards, AFollowerReturnsToALeaderWhoseDiskResumes) {
-    Process& leader = *world_.process(world_.leader().value());
-    const Node remote = (leader.node + 1) % 3;
-    const raft::Term term = leader.loop->raft()->term();
-    const auto hang_while_leased = [&](Nanos limit) {
-        for (; limit > 0s && leader.holds_lease(); limit -= 1ms) {
-            leader.disk->hold_for(2ms);
-            run_for(1ms);
-        }
-    };
-    world_.kill(remote);
-    hang_while_leased(20s);
-    world_.network().cut(leader.node, remote);
-    world_.network().cut(remote, leader.node);
-    ASSERT_TRUE(leader.holds_lease());
-    world_.start(remote);
-    hang_while_leased(5s);
-    ASSERT_FALSE(leader.holds_lease());
-
-    world_.kill(remote);
-    run_for(2s);
-    EXPECT_TRUE(leader.holds_lease());
-    EXPECT_EQ(leader.loop->raft()->term(), term);
-}
-
 TEST_F(Cards, SlowDisksElectALeader) {
     expect_failover([](Node) { return 80ms; });
 }

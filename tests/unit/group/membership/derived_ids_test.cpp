@@ -30,6 +30,7 @@ TEST_F(DerivedIds, MustCoverEveryQuorumAndBeCurrent) {
 TEST_F(DerivedIds, MustAlsoCoverAConfigurationThatIsBeingReplaced) {
     raft::Configuration joint = known.raft->configuration();
     joint.outgoing = joint.voters;
+    joint.outgoing_seats = joint.seats;
     joint.voters.back() = consensus::member(4);
     joint.learners.clear();
     raft::Entry entry;

@@ -8,7 +8,6 @@
 namespace quorate::group {
 namespace {
 
-using raft::Role;
 using raft::Trigger;
 using raft::VoteRefusal;
 using std::chrono::milliseconds;
@@ -23,7 +22,7 @@ struct Story {
     Nanos now{milliseconds(1000)};
 
     void pass(milliseconds time) { now += time; }
-    const ElectionRecord* stands(Role role, raft::Term term, MemberId leader,
+    const ElectionRecord* stands(raft::Role role, raft::Term term, MemberId leader,
                                  Trigger trigger = Trigger::none) {
         return recorder.observe({.now = now,
                                  .self = self,
@@ -36,7 +35,7 @@ struct Story {
     /// In, and following `two` in term 1.
     void follow_two() {
         recorder.entered(now, false);
-        EXPECT_EQ(stands(Role::follower, 1, two), nullptr);
+        EXPECT_EQ(stands(raft::Role::follower, 1, two), nullptr);
     }
     void asked_by(MemberId candidate, raft::ElectionRequest request, raft::ElectionReply answer) {
         recorder.asked(now, candidate, request);
@@ -68,14 +67,14 @@ TEST(ElectionRecorder, TellsACandidateWhoVotedHowAndWhy) {
     Story story;
     story.follow_two();
     story.pass(milliseconds(200));
-    story.stands(Role::pre_candidate, 1, {}, Trigger::timeout);
+    story.stands(raft::Role::pre_candidate, 1, {}, Trigger::timeout);
     story.pass(milliseconds(1));
     story.recorder.vote_arrived(story.now, self, two, refused(VoteRefusal::sticky, true));
     story.recorder.vote_arrived(story.now, self, three, granted(true));
-    story.stands(Role::candidate, 2, {}, Trigger::timeout);
+    story.stands(raft::Role::candidate, 2, {}, Trigger::timeout);
     story.pass(milliseconds(1));
     story.recorder.vote_arrived(story.now, self, three, granted(false));
-    const ElectionRecord* record = story.stands(Role::leader, 2, self, Trigger::timeout);
+    const ElectionRecord* record = story.stands(raft::Role::leader, 2, self, Trigger::timeout);
     ASSERT_NE(record, nullptr);
     EXPECT_EQ(record->trigger, ElectionTrigger::timeout);
     EXPECT_EQ(record->outcome, ElectionOutcome::elected);
@@ -102,8 +101,8 @@ TEST(ElectionRecorder, TellsAVoterWhyItWasAskedAndWhatItAnswered) {
     story.follow_two();
     story.asked_by(three, rehearsal(2, two), granted(true));
     story.asked_by(three, request(2), granted(false));
-    EXPECT_EQ(story.stands(Role::follower, 2, {}), nullptr);
-    const ElectionRecord* record = story.stands(Role::follower, 2, three);
+    EXPECT_EQ(story.stands(raft::Role::follower, 2, {}), nullptr);
+    const ElectionRecord* record = story.stands(raft::Role::follower, 2, three);
     ASSERT_NE(record, nullptr);
     EXPECT_EQ(record->trigger, ElectionTrigger::leader_dead);
     EXPECT_EQ(record->leader, three);
@@ -117,9 +116,9 @@ TEST(ElectionRecorder, TellsAVoterWhyItWasAskedAndWhatItAnswered) {
 TEST(ElectionRecorder, VotesThatComeBehindTheOutcomeBelongToIt) {
     Story winner;
     winner.follow_two();
-    winner.stands(Role::candidate, 2, {}, Trigger::timeout);
+    winner.stands(raft::Role::candidate, 2, {}, Trigger::timeout);
     winner.recorder.vote_arrived(winner.now, self, three, granted(false));
-    ASSERT_NE(winner.stands(Role::leader, 2, self), nullptr);
+    ASSERT_NE(winner.stands(raft::Role::leader, 2, self), nullptr);
     ASSERT_TRUE(winner.recorder.take_changed());
     winner.pass(milliseconds(3));
     winner.recorder.vote_arrived(winner.now, self, two, refused(VoteRefusal::log_behind, false));
@@ -134,7 +133,7 @@ TEST(ElectionRecorder, VotesThatComeBehindTheOutcomeBelongToIt) {
     Story voter;
     voter.follow_two();
     voter.recorder.asked(voter.now, three, request(2));
-    ASSERT_NE(voter.stands(Role::follower, 2, three), nullptr);
+    ASSERT_NE(voter.stands(raft::Role::follower, 2, three), nullptr);
     voter.recorder.answered(voter.now, self, three, granted(false));
     ASSERT_EQ(voter.recorder.records().back().votes.size(), 1u);
     EXPECT_EQ(voter.recorder.records().back().votes[0].candidate, three);
@@ -144,7 +143,7 @@ TEST(ElectionRecorder, KnowsATransferByTheRequest) {
     Story story;
     story.follow_two();
     story.asked_by(three, request(2, 1), granted(false));
-    const ElectionRecord* record = story.stands(Role::follower, 2, three);
+    const ElectionRecord* record = story.stands(raft::Role::follower, 2, three);
     ASSERT_NE(record, nullptr);
     EXPECT_EQ(record->trigger, ElectionTrigger::transfer);
 }
@@ -156,7 +155,7 @@ TEST(ElectionRecorder, WhoAsksAgainGetsOneLineWithItsLastAnswer) {
         story.asked_by(three, rehearsal(2), refused(VoteRefusal::sticky, true));
     }
     story.asked_by(three, rehearsal(2), granted(true));
-    const ElectionRecord* record = story.stands(Role::follower, 2, three);
+    const ElectionRecord* record = story.stands(raft::Role::follower, 2, three);
     ASSERT_NE(record, nullptr);
     ASSERT_EQ(record->votes.size(), 1u);
     EXPECT_EQ(record->votes[0].answer, VoteAnswer::granted);
@@ -167,11 +166,11 @@ TEST(ElectionRecorder, ACampaignThatComesToNothingIsOneRecord) {
     story.follow_two();
     for (int i = 0; i < 5; ++i) {
         story.asked_by(three, rehearsal(2), refused(VoteRefusal::sticky, true));
-        EXPECT_EQ(story.stands(Role::follower, 1, two), nullptr);
+        EXPECT_EQ(story.stands(raft::Role::follower, 1, two), nullptr);
         story.pass(milliseconds(100));
     }
     story.pass(milliseconds(300));
-    const ElectionRecord* record = story.stands(Role::follower, 1, two);
+    const ElectionRecord* record = story.stands(raft::Role::follower, 1, two);
     ASSERT_NE(record, nullptr);
     EXPECT_EQ(record->outcome, ElectionOutcome::kept);
     EXPECT_EQ(record->leader, two);
@@ -182,7 +181,7 @@ TEST(ElectionRecorder, ACampaignThatComesToNothingIsOneRecord) {
 TEST(ElectionRecorder, AFoundingIsTheFirstAndANewcomersFirstLeaderIsNoElection) {
     Story founder;
     founder.recorder.entered(founder.now, true);
-    const ElectionRecord* record = founder.stands(Role::leader, 1, self, Trigger::founding);
+    const ElectionRecord* record = founder.stands(raft::Role::leader, 1, self, Trigger::founding);
     ASSERT_NE(record, nullptr);
     EXPECT_EQ(record->trigger, ElectionTrigger::founding);
     EXPECT_FALSE(record->previous_leader);
@@ -194,7 +193,7 @@ TEST(ElectionRecorder, AFoundingIsTheFirstAndANewcomersFirstLeaderIsNoElection) 
 TEST(ElectionRecorder, AnIncarnationGivenUpEndsTheRecord) {
     Story story;
     story.follow_two();
-    story.stands(Role::follower, 1, {});
+    story.stands(raft::Role::follower, 1, {});
     story.pass(milliseconds(7));
     story.recorder.left(story.now);
     ASSERT_EQ(story.recorder.records().size(), 1u);
@@ -208,14 +207,14 @@ TEST(ElectionRecorder, IsBoundedInRecordsAndVotes) {
     Story story;
     story.follow_two();
     for (raft::Term term = 2; term < 102; ++term) {
-        story.stands(Role::follower, term, term % 2 == 0 ? two : three);
+        story.stands(raft::Role::follower, term, term % 2 == 0 ? two : three);
     }
     EXPECT_EQ(story.recorder.records().size(), kept_elections);
     EXPECT_EQ(story.recorder.records().back().number, 100u);
     for (std::uint64_t i = 10; i < 110; ++i) {
         story.asked_by({1, i}, rehearsal(200), refused(VoteRefusal::sticky, true));
     }
-    const ElectionRecord* record = story.stands(Role::follower, 200, two);
+    const ElectionRecord* record = story.stands(raft::Role::follower, 200, two);
     ASSERT_NE(record, nullptr);
     EXPECT_EQ(record->votes.size(), kept_election_votes);
     EXPECT_EQ(record->votes_left_out, 100 - kept_election_votes);
