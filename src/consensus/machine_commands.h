@@ -80,8 +80,9 @@ struct SnapshotReport {
     /// False if snapshot() failed, or if the replica abstains because its state may lack commands.
     bool has_snapshot = false;
     bool leads = false;  ///< the replica's member is the leader, which breaks a tie
-    /// True if apply() threw, and no replay has shown that the exception recurs. This
-    /// snapshot is then chosen only if a second replica has the same checksum.
+    /// True if apply() threw, and the replica has not yet applied the commands again to rule out a
+    /// transient fault. This snapshot is then chosen only if a second replica has the same
+    /// checksum.
     bool needs_confirmation = false;
     std::uint64_t failures =
         0;  ///< the exceptions from apply() since the replica was last verified
@@ -157,7 +158,8 @@ struct ControlMachine {
     std::uint64_t waived_from = 0;
     std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
     std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
-    /// If set, truncates UserMachine::Control::absent to this size, and zeroes Control::unseen.
+    /// If set, the group stops expecting replicas that will not return: it truncates
+    /// UserMachine::Control::absent to this size, and zeroes Control::unseen.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }

@@ -1,7 +1,7 @@
 // A *run* consists of ordered messages from one sender that have consecutive request numbers and
 // log indexes. A member deduplicates and delivers a run in one step. Runs exist only in memory, and
-// each member may split the log into other runs, so applying a run must equal applying its entries
-// one by one.
+// members may divide the same log into runs differently, so applying a run must have the same
+// effect as applying its entries one by one.
 //
 //   while (run.extend(entry->index, entry->data)) ++entry;
 //   if (machine.apply_run(run)) deliver(run);

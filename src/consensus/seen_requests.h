@@ -58,9 +58,10 @@ public:
     ///   reports an unknown outcome. But if `request.again` marks it as a retry, it counts as new.
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
-    /// Records all requests of `range` as apply() would, and returns true. Changes nothing and
-    /// returns false unless they follow all earlier requests of a known member. `settled_below`
-    /// must not exceed their last serial number.
+    /// Records all requests of `range` as apply() would, and returns true. Returns false and
+    /// changes nothing if `member` is unknown, or if `range` starts below its window or not above
+    /// all its recorded requests. `settled_below` must not exceed the last serial number in
+    /// `range`.
     bool apply_range(MemberId member, const Range& range, std::uint64_t settled_below);
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.

@@ -398,7 +398,9 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
 
 void UserMachines::remove(std::uint64_t index, std::string_view name) {
     std::erase_if(machines_, [name](const UserMachine& each) { return each.name() == name; });
-    if (machines_.empty()) index_base_ = 0;  // A Raft snapshot without machines omits the base.
+    // A Raft snapshot without machines omits index_base_, so a member that installs one has 0. All
+    // members must have the same value.
+    if (machines_.empty()) index_base_ = 0;
     changed_at_ = control_changed_at_ = index;
 }
 

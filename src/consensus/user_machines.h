@@ -77,8 +77,8 @@ struct UserMachine {
         /// leaves, and dropped when the next snapshot is stored.
         std::vector<ReplyClaim> claims = {};
         /// The versions of the replicas that have stopped and may return, in ascending order.
-        /// Observers do not count. A restarted member may have a new id, so any new replica removes
-        /// one element.
+        /// Observers do not count. A restarted member may have a new id, so each new replica is
+        /// taken for a returning one, and removes one element.
         std::vector<std::uint32_t> absent = {};
         /// The number of full members that are expected to run a replica, but have not announced
         /// one since the machine was created.

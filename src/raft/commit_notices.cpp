@@ -10,9 +10,9 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// If proposals stall for max_delay twice within this time, postponing is suspended for this long.
-/// The proposer may be waiting for a follower to apply its entry, and the suspension limits that
-/// wait to a tenth of the proposer's time.
+/// If two proposals within this period each arrive max_delay or more after a commit, the leader
+/// stops postponing notices for this period. The proposer may be waiting for a follower to apply
+/// its entry, and then loses at most a tenth of its time to postponed notices.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// While notices are postponed, Appends with entries advance the commit index at this interval, so
 /// that a follower applies several entries at once.
@@ -55,7 +55,8 @@ void CommitNotices::interrupt(Index awaited) {
 
 void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
     if (commit == index_) return;
-    // Each new commit moves the first limit, so the second bounds the delay of older commits.
+    // Each new commit advances `committed_at_`, so the limit based on `released_at_` keeps a stream
+    // of commits from postponing the notice forever.
     deadline_ = std::min(committed_at_ + max_delay, released_at_ + 2 * max_delay);
     const bool is_carried = has_new_entries && (commit - index_ >= entries_per_notice ||
                                                 now >= released_at_ + notice_interval);

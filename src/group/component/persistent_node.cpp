@@ -100,8 +100,8 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // While the component counts as hung, LockRevoker would remove a new lock node at once. This
-    // code can still run then, if the component only pulls events.
+    // Create no lock node while the component counts as hung, because LockRevoker would remove it
+    // at once. A component that only pulls events can reach this code while it counts as hung.
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.

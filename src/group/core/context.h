@@ -66,8 +66,8 @@ struct Context {
     /// True if this member may join an incarnation but must not take part in founding one, because
     /// of MemberOptions::join_only or because `quorate repair` has set its data aside.
     bool only_joins = false;
-    /// True if GroupSpec::max_voters has its default. options.spec then holds the value that
-    /// members exchange (base/voters.h).
+    /// True if GroupSpec::max_voters was left at its default, so that every member may get a seat.
+    /// options.spec.max_voters then holds the value that is sent to peers instead (base/voters.h).
     bool all_vote = false;
     /// True while this member has been without a quorum for longer than refound_after.
     bool has_waited_long = false;

@@ -49,7 +49,8 @@ struct WallClock {
     /// synchronised clock, unless the action was requested by a delay (`is_relative`). Returns
     /// false if `stated_error` is set.
     bool may_use_agreement(bool is_relative) const;
-    /// Returns the error bound for an action, or nullopt. It is at least Deviation::proven.
+    /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
+    /// least Deviation::proven.
     std::optional<base::Nanos> error(bool is_relative) const;
 };
 

@@ -54,7 +54,8 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    // Whether all replicas with `required_for_lease` are ready, and current (io::LocalReplica).
+    // Whether all replicas with `required_for_lease` are ready (io::LocalReplica::ready), and
+    // whether all of them are current.
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
     bool declines_ = false;  ///< True if the component is hung, has resigned or lacks a replica.

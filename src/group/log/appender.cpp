@@ -83,7 +83,7 @@ bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
 
-/// The requests of the dropped commands end as unknown_outcome.
+/// Drops the queued commands if the term has changed. Their requests end as unknown_outcome.
 void Appender::drop_queues_of_earlier_term() {
     if (std::exchange(early_in_, group_.term()) == group_.term()) return;
     early_.clear();

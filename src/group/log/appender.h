@@ -67,8 +67,8 @@ private:
     PollManager& polls_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     std::size_t early_bytes_ = 0;
-    /// Requests and cancellations of actions that wait for the comparison of the clocks. Other
-    /// commands overtake them.
+    /// Commands that open or cancel an action, and that wait for their timestamp until this leader
+    /// has checked its wall clock against the majority time. Other commands overtake them.
     std::vector<consensus::Command> unstamped_;
     raft::Term early_in_ = 0;   ///< The term in which both queues were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.

@@ -41,7 +41,7 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    // While a leader is known, the weaker quorum check suffices: even over an intermittent
+    // While a leader is known, do not require has_usable_quorum(): even over an intermittent
     // connection, the request may reach that leader.
     if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
@@ -75,7 +75,7 @@ std::size_t Proposer::send_run(std::span<io::Command> commands) {
         check_can_commit() ||
         (leads && (!inside_.appender->is_open() || inside_.appender->is_deferring())))
         return 0;
-    // A component that keeps one message keeps its whole buffer.
+    // Keep the buffer small, because a component that retains one message keeps all of it alive.
     const std::size_t max_bytes = std::min<std::size_t>(32'000, context_.options.copied_a_turn);
     std::size_t count = 0;
     std::size_t bytes = 0;

@@ -53,10 +53,10 @@ public:
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
-    /// Proposes the short ordered messages at the front of `commands` as a run in one buffer, and
-    /// returns their number.
-    /// Returns 0 if the first command needs the checks of send_ordered(). The requests have the
-    /// component's numbers.
+    /// Proposes the short ordered messages at the front of `commands`, encoded into one shared
+    /// buffer, and returns how many it has consumed. Returns 0 if fewer than two qualify; the
+    /// caller must then handle the first command alone. The request numbers in `commands` must not
+    /// include the offset EventOutbox::requests_before() yet.
     std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually

@@ -45,7 +45,8 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // Assume that the next entries are of the same kind as the last one.
+        // Convert the remaining budget to bytes of entries. Assume that the next entries will be
+        // applied like the last one: in a consensus::OrderedRun, or alone at a higher cost.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;

@@ -112,7 +112,7 @@ public:
         Writes::Send send;
         /// Handles an effect of an applied entry; may move from it.
         std::function<void(consensus::Effect&)> take_effect;
-        /// Delivers the messages of an applied run; may move from them.
+        /// Delivers the messages of an applied consensus::OrderedRun; may move from them.
         std::function<void(consensus::OrderedRun&)> take_run;
         /// Installs a snapshot from the leader.
         std::function<void(const raft::Snapshot&)> take_state;
@@ -154,8 +154,8 @@ public:
     bool is_before_start() const { return applied_term_ < first_term_; }
 
 private:
-    /// How many times as much of the budget a byte takes if its entry is applied alone instead of
-    /// in a run.
+    /// An entry that is applied alone is charged this many times its size against `may_apply_`. An
+    /// entry in a consensus::OrderedRun is cheaper to apply, and is charged only its size.
     static constexpr std::size_t cost_outside_runs = 4;
 
     void carry_out(raft::Output& output);
@@ -174,7 +174,8 @@ private:
     consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.
     bool was_in_run_ = false;    ///< Whether the last entry was applied in a run.
     raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
-    std::size_t may_apply_ = 0;  ///< The bytes of runs that this loop iteration may still apply.
+    /// The bytes that this loop iteration may still apply, weighted by `cost_outside_runs`.
+    std::size_t may_apply_ = 0;
     /// The bytes of entries and snapshots that this loop iteration may still send.
     std::size_t may_send_ = 0;
     Nanos applied_at_ = base::long_ago;

@@ -281,7 +281,8 @@ struct GroupLoop::Impl::Commands {
         loop.inside_->replica_reporter.on_leave(
             loop.mailbox_.replicas(),
             loop.machine_publisher_.restarted_at(loop.inside_->driver.applied_index()));
-        loop.inside_->forwarder.flush();  // A durable follower stops within this iteration.
+        // Send those proposals now, because a durable follower stops within this iteration.
+        loop.inside_->forwarder.flush();
     }
 
     void operator()(io::Subscribe& command) const { loop.news_.subscribe(command); }

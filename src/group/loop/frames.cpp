@@ -116,7 +116,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
             loop.discovery_.greeted(from, m);
-            if (!m.standing.leader) loop.note_leaderless(from);  // A witness requests no votes.
+            // A witness never requests votes, so its Hellos must reveal that it has no leader.
+            if (!m.standing.leader) loop.note_leaderless(from);
             loop.founding_.note_data(from, m.self, m.standing);
             if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))
                 loop.inside_->rivals.note_epoch(m.standing);

@@ -303,7 +303,9 @@ void GroupLoop::Impl::notice_leader() {
     if (const MemberId leader = watch_.report_leader()) {
         inside_->own_votes.send_all_again();
         inside_->leadership_transfer.follows(leader);
-        if (!context_.admitted) context_.wake_at(now());  // Requests wait for the Join.
+        // Request admission from the new leader at once, because the component's requests depend on
+        // it.
+        if (!context_.admitted) context_.wake_at(now());
     }
 }
 
@@ -327,7 +329,8 @@ void GroupLoop::Impl::look_for_group() {
         founding_.restart_wait();
         context_.set_join_problem({});
     }
-    // Senders count their messages to a new id from 0.
+    // If this member has taken a new id, reset its message counts: peers number their messages to
+    // that id from 0.
     if (context_.self != former) messages_.reset();
     if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
 }
@@ -379,9 +382,9 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Stop if all peers have been rejecting this member's key or token. A member of a group keeps
-    // trying, because its key may not have reached all peers yet. A volatile member does so until
-    // refound_after has passed.
+    // Stop if all peers have been rejecting this member's key or token. A member that is already in
+    // the group keeps trying instead, because its key may not have reached all peers yet. In a
+    // volatile group, it tries only until it has no quorum and no longer expects a leader.
     const bool is_alone =
         inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
                 : group_.members_met.size() <= 1;

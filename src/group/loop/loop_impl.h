@@ -235,8 +235,8 @@ private:
     /// conflicted with this member's committed entries. Each call that cannot confirm such a
     /// conflict sets it to the current time.
     Nanos not_overruled_at_{};
-    /// The last leader, if its log has conflicted with this member's committed entries, and since
-    /// when.
+    /// The most recent leader and the time when its log began to conflict with this member's
+    /// committed entries. `leader` is empty if there is no such conflict.
     struct {
         MemberId leader;
         Nanos since = base::never;

@@ -92,14 +92,15 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // Only the log knows the start of a member that has long left the roster.
+    // If the sender left the roster long ago, only the log records its accepted start, and there is
+    // no `run_known_at` to compare with.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
         const base::Lineage lineage{from.run, reply.provenance.tokens};
         if (from.token != 0 && !reply.provenance.admitted) return;
         // The histories have diverged if this member has committed a start that the copy lacks.
-        // Otherwise Raft compares them.
+        // Otherwise accept the copy's start, and leave it to Raft to detect conflicting entries.
         if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
         return accept_start(from.sender, from.start());
@@ -183,8 +184,8 @@ void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
-    // A restored leader may have a slower timing, so that this member loses it between two
-    // heartbeats.
+    // Keep `conflict_` while no leader is known. A leader that was restored from a backup may use a
+    // longer heartbeat interval, so this member may time out between its heartbeats.
     if (!inside_ || group_.leader()) {
         const MemberId id = since == base::never ? MemberId{} : group_.leader();
         if (id != conflict_.leader) conflict_ = {id, since};

@@ -231,9 +231,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
-    // While CompactionPin defers compaction, only new commands count towards the next checkpoint.
-    // Above CompactionPin::max_bytes, that checkpoint begins at once, so that no command is
-    // rejected.
+    // While CompactionPin defers compaction, only the commands since the abandoned checkpoint count
+    // towards the next one. Once the stored commands exceed CompactionPin::max_bytes, a checkpoint
+    // is due at once, so that they are compacted before the group must reject commands.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {

@@ -47,7 +47,8 @@ public:
     /// machine, records `request` for on_removal().
     void before_command(RequestId request, std::string_view data,
                         std::span<const io::LocalReplica> replicas);
-    /// Stops the replica whose removal `request` has been applied.
+    /// Call it when `request` has been applied. If that request removed a machine, marks the
+    /// replica that made it as removed.
     void on_removal(RequestId request);
     /// Returns whether a checkpoint has advanced since the last on_turn().
     bool has_work() const {
@@ -82,8 +83,8 @@ private:
     void drive(const io::LocalReplica& replica, Progress& progress);
     std::optional<Step> next_step(const io::LocalReplica& replica,
                                   const consensus::UserMachine& machine, Nanos waited) const;
-    /// Returns a submitter that may have acknowledged a command for which this replica's apply()
-    /// threw, or no member if there is none.
+    /// Returns the submitter of a command for which this replica's apply() threw, if that submitter
+    /// may have reported the command as successful. Returns an empty id if there is none.
     MemberId find_acknowledger(const io::LocalSnapshot& own,
                                const consensus::UserMachine::Control& control) const;
     bool must_abstain(const io::LocalSnapshot& own, const consensus::UserMachine& machine) const;

@@ -90,9 +90,9 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // A dispute from an earlier checkpoint lasts until its claimant offers a snapshot again. A
-    // restarted claimant may have another id, so the dispute also ends once as many replicas agree
-    // with `own` as had reported at that checkpoint.
+    // A dispute from an earlier checkpoint lasts until the replica that contradicted this one (the
+    // claimant) offers a snapshot again. A restarted claimant may have another id, so the dispute
+    // also ends once as many replicas agree with `own` as had reported at that checkpoint.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -166,9 +166,9 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // A snapshot in a new format cannot be checked against the stored one. So keep the stored one
-    // if the restore may have lost data, or while an older replica needs it. Upload anyway after an
-    // exception, or once the commands exceed half of their limit.
+    // Keep the stored snapshot if restoring it may have lost data (RoundTrip::altered), or while a
+    // replica of an older version needs it because it may be unable to read `own`. Upload anyway if
+    // apply() threw, or once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
         // A replica on Quorate 0.2.0 (`awaits_absent` is false) may refuse the stored commands

@@ -1,6 +1,7 @@
 // The checks that keep a checkpoint from destroying the last copy of an acknowledged command
-// (docs/internals/replicas.md, User state machines). Each replica applies them to its own snapshot,
-// and then abstains or declines to upload, so they need no support from the other members.
+// (docs/internals/replicas.md, User state machines). Each replica checks its own snapshot. If a
+// check fails, the replica offers no snapshot or declines to upload it, so the checks need no
+// support from the other members.
 //
 // Pure functions. `own` is this replica's snapshot for the machine's latest checkpoint. A command's
 // *submitter* is the member that proposed it, and *acknowledges* it by passing the reply to its
@@ -31,9 +32,9 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::Us
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a submitter whose logged reply digest (consensus::ReplyClaim) contradicts the replies of
-/// `own`, or no member if there is none. Skips a submitter whose report contradicts them too; see
-/// find_dispute(). The checkpoint must have been decided.
+/// Returns a submitter whose claim (consensus::ReplyClaim) contradicts the replies of `own`, or an
+/// empty id if there is none. Skips a submitter whose checkpoint report contradicts them too,
+/// because find_dispute() covers that case. The checkpoint must have been decided.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 

@@ -97,9 +97,9 @@ private:
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
-    /// Returns whether the state is usable. It is not if it is invalid or a placeholder, if apply()
-    /// threw and no checkpoint has verified the state since, or if it has repeatedly differed from
-    /// another replica's state.
+    /// Returns whether the user's state can be relied on. Returns false if the replica cannot run,
+    /// is invalid or has `is_placeholder_` set, if apply() threw and no checkpoint has verified the
+    /// state since, or if the state has repeatedly differed from another replica's.
     bool is_trusted() const;
     /// Returns the record at the cursor, or nullopt if there is no whole record.
     std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
@@ -123,8 +123,9 @@ private:
     void handle_abandoned(const UserMachine& stored);
     void accept_waived_failures(const UserMachine::Control& control);
     void adopt_first_snapshot(const UserMachine& stored);
-    /// Returns the reason if the state that restore() has produced must not be used.
-    /// Otherwise sets LocalReplica::round_trip.
+    /// Checks the state that restore() has produced against the stored snapshot. Returns the reason
+    /// if that state must not be used. Otherwise returns nullopt, and may record a tolerated
+    /// difference in LocalReplica::round_trip.
     std::optional<std::string> verify_restore(const UserMachine& stored);
     /// Returns whether the last restore may have lost data, which problem() then reports.
     bool has_doubtful_restore() const { return status_.round_trip > io::RoundTrip::reordered; }
@@ -154,8 +155,8 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
-    /// The index of the last command of this member, under the id `submitter_`, that this replica
-    /// or a predecessor in this process has applied or put into LocalReplica::waived.
+    /// The index of this member's last command that has been applied or waived, by this replica or
+    /// an earlier one in this process. It refers to the member id `submitter_`.
     std::uint64_t last_own_ = 0;
     MemberId submitter_;
     std::optional<std::uint64_t> created_at_;  ///< of the machine, once a view has contained it
@@ -174,8 +175,10 @@ private:
     bool inert_ = true;
     bool downgraded_ = false;      ///< see io::LocalSnapshot
     bool is_placeholder_ = false;  ///< true for an observer whose restore() keeps nothing
-    /// Tracks a mismatch with other replicas while CompactionPin defers compaction: `replayed` once
-    /// it has caused a replay, and `recurred` if the state then still differs from the chosen one.
+    /// Tracks a mismatch with other replicas while CompactionPin defers compaction. It is
+    /// `replayed` once the mismatch has caused a *replay* (restoring the stored snapshot and
+    /// applying the commands again), and `recurred` if the state then still differs from the chosen
+    /// snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
     bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot

@@ -65,8 +65,9 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     if (status_.passed >= checkpoint.id || cursor_ != checkpoint.offset) return;
     if (checkpoint.is_running()) {
         take_snapshot(checkpoint.id);
-        // An upload that is under way may come from an earlier replica of this member, whose bytes
-        // must not be mixed with these.
+        // If the checkpoint has already chosen a snapshot, discard the new one's bytes. An earlier
+        // replica of this member may have begun the upload, which must not continue with other
+        // bytes.
         if (checkpoint.chosen) status_.snapshot.state = status_.snapshot.replies = {};
         check_verdict(stored);
     } else {
@@ -152,9 +153,9 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.round_trip = status_.round_trip;
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
-    // After exceptions, a second replica must confirm the snapshot, unless this one has replayed
-    // once. Requiring a replay of each new exception could keep a lone replica from ever storing a
-    // snapshot.
+    // If apply() threw, a second replica must confirm the snapshot, unless this replica has
+    // replayed once. Requiring a replay after each new exception could keep a lone replica from
+    // ever storing a snapshot.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
@@ -299,9 +300,9 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Clears the exceptions of a replica with RoundTrip::shorter, which offers no snapshot and so
-/// cannot verify them by comparison. All must have recurred in a replay, and their submitters must
-/// have declared that they will never acknowledge those commands.
+/// Clears `failed_` if apply() threw again for each of those commands in a replay, and their
+/// submitters have waived them all. Applies only to a replica with RoundTrip::shorter: it offers no
+/// snapshot, so a checkpoint may never choose one against which to verify its state.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

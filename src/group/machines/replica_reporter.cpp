@@ -21,8 +21,8 @@ constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
 constexpr std::size_t max_waivers_per_entry = 8192;
-/// The minimum time between proposals of a ReplyClaim. A checkpoint waits twice as long for a
-/// stalled submitter.
+/// The minimum time between proposals of a ReplyClaim. A checkpoint normally waits twice as long
+/// for a stalled submitter's report, so that submitter's claim can arrive first.
 constexpr Nanos claim_interval = std::chrono::milliseconds(500);
 
 /// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.

@@ -47,8 +47,8 @@ private:
         Nanos target_due = base::long_ago;
         std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
         Nanos claim_due = base::long_ago;
-        /// When limit_absent() first found unseen replicas, or more absent replicas than vacancies
-        /// in the roster; otherwise `never`.
+        /// The time since which the group has expected replicas that may not exist: Control::unseen
+        /// is nonzero, or Control::absent exceeds the vacancies in the roster. Otherwise `never`.
         Nanos expects_too_many_since = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;

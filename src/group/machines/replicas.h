@@ -53,8 +53,9 @@ private:
     MachineReplica* find(std::string_view name) const;
     void publish();
     void prune_closed();
-    /// Reserves the commands that `closed` has not applied for the next replica. If the worker has
-    /// already waived them, adds the machine to `waived_on_leave_` instead.
+    /// Keeps the worker from waiving this member's commands that `closed` has not applied, so that
+    /// the next replica can complete them. If the worker has already waived them, adds the machine
+    /// to `waived_on_leave_` instead.
     void take_rest(const io::LocalReplica& closed);
     /// Waives the command that `tagged` completes. Called if the replica that would have supplied
     /// the reply has been destroyed.

@@ -30,8 +30,8 @@ public:
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
     /// Returns the digest of the replies to this member's commands, or 0 if there are none. Also
-    /// returns 0 if applying the commands again gave other replies, because keeping them would then
-    /// not preserve the acknowledged results.
+    /// returns 0 if applying the commands again gave other replies: a claim makes the group keep
+    /// the commands, which is useless if they do not reproduce the replies that the user received.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;

@@ -8,7 +8,7 @@ bool continues_history(const wire::HelloReply& leader, const io::Remains& remain
     if (!remains.incarnation) return true;
     if (leader.standing.incarnation != remains.incarnation) return false;
     const wire::Provenance& log = leader.provenance;
-    // An older version does not report its log.
+    // A leader of an older Quorate version does not describe its log, so assume that it matches.
     if (log.tokens.empty()) return true;
     const raft::TermHistory::Span& entry = remains.committed;
     return log.commit >= std::max(entry.first, remains.readable) &&

@@ -18,19 +18,18 @@ inline bool in_a_crowd(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd;
 }
 
-/// Returns whether a HelloReply was late within the last 10 * election_max plus `longer`. Hellos
-/// between all members can cause such congestion themselves, so they then become as rare and short
-/// as in a large group.
+/// Returns whether a HelloReply was late within the last 10 * election_max plus `longer`. The
+/// Hellos themselves may be congesting the network, so this member then sends them as rarely, and
+/// with as few contacts, as in a large group.
 inline bool is_congested(const Context& context, Nanos longer = {}) {
     return context.now() < context.congested_at + 10 * context.timing().election_max + longer;
 }
 
 /// Returns the base interval between Hellos to one endpoint, from which
 /// PeerDiscovery::greeting_interval() derives the actual interval. The base is one heartbeat for
-/// three members, and grows with the peers up to a third of election_min: a timing with short
-/// heartbeats and long timeouts is meant for a shared medium. In a large group it is the heartbeat
-/// multiplied by the number of peers, but at most half the time after which a silent peer is
-/// forgotten.
+/// three members. It grows with the number of peers, up to a third of election_min, so that Hellos
+/// do not saturate a shared network. In a large or congested group it is the heartbeat multiplied
+/// by the number of peers, but at most half the time after which a silent peer is forgotten.
 inline Nanos greeting_beat(const Context& context, const Peers& peers,
                            Nanos longer_congestion = {}) {
     const Timing& timing = context.timing();
@@ -45,7 +44,8 @@ inline Nanos greeting_beat(const Context& context, const Peers& peers,
 /// or by a quarter of election_min if that is longer.
 inline Nanos fresh_for(const Context& context, const Peers& peers) {
     const Timing& timing = context.timing();
-    // The last long interval of a congestion ends after the congestion itself.
+    // A Hello that was scheduled during congestion still waits for the longer interval, so treat
+    // the congestion as lasting one such interval longer.
     return greeting_beat(context, peers, timing.heartbeat * peers.peer_count()) +
            std::max<Nanos>(3 * timing.heartbeat, timing.election_min / 4);
 }

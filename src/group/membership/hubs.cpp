@@ -10,8 +10,8 @@ namespace {
 /// each one with a smaller id replaces a hub, and all members then connect to the new hub.
 constexpr std::size_t hubs_in_discovery = 2;
 
-/// Returns a key that ranks a peer by what a founding would conflict with if it overlooked the
-/// peer: a lease ranks highest, then a quorum, carried-over state, data, and any incarnation.
+/// Returns a key that ranks a peer by how harmful it would be to found the group without knowing of
+/// it. A lease ranks highest, then a quorum, carried-over state, data, and any incarnation.
 auto importance_of(const wire::Standing& standing, Role role) {
     const bool has_data =
         standing.incarnation && !standing.unused && !standing.empty && role != Role::observer;
@@ -44,8 +44,9 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // With many peers, greeting_beat() already slows the Hellos. If a founding needs few members,
-    // this member's peers may be enough for one, so all their replies must stay fresh.
+    // Do not slow the Hellos if there are many peers, because greeting_beat() already does. Nor if
+    // a founding needs so few members that this member's peers may suffice, because it counts only
+    // peers with a fresh reply.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

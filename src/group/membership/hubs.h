@@ -31,14 +31,16 @@ inline bool uses_hubs(const Context& context) {
 void prolong_use_of_hubs(Context& context, bool has_committed);
 
 /// Returns the factor by which to lengthen the interval between Hellos to `id`. The hub with the
-/// smallest id learns of each new hub and of the founding, so the others can be polled less often.
+/// smallest id learns of each new hub and of the founding, and reports them in its replies. So
+/// Hellos to the other peers can be less frequent.
 int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 
 /// Returns the contacts that a peer needs to join or found the group: the responsive hubs with the
 /// smallest ids, and the peer that ranks highest by holding a lease, a quorum or data.
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
-/// Returns whether the sender of a beacon would be among hub_contacts().
+/// Returns whether to dial the sender of a beacon: it would be the hub with the smallest id, or it
+/// outranks the responsive peers of its incarnation by holding a lease, a quorum or data.
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 

@@ -18,8 +18,8 @@ constexpr Nanos resting_interval = std::chrono::seconds(1);
 /// eventually.
 constexpr std::size_t contacts_among_members = 2;
 
-/// Returns whether full contact lists, whose total size grows with the cube of the number of
-/// members, would load the network.
+/// Returns whether to send only a few contacts per frame. The traffic of full contact lists grows
+/// with the cube of the number of members.
 bool sends_few_contacts(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd / 2 || is_congested(context);
 }
@@ -124,7 +124,8 @@ Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     if (uses_hubs(context_)) {
-        // A hub needs a reply from each member soon, and must not be flooded by all the others.
+        // Send often enough that a hub soon has a reply from each member, but rarely enough that
+        // the Hellos of all members do not flood a hub.
         const Nanos timeout = context_.timing().election_min;
         const Nanos pause =
             std::max(beat, std::min<Nanos>(timeout, 3 * context_.timing().heartbeat));
@@ -453,7 +454,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     const bool is_growing =
         (!greeting->answered || reply.standing.quorum) && !group_.was_inside && uses_hubs(context_);
     if (is_growing) prolong_use_of_hubs(context_, false);
-    // The first reply also takes the time for two dials.
+    // A slow first reply is no sign of congestion, because both members had to connect first.
     const bool was_answered = std::exchange(greeting->answered, true);
     const Nanos asked_at = greeting->asked_at(reply.nonce);
     if (was_answered && asked_at >= context_.stall_ended_at &&
@@ -511,15 +512,17 @@ bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& th
     return ours == other ? id < context_.self : ours;
 }
 
-/// Returns the announced endpoint that was dialled least recently, because any of the sender's
-/// networks may be down. Once the sender replies, the transport knows all its endpoints.
+/// Returns which of the beacon's endpoints to dial. Any of the sender's networks may be down, so
+/// this picks the endpoint that was dialled least recently. If the sender already replies, returns
+/// its first endpoint, because the transport then knows the others.
 const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beacon& beacon) {
     const Peer* peer = peers_.find(id);
     if (peer != nullptr && answers(context_, peers_, *peer)) return beacon.self.endpoint;
     const auto dialled_at = [this](const std::string& endpoint) {
         const HelloTarget* greeting = peers_.find_greeting(endpoint);
         if (greeting == nullptr) return base::long_ago;
-        return greeting->hinted ? greeting->sent_at : base::never;  // send_hellos() dials the rest
+        // An endpoint that is not `hinted` ranks last, because send_hellos() already dials it.
+        return greeting->hinted ? greeting->sent_at : base::never;
     };
     const std::string* oldest = &beacon.self.endpoint;
     for (const std::string& endpoint : beacon.also_at) {

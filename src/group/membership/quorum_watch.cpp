@@ -22,8 +22,8 @@ std::string in_ms(Nanos time) {
 }
 
 /// Returns whether enough founders became available at `since` because a member started, and that
-/// member reaches no voter that this one misses. The cause is then presumably not the end of a
-/// network outage, so there is no need to wait for links to reconnect.
+/// member reaches no voter that this one cannot reach. If so, presumably no network outage has just
+/// ended, and the caller need not wait for links to reconnect.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // The reply's latency makes the start seem later than it was.
@@ -205,7 +205,8 @@ std::uint32_t QuorumWatch::alive_count() const {
 
 void QuorumWatch::report_quorum() {
     seen_.has_joined |= context_.joined;
-    // An evicted member reports a loss now, and not only when the network lets it rejoin.
+    // An evicted member is not joined, but still reports QuorumLost. Otherwise its component would
+    // not learn of the loss for as long as the member cannot rejoin.
     const bool may_report =
         context_.joined || (seen_.has_joined && !context_.leaving && !has_usable_quorum());
     if (!may_report || has_usable_quorum() != reported_quorum_lost_) return;

@@ -146,7 +146,8 @@ private:
         bool is_cut_off = false;
         Nanos listening_since{};  ///< When this member entered, or resumed after a stall.
         Nanos leader_frame_at = base::long_ago;
-        /// The last time that this member led, or received a leader's frames in close succession.
+        /// The last time that this member led, or received a leader's frame within election_max of
+        /// the previous one.
         Nanos steadily_led_at = base::long_ago;
         /// For each voter, the last time that it showed that it has no leader either.
         std::map<MemberId, Nanos> leaderless_at;

@@ -11,9 +11,9 @@ namespace {
 /// The limit on the frames that are buffered for one contender. Further frames are dropped.
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
-/// The time after which an original's reply has arrived at the latest, whatever the group's timing
-/// is. If this host has just booted, the original's dial first waits 1 s for its lost SYN, and then
-/// pauses for up to 250 ms.
+/// The longest time that the accepted start, if it still runs, needs to reconnect and reply,
+/// whatever the group's timing is. If this host has just booted, that peer's dial first waits 1 s
+/// for its lost SYN, and then pauses for up to 250 ms.
 constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
 
 bool have_one_host(const std::string& one, const std::string& other) {

@@ -45,14 +45,16 @@ public:
 private:
     struct Contender {
         MemberId id;
-        base::Lineage lineage;    ///< only the latest start until `introduction` is set
+        /// The contender's start tokens. Holds only the latest one until `introduction` is set.
+        base::Lineage lineage;
         std::uint64_t nonce = 0;  ///< of all Hellos that the guard sends about this contender
         Nanos first_heard_at{};
         Nanos heard_at{};
         Nanos asked_at = base::long_ago;
         std::optional<wire::Introduction> introduction = {};
         bool has_replied = false;
-        /// The accepted start, if it replied after the contender had appeared.
+        /// Set to the accepted start if that replied after the contender had appeared, which proves
+        /// that two processes are running with this id.
         std::optional<base::Start> twin = {};
         std::vector<io::FrameArrived> held = {};
         std::size_t held_bytes = 0;

@@ -106,8 +106,8 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
     bool has_lost = split && yields;
     if (has_stored_data(peer)) {
-        // A rival of an older version does not report whether it is a recovery, and never stops
-        // itself.
+        // Never yield to a rival of an older Quorate version. It does not report whether
+        // `quorate recover` created it, and never stops itself.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
         // A member with data stops if it loses, and then needs an operator. So give its incarnation
         // time to elect a leader after a partition, and do not yield to a rival without data.

@@ -13,7 +13,7 @@
 namespace quorate::group {
 
 /// Returns whether the incarnation `one` survives a split with `other`. The older one does, unless
-/// the newer one is a recovery or is the only one with durable data.
+/// the newer one was created by `quorate recover` or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
 /// Returns `fresh` with the last 32 bits of `former`. A durable member takes such an id when it

@@ -220,7 +220,8 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 void limit_malloc_arenas(const MemberOptions& member) {
     // An arena reserves 64 MiB, but only 1 MiB on a 32-bit system.
     if (sizeof(void*) < 8 || environment_limits_arenas()) return;
-    // An arena's lock does not inherit priority, so real-time threads share one only if they must.
+    // An arena's lock has no priority inheritance, so real-time threads share an arena only if
+    // memory is tight.
     const bool is_free_to_share =
         member.real_time.lock_memory && !has_real_time_thread(member.real_time);
     if (is_free_to_share || spare_memory_for(member) < ample_memory) mallopt(M_ARENA_MAX, 1);

@@ -42,8 +42,8 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
 bool locks_whole_stack(const ThreadOptions& action);
 
 /// While this object exists, libzmq's thread starts with a small stack, if the member must save
-/// memory. libzmq uses the process's default attributes, so the object does nothing if the
-/// application has another thread, which could start a thread meanwhile.
+/// memory. That requires changing the process's default thread attributes. So the object does
+/// nothing if the application has another thread, which could start a thread with them meanwhile.
 class SmallDefaultStack {
 public:
     explicit SmallDefaultStack(const MemberOptions& member);

@@ -5,7 +5,8 @@
 namespace quorate::group {
 
 namespace {
-/// Older messages are assumed to have arrived. If they have not, the receiver reports their loss.
+/// The drain does not wait for messages that were sent longer ago than this. If they have not
+/// arrived, the receiver reports their loss.
 constexpr Nanos longest_transit = std::chrono::seconds(10);
 }  // namespace
 

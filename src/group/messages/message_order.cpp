@@ -95,8 +95,9 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Require three frames, because two late duplicates can be consecutive by chance. A live sender
-    // reaches three with a single message, which count-only frames follow.
+    // Require three frames, because two late duplicates can be consecutive by chance. Even a single
+    // message yields three frames, because its sender follows it with two that carry only the
+    // count.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 

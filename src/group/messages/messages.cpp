@@ -158,7 +158,8 @@ std::vector<MemberId> Messages::evicted_receivers() const {
     std::vector<MemberId> evicted;
     for (const auto& [id, receiver] : sent_.all()) {
         const Peer* peer = peers_.find(id);
-        // A durable member that has left may have returned with the same id.
+        // Ignore `left_cleanly` in a durable group, where the peer may have returned with the same
+        // id.
         if (group_.has(id) || (peer != nullptr && (peer->dead || (peer->left_cleanly &&
                                                                   !context_.options.spec.durable))))
             continue;
@@ -298,8 +299,9 @@ void Messages::on_farewell(const wire::Header& from, const wire::Farewell& farew
 
 void Messages::on_member_left(const consensus::RosterLeft& left) {
     const MemberId id = left.member.id;
-    // Only a Leave that the member proposed itself ends its messages: an evicted member may return
-    // with the missing frames. Skip a member that has since restarted its message count, too.
+    // Report missing messages as lost only if the sender proposed the Leave itself, because an
+    // evicted sender may return and still deliver them. Also skip a sender that has restarted
+    // since, because its new process counts from 0.
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;

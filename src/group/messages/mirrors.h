@@ -56,8 +56,8 @@ private:
         Nanos checking_since = base::never;
         Nanos query_at = base::long_ago;
         bool is_complete = false;  ///< true if no member remains to be checked in this term
-        /// True if `is_complete` has been true in any term. Cleared when the member stops taking
-        /// part, or retries after an oversized block.
+        /// True if `is_complete` has been true in any term. Cleared by stop(), and when the mirror
+        /// queries the members again after rejecting an oversized block.
         bool was_complete = false;
     };
     struct Block {
@@ -74,8 +74,8 @@ private:
     bool is_too_small(const OpenMirror& mirror) const;
     /// Returns whether `member` may have a newer block, and is worth waiting for.
     bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
-    /// Adds `member` to `mirror.checked`, unless `version`, that of its newest block, is newer than
-    /// any that this mirror has seen.
+    /// Adds `member` to `mirror.checked`, unless it has a newer block than this mirror has seen.
+    /// `version` is the version of that member's newest block.
     void compare_version(OpenMirror& mirror, MemberId member, const base::BlockVersion& version);
     void serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest& request);
     void request(const OpenMirror& mirror, MemberId to);

@@ -5,7 +5,8 @@ namespace quorate::group {
 namespace {
 
 constexpr Nanos path_refresh_interval = std::chrono::milliseconds(250);
-/// A path is briefly down whenever the peer's process stalls, which is no network fault.
+/// How long a path's new state must persist before it is logged. A path is briefly down whenever
+/// the peer's process stalls, which is no network fault.
 constexpr Nanos lasting_path_change = std::chrono::seconds(2);
 
 std::string path_change_message(const PathStatus& path) {

@@ -1,5 +1,5 @@
-// Copies the transport's measurements of the network paths into the member's metrics, from where
-// status responses take them too, and logs changes that last.
+// Copies the transport's measurements of the network paths into the member's metrics, which status
+// responses also use. Logs a change of a path's state if the new state persists.
 //
 // Used only by the loop's thread. Does not allocate while the roster stays the same.
 #pragma once

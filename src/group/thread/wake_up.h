@@ -153,8 +153,8 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     Sleeper sleeper_;
-    /// Raised on behalf of the flags whose descriptors are closed. The proxy's own descriptor is
-    /// opened when the first of those is closed.
+    /// Raised on behalf of the flags whose descriptors are closed. The proxy gets its own
+    /// descriptor when the set first closes a flag's descriptor.
     WakeFlag proxy_{Descriptors::none};
     mutable io::Mutex mutex_;                  ///< serializes changes to the flags' descriptors
     mutable std::atomic<bool> polled_{false};  ///< get() has been called

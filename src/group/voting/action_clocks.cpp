@@ -65,7 +65,9 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, the median may not yet reflect that this clock is synchronised.
+    // Under a seccomp filter, this member asks the kernel whether its clock is synchronised only
+    // from the first action on. The majority time prefers synchronised clocks, so give it time to
+    // reflect the result before rejecting the request for a deviation.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())

@@ -40,8 +40,8 @@ public:
     bool waits_for_measurement(const consensus::ActionTerms& terms) const;
     /// Returns true if the request should wait for the first majority time.
     bool must_wait(const io::RequestAction& request) const;
-    /// Returns true if the leader must not reject the action as too late yet, because its own clock
-    /// may be the cause.
+    /// Returns true if the action seems too late by this leader's wall clock, but that clock still
+    /// awaits its check against the majority time. The leader must not reject the action yet.
     bool doubts_rejection(const consensus::ActionTerms& terms) const;
     /// Returns an error message if the wall clock is provably too far from the majority time.
     std::optional<std::string> explain_deviation(const consensus::ActionTerms& terms) const;
@@ -55,8 +55,8 @@ public:
     /// Like stamp(), but on the group clock, widens the interval by the error that has accumulated
     /// since the action was requested.
     consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
-    /// Returns the terms to propose for the component's request. `may_be_relative` requires that
-    /// all members understand ActionTerms::is_relative. Errors: clock_unsynchronised, too_late.
+    /// Returns the terms to propose for the component's request. Set `may_be_relative` only if all
+    /// members understand ActionTerms::is_relative. Errors: clock_unsynchronised, too_late.
     Result<consensus::ActionTerms> terms_for(const io::RequestAction& request,
                                              bool may_be_relative) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.

@@ -20,9 +20,9 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
 }
 
 /// Returns true if `acted_before_`, the stored time of the last performed action, suggests that
-/// this action ran before the restart. That time may come from a clock that was far ahead. So if a
-/// list of settled actions was stored too, the time covers only actions within their tolerance of
-/// it, instead of all earlier ones. The monotonic clock needs no such precaution.
+/// this action ran before the restart. By default, that holds for every action scheduled up to that
+/// time. But unless the clock is monotonic, it may have been far ahead. So if a list of settled
+/// actions was stored too, the action must also lie within its tolerance of that time.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&

@@ -168,8 +168,9 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // Jump at half the lag at which a follower rejects this clock (is_ahead_of()), so that the
-    // report of such a follower causes a jump.
+    // A follower rejects this clock if it lags by more than max_setback (is_ahead_of()). Jump at
+    // half that lag, so that such a follower's report still causes a jump after its time in
+    // transit.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);
@@ -209,7 +210,8 @@ void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& no
 }
 
 void GroupClock::take(const Interval& offsets, const Moment& now) {
-    // A delayed frame yields a wide interval, whose midpoint would make the clock jump.
+    // A delayed frame yields a wide interval, whose midpoint would make the clock jump. In that
+    // case, move the offset only as far as needed to lie within the interval.
     const Nanos width = offsets.high - offsets.low;
     time_.offset = width > max_setback ? std::clamp(time_.offset, offsets.low, offsets.high)
                                        : offsets.low + width / 2;

@@ -56,8 +56,9 @@ public:
     void enter(IncarnationId incarnation, const Moment& now);
 
     // ---- candidate ----
-    /// Keeps a voter's estimate for lead(). The vote request left at `asked_at` (Moment::elapsed).
-    /// `last_term` is the term of this member's last log entry.
+    /// Keeps a voter's estimate of the group time for lead(), if it is the best so far. `asked_at`
+    /// is when this member sent its vote request (Moment::elapsed), and `last_term` is the term of
+    /// its last log entry.
     void consider(const wire::ClockReport& report, Nanos asked_at, raft::Term last_term,
                   const Moment& now);
 

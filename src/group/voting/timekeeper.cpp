@@ -52,8 +52,8 @@ std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entri
     if (!keeps()) return std::nullopt;
     Follower& schedule = followers_[follower];
     const std::optional<base::ClockMedian> median = wall_clocks_.median();
-    // Timestamps enlarge the frame, and the follower's log keeps a frame with entries in memory. So
-    // prefer to send them with the next heartbeat.
+    // Prefer to put the timestamps on the next Append without entries. They enlarge the frame, and
+    // a follower keeps a whole frame in memory for as long as its log holds the frame's entries.
     const bool may_wait = has_entries && schedule.replies > replies_to_measure;
     const bool is_due =
         context_.now() >= schedule.tick_at + (may_wait ? context_.timing().heartbeat : Nanos{}) ||
