@@ -9,8 +9,8 @@
 
 namespace quorate::apps {
 
-/// Returns whether the clock is provably off by half the default tolerance of an action. The alert
-/// QuorateClockOffset has the same threshold.
+/// Returns whether the member's clock offset, minus its measurement error, exceeds half an action's
+/// default tolerance. The Prometheus alert QuorateClockOffset has the same threshold.
 inline bool is_clock_off(const GroupStatus& status) {
     return status.clock_offset &&
            std::chrono::abs(*status.clock_offset) - status.clock_offset_error >

@@ -138,7 +138,8 @@ void RunSession::exit() {
 /// while the program runs, because the program can prolong the stop with EXTEND_TIMEOUT_USEC=.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
-    // A --warm program may use --shutdown-within twice: to read its line, and to exit.
+    // A --warm program may use --shutdown-within twice: first to read the line "standby" from
+    // QUORATE_FD, and then to exit.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 

@@ -17,8 +17,9 @@ constexpr Duration before_retry = 200ms;
 /// covers a repeated connection attempt and a repeated write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// This JSON field marks orders that a member has rewritten. It holds Node::changed_at() of the
-/// operator's original write, so that a copy of old orders does not supersede later ones.
+/// A member adds this JSON field when it restores the operator's orders after a group reset. It
+/// holds Node::changed_at() of the operator's original write, so that a restored copy of old orders
+/// does not supersede later ones.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {
@@ -161,19 +162,19 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // Too little time has passed for the leader to be declared dead by a timeout. So the quorum
-        // was lost because a majority crashed or left, and not through a partition in which the
-        // other members could accept orders.
+        // The leader was declared dead sooner than a timeout allows, so it crashed or left. The
+        // loss of the quorum therefore does not count as a partition, during which the other
+        // members could accept orders.
         may_miss_orders_ = false;
     }
 }
 
 /// Clears `awaits_orders_` once the other members have had time to restore the operator's orders:
-/// - at once if the program was activated in this epoch, because that member has already waited;
-/// - at once if either node gets new data while no member is missing. The history node counts
-///   because a member restores the orders first;
-/// - `election_max` after the last member joined, if a node exists, so that this last member can
-///   replace outdated data;
+/// - at once if a member has activated its program in this epoch, because it has already waited;
+/// - at once if the orders or the history get new data while no member is missing. New history
+///   suffices, because a member restores the orders before the history;
+/// - `election_max` after the roster is complete, if either registry node exists. That gives the
+///   last member to join time to replace outdated data;
 /// - otherwise `time_to_restore` + `election_max` after a leader is known. Joins may have to wait
 ///   `election_max` for the new leader's lease.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {

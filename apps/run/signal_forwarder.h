@@ -1,9 +1,10 @@
-// Forwards a signal to the program only if its default action would not terminate the program.
+// Forwards a signal to the program only if the program handles, ignores, awaits or blocks it.
+// Otherwise the signal's default action could terminate the program.
 //
-// /proc shows only a thread's momentary signal mask, which misleads in two ways. sigwait(3)
-// unblocks the awaited signals until it returns. Shells and the C library block all signals while
-// they start a process. A signal is therefore held for up to half a second, until a sample is
-// conclusive.
+// The forwarder samples the threads' signal masks in /proc, and one sample can mislead in two ways.
+// sigwait(3) unblocks the awaited signals until it returns. Shells and the C library block all
+// signals while they start a process. A signal is therefore held for up to half a second, until a
+// sample shows that it is safe. After that time, it is sent only if every sample showed it blocked.
 #pragma once
 
 #include <sys/types.h>
