@@ -164,8 +164,8 @@ enum quorate_event_kind {
     QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
     QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
     QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate), index, request, error
-    /// id, topic, scheduled_ns. The time that this event waits for quorate_dispatch() is not checked against
-    /// the action's `tolerance_ns`.
+    /// id, topic, scheduled_ns. If quorate_dispatch() is called late, it still delivers this event,
+    /// even if the delay exceeds the action's `tolerance_ns`.
     QUORATE_EVENT_ACTION_DUE = 27,
     QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
     QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
@@ -307,8 +307,8 @@ int quorate_send_ordered_as_leader(quorate_group* group, const void* data, size_
 int quorate_retry(quorate_group* group, uint64_t request, quorate_callback done, void* context);
 /// Sends a copy of `data` to the leader. Any thread; real-time.
 int quorate_send_to_leader(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
-/// Sends a copy of `data` to one member. The zero id means the sender of the last direct message.
-/// Any thread; real-time.
+/// Sends a copy of `data` to one member. The zero id means the sender of the last MESSAGE_TO_MEMBER
+/// or MESSAGE_TO_LEADER event that was dispatched. Any thread; real-time.
 int quorate_send_to_member(quorate_group* group, quorate_id member, const void* data, size_t size,
                            quorate_callback done, void* context);
 /// Sends a copy of `data` as a question. Completes with the answer in `data`, or with QUORATE_TIMEOUT.
@@ -389,8 +389,9 @@ int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size
 /// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
 /// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
-/// Gets whether this member has the newest block, or knows that none exists. A leader change resets the
-/// result, so call quorate_fencing_token() first. Any thread; lock-free.
+/// Gets whether this member has the newest block, or knows that none exists. A leader change makes
+/// this false for a round trip. Call quorate_fencing_token() first, so that the result is not from
+/// before that token's lease. Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns the reason why the mirror cannot work, such as another member's larger block, or QUORATE_OK.
 /// Any thread; allocates.

@@ -12,7 +12,8 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 enum class PathState : std::uint8_t {
-    unknown,   ///< not measured yet, or TCP uses another path and no datagrams can measure this one
+    /// The path has not been measured yet, or datagrams are unavailable and TCP uses another path.
+    unknown,
     up,        ///< the peer acknowledges datagrams on this path
     tcp_only,  ///< TCP works, but UDP is blocked, a UDP port is taken, or the peer's version has no datagrams
     down,      ///< the peer does not respond on this path

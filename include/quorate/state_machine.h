@@ -63,10 +63,10 @@ public:
     virtual std::string snapshot() const = 0;
     /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
     ///
-    /// If snapshots are compared, snapshot() should then return the restored bytes. A difference is a fault
-    /// if ReplicatedOptions::version is nonzero and the same version wrote the snapshot. With version 0, a
-    /// difference only marks the replica as unverified: it keeps running, but checkpoints prefer the snapshot
-    /// of a verified replica.
+    /// With ReplicatedOptions::compare_snapshots, the library then checks that snapshot() returns
+    /// the restored bytes. A difference is a fault if ReplicatedOptions::version is nonzero and the
+    /// same version wrote the snapshot. With version 0, a difference only marks the replica as
+    /// unverified: it keeps running, but checkpoints prefer the snapshot of a verified replica.
     virtual void restore(std::string_view snapshot) = 0;
 };
 
@@ -159,10 +159,10 @@ public:
     void on_current(std::function<void(bool current)> handler);
     /// Sets the handler for this replica's errors, replacing any previous handler. The codes are:
     /// - diverged: the replicas' checksums differ. The minority of the running replicas is restored from
-    ///   the majority's snapshot, unless that would contradict an acknowledged reply. Also reported if
-    ///   restore() may have lost data in a replica without a version.
-    /// - machine_failed: apply(), snapshot() or restore() threw, restore() lost data in a replica with a
-    ///   version, or the stored data needs a newer version.
+    ///   the majority's snapshot, unless that would contradict an acknowledged reply. Also reported
+    ///   if ReplicatedOptions::version is 0 and restore() may have lost data.
+    /// - machine_failed: apply(), snapshot() or restore() threw; ReplicatedOptions::version is
+    ///   nonzero and restore() lost data; or the stored data needs a newer version.
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
     /// - lost: the group was reset and lost commands, or this replica cannot verify that it kept them.
     ///   When the handler runs, the machine still has its old state. It then gets the new group's state,

@@ -88,8 +88,9 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
-/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of them reports a
-/// tight error bound: the simulated chrony starts 512 s after it last polled its server.
+/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of them
+/// reports a tight error bound. chrony's grows by 0.5 ms per second between queries to its server,
+/// and the simulation starts 512 s after such a query.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.
@@ -225,8 +226,8 @@ public:
     /// Sets whether the host has a time service, as it initially does. Without one, its wall clock has
     /// no error bound, so request_action() needs ActionClock::group or MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
-    /// Makes the host report the clock error that `service` would report, which ignores step_clock(). By
-    /// default, a host reports its clock's true error.
+    /// Makes the host report the clock error that `service` would report. step_clock() then does
+    /// not affect the reported error. By default, a host reports its clock's true error.
     void install_time_service(Coordinator& host, TimeService service);
 
     /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws
