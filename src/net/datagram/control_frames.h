@@ -1,6 +1,7 @@
-// Encodes and decodes the control frames that a channel sends over TCP: an *offer* sets up the
-// channel, and a *marker* gives the next frame's position (docs/internals/datagrams.md, Setup).
-// They go only to a listener whose handshake announced channels, and never reach the member's loop.
+// Encodes and decodes the control frames that a channel sends over TCP. An *offer* sets up the
+// channel, and a *marker* gives the next frame's position in the channel's byte stream
+// (docs/internals/datagrams.md, Setup). They are sent only to a peer whose handshake announced
+// support for channels. The peer's transport consumes them, and does not deliver them.
 #pragma once
 
 #include <map>
@@ -27,7 +28,8 @@ struct ChannelOffer {
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
     /// port.
     bool has_socket = false;
-    /// Always includes the sender. An empty list makes the receiver erase that member's entry.
+    /// Always has an entry for the sender. An entry without further endpoints makes the receiver
+    /// erase that member from its own book.
     AddressBook book = {};
 };
 

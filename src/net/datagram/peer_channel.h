@@ -27,7 +27,8 @@ struct ChannelHost {
     base::Nanos now{};                                  ///< read once for each batch of calls
     std::vector<io::TransportEvent>* events = nullptr;  ///< set while input is processed
 
-    /// Returns an offer that holds only this member's endpoints and, if `with_book`, some peers'.
+    /// Returns an offer without a key. It lists this member's endpoints and, if `with_book` is set,
+    /// those of some peers in `book`.
     ChannelOffer address_offer(bool with_book) const;
 };
 
@@ -65,7 +66,8 @@ public:
     bool hears_stream() const;
 
     // ---- input ----
-    /// Returns false if an offer that arrived as `frame` is outdated or from another member.
+    /// Returns false if the offer in `frame` arrived on an older connection than the last accepted
+    /// offer, or if its sender's public key differs from that of the open link's peer.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
     /// Handles the end of an incoming connection that carried an offer. If another offer was

@@ -101,8 +101,8 @@ void PeerChannels::collect(bool is_readable, std::span<io::TransportEvent> from_
         const auto binding =
             closed != nullptr ? bindings_.find(closed->connection) : bindings_.end();
         if (binding != bindings_.end()) {
-            // Deliver pending datagrams before the close event. A frame that followed it would make
-            // a crashed peer appear alive.
+            // Deliver pending datagrams before the close event. A frame delivered after that event
+            // would make a crashed peer appear alive.
             if (!std::exchange(is_drained, true)) read_datagrams(batches_before_close);
             binding->second.peer->connection_closed(closed->connection);
             bindings_.erase(binding);

@@ -14,8 +14,8 @@ namespace quorate::net {
 
 class UdpCheck {
 public:
-    /// Binds the UDP port. The port of `endpoint`, the advertised endpoint, is used if `member`
-    /// specifies none.
+    /// Binds the UDP port of `member.listen`. If that names no port and `member.advertise` is
+    /// empty, uses the port of `endpoint`, the advertised endpoint.
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
     /// Reads the datagrams that have arrived, and periodically sends one to each other doctor run.

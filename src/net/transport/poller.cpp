@@ -21,7 +21,7 @@ constexpr base::Nanos longest_sleep = std::chrono::hours(1);
 /// The maximum number of events per epoll_wait(). If more descriptors are ready, the next call
 /// returns those first.
 constexpr int most_ready = 256;
-/// The timer is armed again only for a deadline that is earlier by more than this.
+/// A pending timer is rearmed only if the new deadline precedes its expiry by more than this.
 constexpr base::Nanos timer_tolerance = std::chrono::microseconds(10);
 constexpr std::uint32_t timer_index = UINT32_MAX;
 
@@ -72,7 +72,8 @@ void Poller::follow(std::span<const pollfd> fds) {
 /// Creates the epoll set. If that fails, the Poller uses ppoll() for another `busy_waits` waits.
 void Poller::open_epoll() {
     epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
-    // Under PREEMPT_RT, a timerfd expires in a kernel thread that real-time threads can starve.
+    // Only a SCHED_OTHER thread uses a timerfd. Under PREEMPT_RT, a timerfd expires in a kernel
+    // thread, which real-time threads can starve.
     if (sched_getscheduler(0) == SCHED_OTHER)
         timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
     const auto add = [this](int fd, std::uint32_t events, std::uint32_t index) {

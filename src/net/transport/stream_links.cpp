@@ -25,13 +25,13 @@ constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
-/// After this many failed passes over a link's addresses, its channel stops sending datagrams.
-/// Otherwise heartbeats would prevent the replacement of a leader that cannot replicate long
-/// entries.
+/// After this many failed passes over a link's addresses, its channel stops sending frames as
+/// datagrams. A leader needs TCP to replicate long entries. If its heartbeats still arrived as
+/// datagrams, the followers would never replace it.
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// The bytes in transit that a channel may keep for repairs, even if link_bytes is lower.
+/// A channel may keep this many sent bytes for retransmission, even if link_bytes is lower.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
@@ -80,13 +80,13 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
         link.stream.push(std::move(frame));
         return true;
     }
-    // The channel keeps a copy of each unacknowledged frame. If the peer stalls, megabytes of them
-    // can sit in socket buffers, so free the copies to bound memory.
+    // The channel keeps a copy of each unacknowledged frame. If the peer stalls, the socket buffers
+    // can absorb megabytes of frames. To bound memory, free the copies and rely on TCP alone.
     if (channel->kept_bytes() >
         link.stream.waiting_bytes() + std::max(limits_.link_bytes, least_kept_in_transit))
         channel->stop_keeping(channels_->now());
-    // More is unacknowledged than any socket buffers hold, so the peer reads without acknowledging.
-    // Treat the link as full.
+    // If more bytes are unacknowledged than the socket buffers can hold, the peer is reading frames
+    // without acknowledging them. Treat the link as full.
     if (channel->kept_bytes() > most_in_transit + limits_.frame_bytes + link.stream.waiting_bytes())
         return false;
     channel->send(std::move(frame), channels_->now());

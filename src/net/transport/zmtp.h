@@ -82,8 +82,9 @@ public:
     /// them. The caller may move them to another buffer between calls.
     virtual void unseal_arrived(std::span<char> /*arrived*/) {}
 
-    /// True if the listener accepts control frames (net/datagram/control_frames.h). The listener's
-    /// owner sets it before the handshake, from which the dialler learns it.
+    /// True if the listener accepts control frames (net/datagram/control_frames.h). On the
+    /// listening side, the caller sets it before the handshake. On the dialling side, the handshake
+    /// sets it.
     bool listener_has_channels = false;
 };
 
