@@ -35,7 +35,8 @@ public:
         }
         is_adding_ = false;
     }
-    /// Returns true during add(), whose operations Folder::when_short() must not retry.
+    /// Returns true during add(). The callback of Folder::when_short() must then let the operation
+    /// fail instead of waiting for space.
     bool is_adding() const { return is_adding_; }
     /// Removes all markers. Call it once the log lists their actions as settled.
     void clear() {

@@ -165,8 +165,8 @@ Result<> Journal::add(Block::Kind kind, std::string_view content) {
         put_block(first, key_, block);
         log_state_.last_block = block.number;
         if (auto begun = begin_file(first, first_block); !begun) return begun;
-        // Without this, the loss of the new segment would look like a log that ends with the old
-        // one.
+        // Record the new segment's first block in the manifest. Otherwise recovery could not detect
+        // the loss of that segment, because the remaining log would look complete.
         return update_manifest(folder_, manifest_of_synced_log());
     }
     put_block(waiting_, key_, block);

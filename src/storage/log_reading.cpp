@@ -18,7 +18,8 @@ std::shared_ptr<raft::Snapshot> place_of(const SavedState& state) {
 }  // namespace
 
 Result<> LogReading::read(const raft::MakeStateReader& read) {
-    // Read the manifest first, because a running member may advance both it and the log.
+    // Read the manifest before the log. Otherwise a running member could advance both between the
+    // two reads, and the log would appear to lack blocks that the manifest records as synced.
     auto manifest = read_manifest(folder_, owner_);
     if (auto found = find_files(); !found) return found;
     skip_covered();

@@ -26,7 +26,8 @@ Result<> LogWriter::start_empty_log() {
     if (writer_) drop_state();
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
-    // The running process keeps its run and token, because its request numbers contain the run.
+    // The new log keeps this process's run and start token, because the member's request numbers
+    // contain the run. Journal::begin() increments the run again.
     LogState empty;
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();

@@ -25,7 +25,8 @@ struct Manifest {
 };
 
 /// Returns the newer valid slot, or an error if neither is valid. Returns an empty Manifest if the
-/// file is missing or belongs to another directory id, both of which an older version can cause.
+/// file is missing or belongs to another directory id. An older version of Quorate can cause both,
+/// because it does not maintain the manifest.
 Result<Manifest> read_manifest(Folder& folder, MemberId owner);
 /// Replaces the file atomically, with `manifest` in both slots.
 Result<> create_manifest(Folder& folder, Manifest& manifest);

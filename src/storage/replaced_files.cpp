@@ -100,7 +100,7 @@ Result<std::string> places_aside(const Steps& steps) {
 /// Moves the member's files, except the `joins` marker, into a new set-aside directory. Starts by
 /// moving and syncing the metadata file and the directory entries named in `first`, if they exist.
 /// A member refuses a log without a metadata file, so a partly moved log is never used.
-/// If `aside` is not empty, uses that directory, even if it exists.
+/// If `aside` is not empty, it names the set-aside directory, which may already exist.
 Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
     const auto names = steps.folder().names();
     if (!names) return names.error();

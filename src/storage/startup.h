@@ -16,8 +16,9 @@ namespace quorate::storage {
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
 /// Returns a read-only log whose `stored.remains` describes a damaged or copied directory. Returns
-/// `problem` instead if no readable file names the incarnation, because the repair could then
-/// accept the leader of an unrelated incarnation.
+/// `problem` instead if `quorate recover` has superseded the directory, or if neither the manifest
+/// nor a snapshot is readable. In the second case the incarnation is unknown, so an automatic
+/// repair could accept the leader of an unrelated one.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);
 
 }  // namespace quorate::storage
