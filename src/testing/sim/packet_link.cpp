@@ -148,7 +148,7 @@ void PacketLink::check_connection() {
     hang_up();
 }
 
-/// Replaces a connection that would be slower than a new one.
+/// Redials on the best network if channel::decide_redial() advises it.
 void PacketLink::choose_network() {
     const bool is_restored = std::exchange(is_restored_, false);
     channel_.set_stream_path(lan_);

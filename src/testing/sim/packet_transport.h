@@ -7,8 +7,9 @@
 
 namespace quorate::sim {
 
-/// Returns the transport that fits `network`. While `is_stopped` returns true, the process neither
-/// reads nor sends, but its host still acknowledges and retransmits TCP segments.
+/// Returns a PacketTransport if `network` carries packets, and otherwise a plain SimTransport.
+/// While `is_stopped` returns true, a PacketTransport neither reads nor sends, but its host still
+/// acknowledges and retransmits TCP segments.
 std::unique_ptr<SimTransport> make_transport(Network& network, Life life, std::string endpoint,
                                              std::function<bool()> is_stopped);
 

@@ -193,7 +193,7 @@ void TcpConnection::adapt_window(std::int64_t delivered, bool may_grow) {
     } else if (window_ < threshold_) {
         if (window_ < 2 * used_) window_ = std::min(window_ + delivered, threshold_);
     } else if (used_ >= window_) {
-        // On a LAN, CUBIC grows by one segment in two round trips, but checks only every 32 ms.
+        // On a LAN, CUBIC grows the window by one segment per two round trips, at most every 32 ms.
         if (growth_ == 0) grows_at_ = now() + 32ms;
         growth_ += delivered;
         if (growth_ < 2 * window_ || now() < grows_at_) return;
@@ -220,8 +220,8 @@ std::optional<Nanos> TcpConnection::sample_round_trip(std::uint64_t arrivals, Na
     return is_ambiguous ? std::optional(now() - echo) : std::nullopt;
 }
 
-/// Follows RFC 6298, except that in Linux a falling round trip adds little variation, and the
-/// margin shrinks only once per round trip.
+/// Updates the round-trip estimate as in RFC 6298, with Linux's changes: a sample far below the
+/// estimate has less weight in `variation_`, and `margin_` shrinks only once per round trip.
 void TcpConnection::update_round_trip(Nanos sample) {
     const Nanos error = sample - round_trip_;
     round_trip_ += error / 8;
@@ -241,7 +241,7 @@ Nanos TcpConnection::timeout() const {
 
 void TcpConnection::arm_timer(Nanos timeout_at, bool may_probe) {
     timer_probes_ = may_probe && recovery_ == Recovery::none;
-    // The receiver might delay the ACK of a single segment.
+    // With only one segment outstanding, probe later, because the receiver might delay its ACK.
     const Nanos probe_at =
         now() + 2 * round_trip_ + (segments_.size() > 1 ? 2ms : tcp_least_timeout);
     const Nanos due = timer_probes_ ? std::min(probe_at, timeout_at) : timeout_at;

@@ -5,8 +5,8 @@
 // The congestion window matters even for heartbeats. During a recovery it may allow only the
 // retransmission, and if that is lost too, the connection stalls until the timeout.
 //
-// The round-trip estimate matters too. A lost ACK lengthens the next sample by up to a whole stall,
-// so under heavy loss, timeouts often start well above their minimum.
+// The round-trip estimate matters too. After a lost ACK, the next sample can include a whole stall.
+// So under heavy loss, the retransmission timeout is often far above 200 ms even before it doubles.
 #pragma once
 
 #include <deque>
