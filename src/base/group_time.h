@@ -18,7 +18,8 @@ struct GroupTimeReading {
 };
 
 struct GroupTime {
-    /// The largest backward correction that readers see as a pause instead of a step.
+    /// If the group clock is corrected backwards by at most this much, readers see it pause. After
+    /// a larger correction, they see it step back.
     static constexpr Nanos longest_standstill = std::chrono::seconds(1);
 
     /// The incarnation that the clock belongs to; empty if not yet known.

@@ -28,7 +28,7 @@ struct MajorityTime {
     std::int64_t drift_ppm = 0;
     Nanos slept{};       ///< as in GroupTime: a suspend invalidates the estimate
     Nanos own_offset{};  ///< this member's wall clock minus Moment::raw, at `since`
-    /// The minimum error that the measurement at `since` proved for this member's wall clock.
+    /// A lower bound on how far this member's wall clock was from the majority time, at `since`.
     Nanos own_distance{};
 
     bool is_valid_at(const Moment& now) const {

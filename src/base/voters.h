@@ -1,4 +1,4 @@
-// Defines the limits on voters that members below protocol level 6 have
+// Defines the voter limits that keep a group compatible with members below protocol level 6
 // (docs/decisions/039-every-member-votes.md).
 #pragma once
 

@@ -15,7 +15,7 @@
 namespace quorate::c {
 
 /// Stores the calling thread's error message, and returns `code`.
-/// It is not inlined, so that each C function spans few cache lines.
+/// It is not inlined, so that the C functions stay small and cause few instruction cache misses.
 [[gnu::noinline]] int fail(int code, std::string_view message);
 /// Stores the message of the exception that is being handled, and returns its code.
 [[gnu::cold]] int fail_with_exception(const char* function);

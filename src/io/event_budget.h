@@ -2,11 +2,11 @@
 // messages cannot displace the other events, here called *decisions*.
 //
 // An unreplicated message is accepted if fewer than EventLimits::events events are queued, and the
-// total size stays within 3/4 of EventLimits::bytes. For a decision, only other decisions count
-// towards the first limit, and all of the second is available.
+// total size stays within 3/4 of EventLimits::bytes. A decision is accepted if fewer than
+// EventLimits::events decisions are queued, and the total size stays within EventLimits::bytes.
 //
-// One message and one decision may exceed the byte limit, so that an event of any size can be
-// delivered. One thread adds events, and one removes them.
+// The byte limit does not apply to an event if no data of its kind (message or decision) is queued,
+// so that an event of any size can be delivered. One thread adds events, and one removes them.
 #pragma once
 
 #include <array>

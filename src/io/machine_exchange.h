@@ -45,8 +45,8 @@ struct FailedCommand {
     MemberId sender;
 };
 
-/// Evidence that this replica's state is wrong: at a checkpoint, another replica reported different
-/// replies to its own member's commands (group/machines/checkpoint_rules.h).
+/// Evidence that this replica's state is wrong: at a checkpoint, its replies to another member's
+/// commands differed from that member's claim (group/machines/checkpoint_rules.h).
 struct Dispute {
     MemberId claimant;        ///< the other replica's member
     std::size_t reports = 0;  ///< the number of replicas that reported at that checkpoint
@@ -75,8 +75,8 @@ struct LocalSnapshot {
     /// For each submitter, a digest of the replies since the stored snapshot.
     std::map<MemberId, ReplyDigest> reply_digests = {};
     std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
-    /// True if every snapshot() so far has equalled the initial state, so the machine may be a
-    /// stub.
+    /// True if every snapshot() so far has equalled the initial state. The machine may then be a
+    /// stub, which keeps no state and exists only to submit commands.
     bool inert = false;
     /// True if the state may lack data that a newer version has put into the stored snapshot.
     bool downgraded = false;
@@ -95,9 +95,9 @@ struct ReplicaSignals {
     /// nothing to propose, and while `claim_snapshot` is being updated.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// Decides which thread handles this member's commands that a destroyed replica left unapplied:
-    /// the first to set the flag. The worker, when the member leaves, waives them (see
-    /// LocalReplica::waived). The component's thread passes them to a new replica of the machine.
+    /// A destroyed replica may leave some of this member's commands unapplied. The first thread to
+    /// set this flag handles them: either the worker waives them (LocalReplica::waived) because the
+    /// member is leaving, or the component's thread passes them to a new replica of the machine.
     std::atomic<bool> rest_taken{false};
     /// True once the worker or the component's thread has seen the machine's removal.
     std::atomic<bool> removed{false};

@@ -19,8 +19,8 @@ public:
     }
     /// Removes the replies that an earlier value() covered.
     void drop_prefix(std::uint64_t earlier) { value_ -= earlier; }
-    /// Returns how many replies `other`, another replica's value(), lacks. The result wraps around
-    /// if that replica is ahead.
+    /// Returns how many more replies this digest covers than `other`, another replica's value().
+    /// The result wraps around if that replica is ahead.
     std::size_t lead_over(std::uint64_t other) const {
         return static_cast<std::size_t>((value_ - other) & count_mask);
     }

@@ -103,7 +103,8 @@ inline bool limits_mapped_memory() {
            (getrlimit(RLIMIT_DATA, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY);
 }
 
-/// The largest guard that a compiler's stack-clash protection assumes (on aarch64).
+/// The size of the inaccessible region below a stack. It is the largest size that a compiler's
+/// stack-clash protection assumes (on aarch64).
 inline constexpr std::size_t stack_guard_bytes = 64 << 10;
 
 /// Maps a Stack::full, and makes `attributes` use it. Under mlockall(MCL_FUTURE), only the top

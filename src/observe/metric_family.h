@@ -26,8 +26,8 @@ struct MetricFamily {
              std::string_view suffix = {});
 };
 
-/// Returns `value` with at most 16 digits, in any locale. The spelling must stay stable, because a
-/// bucket's bound is a label, and thus identifies a stored series.
+/// Formats `value` with at most 16 digits, regardless of the locale. The format must not change: a
+/// histogram bucket's bound is a label, so Prometheus would store a new spelling as a new series.
 std::string metric_number(double value);
 std::string exposition_text(const std::vector<MetricFamily>& families);
 

@@ -63,8 +63,9 @@ std::optional<std::string> find_property(const Registry& registry, std::string p
     return std::nullopt;
 }
 
-/// Returns `path` with its first missing component replaced by the target of the link of that name.
-/// Returns nullopt if no component is missing, or if there is no such link.
+/// Finds the first segment of `path` that names no node. If it names a symbolic link, returns
+/// `path` with that link resolved. Returns nullopt if it names no link, or if the whole path
+/// exists.
 std::optional<std::string> replace_first_link(const Registry& registry, const std::string& path) {
     Node parent = registry.find("/");
     for (std::size_t slash = 0; slash < path.size();) {
