@@ -169,13 +169,14 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     }
 }
 
-/// Clears `awaits_orders_` once the other members have had time to restore the operator's orders:
-/// - at once if a member has activated its program in this epoch, because it has already waited;
-/// - at once if the orders or the history get new data while no member is missing. New history
-///   suffices, because a member restores the orders before the history;
-/// - `election_max` after the roster is complete, if either registry node exists. That gives the
-///   last member to join time to replace outdated data;
-/// - otherwise `time_to_restore` + `election_max` after a leader is known. Joins may have to wait
+/// Clears `awaits_orders_` once the other members have had time to restore two registry nodes:
+/// the operator's orders and the switch-over history. The wait ends at the earliest of these:
+/// - A member has activated its program in this epoch. That member has already waited.
+/// - Either node gets new data while the roster is complete. New history suffices, because a
+///   member restores the orders first.
+/// - Either node exists, and the group has had a leader and a complete roster for `election_max`.
+///   The delay lets the newest member replace outdated data.
+/// - The group has had a leader for `time_to_restore` + `election_max`. Joins may have to wait
 ///   `election_max` for the new leader's lease.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;

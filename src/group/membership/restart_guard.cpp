@@ -156,8 +156,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     return context_.now() >= until;
 }
 
-/// Sends Hellos to the accepted start, to find out whether it still runs, and to the contender, to
-/// get its tokens.
+/// Sends Hellos to two starts with the same member id. One checks whether the accepted start,
+/// whose frames this member handles, still runs. The other requests the start tokens of
+/// `contender`, the start that may replace it.
 void RestartGuard::send_hellos(Contender& contender) {
     const Timing& timing = context_.timing();
     if (context_.now() < contender.asked_at + timing.heartbeat ||
