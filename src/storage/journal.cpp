@@ -144,35 +144,36 @@ std::uint64_t Journal::room_wanted() const {
 
 Result<> Journal::add(Block::Kind kind, std::string_view content) {
     close_entries();
-    Block block{kind, log_state_.last_block + 1, synced_, content};
+    const Block block{kind, log_state_.last_block + 1, synced_, content};
     // Every block except a sync marker must leave space for a marker after it (see mark()).
     const std::size_t for_a_mark = kind == Block::Kind::mark ? 0 : Block::header_bytes;
-    if (written_ + waiting_.size() + block.size() + for_a_mark > file_->size()) {
-        if (auto synced = sync(); !synced) return synced;
-        key_ = next_key();
-        // The block does not fit, so start a new segment with it. If the block exceeds the normal
-        // segment size, the new segment is made large enough to hold it.
-        std::string first;
-        put_block(first, key_,
-                  {Block::Kind::beginning, block.number, synced_, log_state_.end.text()});
-        const std::uint64_t first_block = block.number++;
-        if (const LogEnd& end = log_state_.end; end.settled_actions) {
-            put_block(first, key_,
-                      {Block::Kind::applied, block.number++, synced_,
-                       content_of({end.applied, end.settled_actions})});
-        }
-        block.synced = synced_;
-        put_block(first, key_, block);
-        log_state_.last_block = block.number;
-        if (auto begun = begin_file(first, first_block); !begun) return begun;
-        // Record the new segment's first block in the manifest. Otherwise recovery could not detect
-        // the loss of that segment, because the remaining log would look complete.
-        return update_manifest(folder_, manifest_of_synced_log());
-    }
+    if (written_ + waiting_.size() + block.size() + for_a_mark > file_->size())
+        return begin_segment_with(kind, content);
     put_block(waiting_, key_, block);
     recorded_synced_ = synced_;
     log_state_.last_block = block.number;
     return Done{};
+}
+
+/// Starts a new segment with the given block, and syncs it. If the block exceeds the normal segment
+/// size, the new segment is made large enough to hold it.
+Result<> Journal::begin_segment_with(Block::Kind kind, std::string_view content) {
+    if (auto synced = sync(); !synced) return synced;
+    key_ = next_key();
+    const std::uint64_t first_block = log_state_.last_block + 1;
+    const LogEnd& end = log_state_.end;
+    std::string blocks;
+    const auto put = [&](Block::Kind its_kind, std::string_view its_content) {
+        put_block(blocks, key_, {its_kind, ++log_state_.last_block, synced_, its_content});
+    };
+    put(Block::Kind::beginning, end.text());
+    if (end.settled_actions)
+        put(Block::Kind::applied, content_of({end.applied, end.settled_actions}));
+    put(kind, content);
+    if (auto begun = begin_file(blocks, first_block); !begun) return begun;
+    // Record the new segment's first block in the manifest. Otherwise recovery could not detect the
+    // loss of that segment, because the remaining log would look complete.
+    return update_manifest(folder_, manifest_of_synced_log());
 }
 
 Result<> Journal::add(const raft::HardState& state) {
@@ -227,6 +228,12 @@ void Journal::close_entries() {
 }
 
 Result<> Journal::add(const Identity& identity) {
+    // Starting a segment syncs the log, which must not make the id durable without its snapshot. So
+    // make room now for the id (2 words), the hard state (3), the base (4) and a sync marker.
+    constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
+    if (written_ + waiting_.size() + needed > file_->size()) {
+        if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;
+    }
     std::string content;
     put_word(content, identity.self.high);
     put_word(content, identity.self.low);

@@ -127,6 +127,7 @@ public:
 
 private:
     Result<> add(Block::Kind kind, std::string_view content);
+    Result<> begin_segment_with(Block::Kind kind, std::string_view content);
     Result<> begin_log();
     Manifest& manifest_of_synced_log();
     void close_entries();

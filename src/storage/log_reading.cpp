@@ -33,6 +33,7 @@ Result<> LogReading::read(const raft::MakeStateReader& read) {
                 " blocks were synced, but the segments (log-*) end with block " +
                 std::to_string(log_state.last_block)};
     }
+    discard_torn_identity(manifest->last_block);
     log_state.manifest = std::move(*manifest);
     return put_together(read);
 }
@@ -202,6 +203,7 @@ bool LogReading::take(const Block& block, const std::shared_ptr<const void>& mem
     LogEnd& end = found_.log_state.end;
     const std::string_view content = block.content;
     const std::size_t words = content.size() / word;
+    if (block.kind != Block::Kind::hard_state) before_identity_.reset();
     if (block.kind == Block::Kind::beginning) {
         const auto before = LogEnd::read(content);
         return before && take_beginning(*before);
@@ -227,6 +229,7 @@ bool LogReading::take(const Block& block, const std::shared_ptr<const void>& mem
             break;
         case Block::Kind::identity:
             if (words < 2) return false;
+            before_identity_ = {block.number - 1, end.self, end.hard_state};
             end.self = {word_at(content, 0), word_at(content, 1)};
             taken = true;
             break;
@@ -281,6 +284,21 @@ bool LogReading::take_entries(EntryReader entries) {
         if (!replay_->take(std::move(*entry))) return false;
     }
     return true;
+}
+
+/// A member enters an incarnation by writing its id, a hard state and a snapshot. Discards the
+/// first two if the log ends before the third. Otherwise the member would restart in its former
+/// incarnation under an id that has no seat there. Journal::begin() then removes the blocks.
+/// Blocks up to `last_synced_block` stay, because the manifest requires them.
+void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
+    if (!before_identity_ || before_identity_->last_block < last_synced_block) return;
+    LogState& log_state = found_.log_state;
+    log_state.last_block = before_identity_->last_block;
+    log_state.end.self = before_identity_->self;
+    log_state.end.hard_state = before_identity_->hard_state;
+    // Replay accepts a lower term only after an empty hard state.
+    (void)replay_->take(raft::HardState{});
+    (void)replay_->take(log_state.end.hard_state);
 }
 
 Result<> LogReading::put_together(const raft::MakeStateReader& read) {

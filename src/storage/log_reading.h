@@ -55,6 +55,7 @@ private:
     bool take_beginning(const LogEnd& before);
     bool take_state(const SavedState& state, bool received);
     bool take_entries(EntryReader entries);
+    void discard_torn_identity(std::uint64_t last_synced_block);
     Result<> put_together(const raft::MakeStateReader& read);
     void find_earlier_states();
     void find_state(const raft::MakeStateReader& read, std::set<std::uint64_t>& damaged);
@@ -75,6 +76,14 @@ private:
     std::optional<Replay> replay_;
     Recovered found_;
     bool stopped_ = false;
+    /// The state before the last `identity` block. It is set only while that block, and possibly
+    /// the hard state after it, are the last blocks read.
+    struct BeforeIdentity {
+        std::uint64_t last_block = 0;
+        MemberId self;
+        raft::HardState hard_state;
+    };
+    std::optional<BeforeIdentity> before_identity_;
 };
 
 }  // namespace quorate::storage

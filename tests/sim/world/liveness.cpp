@@ -119,11 +119,6 @@ bool Liveness::is_core(const Nodes& nodes) const {
     const bool lacks_seats = !profile.limits_voters() && seats.seats < profile.spec.size &&
                              seats.voters.size() >= seats.seats;
     if (lacks_seats && ids.size() >= profile.spec.founders()) return true;
-    // A founder that crashed before it stored the founding is no voter, even if it stored its id.
-    for (const Node node : nodes) {
-        const Process& process = *world_.process(node);
-        if (process.incarnation() != newest->incarnation()) std::erase(ids, process.loop->id());
-    }
     return raft::is_quorum(seats, [&](MemberId id) { return base::is_among(id, ids); });
 }
 

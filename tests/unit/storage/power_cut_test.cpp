@@ -37,6 +37,48 @@ TEST(PowerCut, LosesNoSyncedRecordAtAnyFileOperation) {
     EXPECT_GT(replays, 100);
 }
 
+TEST(PowerCut, RecoversANewIdOnlyTogetherWithItsSnapshot) {
+    const MemberId new_id{2, 9};
+    const raft::HardState vote{5, owner};
+    // The entry's size moves the new id across every sector boundary, and the segment's end.
+    for (std::size_t size = 0; size < Writer::file_bytes; size += 24) {
+        bool is_synced = false;
+        for (std::uint64_t change = 0; !is_synced; ++change) {
+            SCOPED_TRACE(std::to_string(size) + " bytes, change " + std::to_string(change));
+            sim::CutFolder folder;
+            {
+                LogWriter log(folder, owner, 1, {}, Writer::limits);
+                io::LogStore::Write first{
+                    .self = owner, .hard_state = vote, .received = snapshot_at(3, 5)};
+                first.entries.push_back({.term = 5,
+                                         .index = 4,
+                                         .kind = raft::EntryKind::command,
+                                         .data = Payload(std::string(size, 'x')),
+                                         .configuration = nullptr});
+                ASSERT_TRUE(log.begin() && log.add(first) && log.sync());
+                folder.cut_at(change);
+                is_synced = log.add({.self = new_id,
+                                     .hard_state = raft::HardState{},
+                                     .received = snapshot_at(0, 0)}) &&
+                            log.sync();
+            }
+            base::Random random(size + change);
+            for (int start = 0; start < 2; ++start) {
+                folder.restart(random);
+                auto found = recover(folder, owner, nullptr, 0);
+                ASSERT_TRUE(found) << found.error().message;
+                const bool is_new = found->stored.base->index == 0;
+                ASSERT_TRUE(is_new || !is_synced);
+                ASSERT_EQ(found->stored.self, is_new ? new_id : owner);
+                ASSERT_EQ(found->stored.hard_state, is_new ? raft::HardState{} : vote);
+                LogWriter log(folder, owner, random.next(), std::move(found->log_state),
+                              Writer::limits);
+                ASSERT_TRUE(log.begin());
+            }
+        }
+    }
+}
+
 TEST(PowerCut, FileCountStaysBoundedWithoutPowerLoss) {
     sim::CutFolder folder;
     Writer member(1);
