@@ -208,9 +208,9 @@ public:
     /// Whether everybody that isn't dead has answered a request of `sent` (Moment::elapsed) or
     /// later.
     bool all_have_answered(Nanos sent) const;
-    /// Where much is on its way to somebody, heartbeats come late behind it. While this member
-    /// leads, each of them is told by one more, which says nothing of all that, and so may pass it
-    /// (is_sign_of_life()).
+    /// Makes a leader send an extra heartbeat to each follower whose link is held up. It overtakes
+    /// the entries in flight (is_sign_of_life()). Call it every heartbeat, because regular rounds
+    /// also use the last result of `is_held_up`.
     void show_life(Moment now, const std::function<bool(MemberId)>& is_held_up);
     /// Makes a leader report the next commits without delay (commit_notices.h).
     void expedite_commit_notices() { leading_.notices.interrupt(log_.last_index()); }
@@ -377,6 +377,8 @@ private:
     Nanos quiet() const {
         return std::max<Nanos>(options_.heartbeat / 10, std::chrono::milliseconds(2));
     }
+    bool is_overdue(Moment now, const Progress& progress) const;
+    bool send_overtaking_heartbeat(Moment now, MemberId id, Progress& progress);
     bool knows_voters(const Progress& progress) const;
     void send_append(Moment now, MemberId id, Progress& progress, Index prev, Term prev_term,
                      Entries entries, bool commit_only = false);
@@ -497,6 +499,11 @@ private:
         };
         std::vector<InFlight> in_flight;  ///< unacknowledged Appends with entries
         std::size_t in_flight_bytes = 0;
+        bool is_held_up = false;  ///< The link had a backlog at the last show_life().
+        /// When entries or a heartbeat last queued behind `in_flight`, on the monotonic clock.
+        Nanos ordered_at = base::long_ago;
+        /// True if a round's heartbeat has overtaken `in_flight` since the last show_life().
+        bool round_overtook = false;
         Pace::Position resume_at = 0;  ///< while it is behind
         unsigned states = 0;           ///< begun to be sent since it was last not behind
         /// Rounds of catching up (section 4.2.1): up to the log's end as it was when one began.

@@ -167,6 +167,12 @@ bool Raft::waits_for_pace(Moment now, MemberId id, const Progress& progress) con
            !leading_.pace.allows(now.monotonic, progress.resume_at);
 }
 
+/// Returns whether an Append with entries has been unacknowledged for election_min.
+bool Raft::is_overdue(Moment now, const Progress& progress) const {
+    return !progress.in_flight.empty() &&
+           progress.in_flight.front().sent_at + options_.election_min < now.monotonic;
+}
+
 bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
     // While it is not agreed on that it is a witness, it may have to be something else again.
     const bool witness = log_.configuration_at(commit_index_).is_witness(id);
@@ -182,13 +188,21 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
     const Index unsent = end - std::min(end, progress.next - 1);
     if (unsent < progress.in_flight.size() / 4 &&
         progress.in_flight_bytes / progress.in_flight.size() < options_.max_append_bytes / 4 &&
-        progress.in_flight.front().sent_at + options_.election_min < now.monotonic &&
-        !leading_.round_due && !leading_.transfer && is_voter())
+        is_overdue(now, progress) && !leading_.round_due && !leading_.transfer && is_voter())
         return false;
     const bool more = progress.next <= end && progress.in_flight.size() < options_.max_in_flight &&
                       progress.in_flight_bytes < options_.max_in_flight_bytes;
     if (!more && !leading_.round_due && progress.commit_told >= leading_.notices.index())
         return false;
+    // Frequent heartbeats behind a backlog can keep it from draining. One for each election_min
+    // still queues there, because only its rejection reveals that the entries were lost.
+    if (!more && leading_.round_due && progress.is_held_up && is_overdue(now, progress) &&
+        progress.commit_told >= leading_.notices.index() &&
+        now.monotonic < progress.ordered_at + options_.election_min &&
+        send_overtaking_heartbeat(now, id, progress)) {
+        progress.round_overtook = true;
+        return true;
+    }
     const Index prev = progress.next - 1;
     const std::optional<Term> prev_term = log_.term_at(prev);
     if (!prev_term) {
@@ -209,6 +223,7 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
         progress.resume_at = leading_.pace.resume_after(progress.resume_at, bytes);
     }
     const bool commit_only = entries.empty() && !leading_.round_due;
+    if (!commit_only) progress.ordered_at = now.monotonic;
     send_append(now, id, progress, prev, *prev_term, std::move(entries), commit_only);
     return !commit_only;
 }
@@ -216,16 +231,26 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
 void Raft::show_life(Moment now, const std::function<bool(MemberId)>& is_held_up) {
     if (role_ != Role::leader) return;
     for (auto& [id, progress] : leading_.progress) {
-        if (progress.in_flight.empty() || !is_held_up(id)) continue;
+        progress.is_held_up = !progress.in_flight.empty() && is_held_up(id);
+        if (std::exchange(progress.round_overtook, false) || !progress.is_held_up) continue;
         // While the promise is young, a further heartbeat would only load a slow link.
         if (progress.promised_sent + options_.election_min / 2 > now.elapsed + options_.heartbeat)
             continue;
-        const Index before = progress.in_flight.front().before;
-        const std::optional<Term> term = log_.term_at(before);
-        const Index commit_told = progress.commit_told;
-        if (term) send_append(now, id, progress, before, *term, {});
-        progress.commit_told = commit_told;  // of what is on its way nothing can be committed there
+        send_overtaking_heartbeat(now, id, progress);
     }
+}
+
+/// Sends a heartbeat that refers only to the log before the entries in flight, and so may overtake
+/// them. Returns false if that part of the log has been compacted.
+bool Raft::send_overtaking_heartbeat(Moment now, MemberId id, Progress& progress) {
+    const Index before = progress.in_flight.front().before;
+    const std::optional<Term> term = log_.term_at(before);
+    if (!term) return false;
+    // The follower cannot commit beyond `before`, so it still needs a later commit notice.
+    const Index commit_told = progress.commit_told;
+    send_append(now, id, progress, before, *term, {});
+    progress.commit_told = commit_told;
+    return true;
 }
 
 /// Returns whether the follower has, or has been sent, a configuration with the current voters.

@@ -89,6 +89,28 @@ TEST(Replication, CollectsEntriesOnlyForAFollowerWhoseAppendsAreOverdue) {
     EXPECT_EQ(solo.last<Append>(2)->entries.size(), 2u) << "the next round carries the rest";
 }
 
+TEST(Replication, QueuesFewHeartbeatsBehindOverdueEntriesOnAHeldUpLink) {
+    Solo solo(timing(1));
+    solo.establish();
+    solo.propose();
+    const auto count_queued = [&](bool is_held_up) {
+        int queued = 0;
+        const Nanos end = solo.now.monotonic + 4 * timing(1).election_min;
+        solo.raft.show_life(solo.now, [&](MemberId) { return is_held_up; });
+        while (solo.now.monotonic < end) {
+            solo.acknowledge(3);
+            const std::size_t before = solo.count<Append>(2);
+            solo.wait_for_timer();
+            if (solo.count<Append>(2) > before && solo.last<Append>(2)->follows_entries) ++queued;
+        }
+        return queued;
+    };
+    const int on_free_link = count_queued(false);
+    const int on_held_up_link = count_queued(true);
+    EXPECT_GE(on_held_up_link, 3) << "lost entries must still be detected";
+    EXPECT_LT(on_held_up_link, on_free_link / 2);
+}
+
 TEST(Replication, AppendsKeepTheirBounds) {
     Options options = timing(1);
     options.max_append_entries = 4;
