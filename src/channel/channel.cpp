@@ -24,8 +24,11 @@ constexpr std::size_t segments_per_batch = 2;
 constexpr std::uint64_t replay_window = 64;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
-/// For this long after a loss, every packet is acknowledged immediately.
+/// How long a link counts as lossy after a loss, and how long a back-off lasts.
 constexpr Nanos loss_memory = std::chrono::seconds(5);
+/// Random loss rarely delays a segment by three timeouts plus this margin. A longer delay counts as
+/// persistent congestion, much as in RFC 9002, section 7.6.
+constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 constexpr Nanos keepalive_interval = std::chrono::seconds(1);
 
@@ -182,7 +185,9 @@ void Channel::choose_route(Nanos now) {
         if (is_burst && !is_lossy(now) && !size_.has_black_hole(now)) return stream_all(now);
         routed_ = queue_.end();
     }
-    if (age_of(stalled_since_, now) >= stall_time(now)) stream_all(now);
+    // Without recent loss, a stall is probably a new queue, which a copy over TCP would lengthen.
+    const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 2;
+    if (age_of(stalled_since_, now) >= stall_time(now) + margin) stream_all(now);
 }
 
 void Channel::stream_all(Nanos now) {
@@ -225,9 +230,9 @@ Route Channel::route(Nanos now) const {
 }
 
 /// Returns whether packets are acknowledged immediately, to detect losses sooner. That is not worth
-/// the extra packets if the round trip is much longer than ack_delay_.
+/// the extra packets if the round trip is much longer than ack_delay_, or during a back-off.
 bool Channel::is_hurried(Nanos now) const {
-    return is_lossy(now) && paths_.fastest().round_trip < 4 * ack_delay_;
+    return is_lossy(now) && now >= backs_off_until_ && paths_.fastest().round_trip < 4 * ack_delay_;
 }
 
 /// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
@@ -347,14 +352,16 @@ Nanos Channel::probe_interval(Nanos now) const {
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
+    if (now < backs_off_until_) return std::max({timeout, heartbeat_ / 5, silence / 64});
     // Without recent loss, the peer is more likely busy than unreachable.
     const Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
 }
 
-/// Returns how long datagrams may fail to deliver a frame before TCP repeats it.
+/// Returns how long datagrams may go without progress before they count as stalled.
 Nanos Channel::stall_time(Nanos now) const {
-    return 2 * paths_.timeout() + 3 * ack_delay_ + ack_delay_for(route(now));
+    return 2 * paths_.timeout() + 3 * ack_delay_ + ack_delay_for(route(now)) +
+           (now < backs_off_until_ ? heartbeat_ : Nanos{});
 }
 
 // ---- receiving ----
@@ -525,6 +532,9 @@ void Channel::detect_losses(Nanos now) {
         in_flight_bytes_ -= max_header_bytes + segment.size;
         --in_flight_segments_;
         lossy_until_ = now + loss_memory;
+        if (sent.at > segment.first_sent_at &&
+            now - segment.first_sent_at > 3 * path.timeout() + congestion_margin)
+            backs_off_until_ = now + loss_memory;
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
         // A full queue drops long packets first, like an MTU hole.
         if (sent.at >= outage_ended_at_ &&

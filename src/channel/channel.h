@@ -160,6 +160,10 @@ private:
     PacketSize size_;
     Nanos deadline_ = base::never;
     Nanos lossy_until_ = base::long_ago;
+    /// Repairs are slowed until this time, because one segment was lost repeatedly. That suggests a
+    /// policer, which causes no queue, and whose rate quick probes and acknowledgements would use
+    /// up.
+    Nanos backs_off_until_ = base::long_ago;
 
     SendQueue queue_;
     std::size_t queued_frames_ = 0;

@@ -178,6 +178,10 @@ TEST(Seeds, QueuedRepairsAreNotTakenForAnMtuHole) {
     expect_packet_seeds_pass({92108301, 92113103});
 }
 
+TEST(Seeds, ProbesDoNotExhaustASharedPolicer) {
+    expect_packet_seeds_pass({105000417});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});
