@@ -37,14 +37,13 @@ public:
             raft.role() != raft::Role::follower || !raft.leader() ||
             raft.writing_since() != base::never)
             return;
-        ignored_term_ = progress_.first;
         ignores_until_ = now + 4 * timeout;
     }
 
     /// Returns whether the caller must drop `message`.
     bool ignores(const raft::Message& message, Nanos now) const {
         const auto* append = std::get_if<raft::Append>(&message);
-        return now < ignores_until_ && append != nullptr && append->term == ignored_term_ &&
+        return now < ignores_until_ && append != nullptr && append->term == progress_.first &&
                append->commit <= progress_.second;
     }
 
@@ -54,7 +53,6 @@ private:
     /// The first and last of the current series of calls to on_leaderless_voter().
     Nanos first_reported_at_{};
     Nanos reported_at_ = base::long_ago;
-    raft::Term ignored_term_ = 0;
     Nanos ignores_until_ = base::long_ago;
 };
 

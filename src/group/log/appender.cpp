@@ -145,12 +145,14 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
     const bool waits_for_clocks = clocks_.must_defer(command, *group_.machine);
-    const auto queued_polls = std::ranges::count_if(unstamped_, [](const auto& each) {
-        return std::holds_alternative<consensus::OpenPoll>(each);
-    });
+    const auto queued_polls = [this] {
+        return static_cast<std::size_t>(std::ranges::count_if(unstamped_, [](const auto& each) {
+            return std::holds_alternative<consensus::OpenPoll>(each);
+        }));
+    };
     // unstamped_ may hold twice open_polls, because each cancellation may arrive twice
     // (Forwarder::send_copy_ahead()).
-    if ((asks && polls_.is_full(static_cast<std::size_t>(queued_polls))) ||
+    if ((asks && polls_.is_full(queued_polls())) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,
                      "too many open votes and actions (open_polls is " +

@@ -130,10 +130,10 @@ bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     const std::size_t count = messages.messages.size();
     messages.before = receiver.count;
     const std::size_t bytes = bytes_of(messages);
-    const bool taken = sender_.send_to(to, std::move(messages));
-    if (taken) sender_.note_bulk(to, bytes);
-    if (taken) sent_.add(receiver, count, context_.now());
-    return taken;
+    if (!sender_.send_to(to, std::move(messages))) return false;
+    sender_.note_bulk(to, bytes);
+    sent_.add(receiver, count, context_.now());
+    return true;
 }
 
 bool Messages::send_to_roster(wire::AppMessages messages) {
@@ -147,9 +147,10 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
         const bool taken = sender_.send_bytes(
             sender_.endpoint_of(member),
             frame.messages_for(member.id, sender_.addressed_run_of(member.id), receiver.count));
-        if (taken) sent_.add(receiver, count, context_.now());
-        if (taken) sender_.note_bulk(member.id, bytes);
         all &= taken;
+        if (!taken) continue;
+        sent_.add(receiver, count, context_.now());
+        sender_.note_bulk(member.id, bytes);
     }
     return all;
 }
