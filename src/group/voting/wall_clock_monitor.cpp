@@ -6,8 +6,14 @@
 namespace quorate::group {
 
 namespace {
-/// Returns the time within which every responsive follower has reported to a new leader.
-Nanos reporting_time(const Timing& timing) {
+/// Returns the time within which every responsive follower has reported to a new leader. The first
+/// measurements take one heartbeat each.
+Nanos first_report_time(const Timing& timing) {
+    return 2 * timing.heartbeat + timing.election_min;
+}
+
+/// Returns how long a report stays current. Later measurements are rarer than short heartbeats.
+Nanos report_lifetime(const Timing& timing) {
     return 2 * timing.heartbeat +
            std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));
 }
@@ -29,7 +35,7 @@ void WallClockMonitor::on_raft_step() {
     context_.wall_clocks.pending_until = !leader.first ? base::never
                                          : is_older
                                              ? base::long_ago
-                                             : led_since_ + 2 * reporting_time(context_.timing());
+                                             : led_since_ + 2 * report_lifetime(context_.timing());
     update_median();
 }
 
@@ -84,7 +90,7 @@ bool WallClockMonitor::collect_samples() {
     reports_[context_.self] = {*own, now};
     std::erase_if(reports_, [&](const auto& each) {
         return each.second.sample.strayed != own->strayed ||
-               each.second.received_at + reporting_time(context_.timing()) < now;
+               each.second.received_at + report_lifetime(context_.timing()) < now;
     });
     samples_.clear();
     for (const MemberId voter : configuration.voters) {
@@ -103,7 +109,7 @@ void WallClockMonitor::update_median() {
     const base::ClockMedian median = find_median(samples_, missing, known_median());
     // If the clocks that have reported so far disagree, give the missing voters time to report.
     if (missing > 0 && median.spread > median.error &&
-        context_.now() < led_since_ + reporting_time(context_.timing()))
+        context_.now() < led_since_ + first_report_time(context_.timing()))
         return;
     measured_on_ = clock_.known().strayed;
     adopt(median);
