@@ -77,7 +77,8 @@ TEST(MeetingAnew, after_two_of_three_were_killed_the_group_begins_again_and_says
     const std::string old = watch.ask(last, "status")["incarnation"];
     for (Member* other : group.others(last)) other->process.kill();
 
-    ASSERT_TRUE(watch.until([&] { return !watch.told(last, "group_reset").empty(); }));
+    ASSERT_TRUE(watch.until([&] { return !watch.told(last, "group_reset").empty(); }))
+        << Json(watch.told(last)) << watch.ask(last, "status");
     EXPECT_EQ(watch.told(last, "quorum_lost").size(), 1u);
     EXPECT_EQ(watch.told(last, "group_reset").front()["previous"], old);
     EXPECT_NE(watch.told(last, "group_reset").front()["id"], last.id);

@@ -216,6 +216,10 @@ void Peers::connected(io::ConnectionId connection, MemberId id) {
     connections_[connection] = id;
 }
 
+bool Peers::is_connected(MemberId id) const {
+    return std::ranges::any_of(connections_, [id](const auto& each) { return each.second == id; });
+}
+
 MemberId Peers::disconnected(io::ConnectionId connection) {
     const auto found = connections_.find(connection);
     if (found == connections_.end()) return {};

@@ -204,6 +204,8 @@ public:
     void connected(io::ConnectionId connection, MemberId id);
     /// Forgets the connection. Returns the member that used it, or an empty id if that is unknown.
     MemberId disconnected(io::ConnectionId connection);
+    /// Returns whether a connection on which `id` has sent a frame is still open.
+    bool is_connected(MemberId id) const;
 
 private:
     Peer& at(MemberId id, Nanos now);  ///< Creates the entry if `id` is unknown.

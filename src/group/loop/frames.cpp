@@ -57,6 +57,12 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
+    // A member that has moved is declared dead if another takes its address. The gate would then
+    // drop the reply that reveals its new endpoint.
+    const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
+    if (reply != nullptr && peers_.is_dead(header.sender) &&
+        discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
+        failure_detector_.note_endpoint(header.sender, reply->self.endpoint);
     if (!gate_.lets_in(header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
     // The sender of an Inspect query is an external client, so do not record it as a peer.

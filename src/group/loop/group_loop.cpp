@@ -356,6 +356,11 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto finish = timings_.finish()) proposer_.propose(*finish);
         if (const auto raise = inside_->rivals.raise_epoch()) proposer_.propose(*raise);
         inside_->admission.on_heartbeat();
+        // Only a volatile group is reset by crashes. In a large one, most members are not connected
+        // to each other, and their probes would flood the network.
+        if (!watch_.has_quorum() && !context_.options.spec.durable &&
+            group_.roster().size() <= context_.options.crowd)
+            failure_detector_.suspect_disconnected_voters();
         if (const auto why = watch_.check_quorum()) {
             group_.inheritance = inherit(context_, group_, peers_);
             give_up(*why);

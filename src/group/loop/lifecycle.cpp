@@ -180,7 +180,7 @@ void GroupLoop::Impl::meet(const MemberRecord& member) {
     notice_start(member.id, member.start());
     sender_.remember(member);
     if (member.id == context_.self) return;
-    failure_detector_.note_endpoint(member);
+    failure_detector_.note_endpoint(member.id, member.endpoint);
     peers_.introduce(member.id, {member.name, member.endpoint, member.role, member.level}, now());
 }
 

@@ -6,13 +6,35 @@
 namespace quorate::group {
 
 void FailureDetector::suspect(MemberId id) {
-    if (peers_.is_dead(id) || suspects_.contains(id) || sender_.endpoint_of(id).empty()) return;
+    if (peers_.is_dead(id) || sender_.endpoint_of(id).empty()) return;
+    if (const auto known = suspects_.find(id); known != suspects_.end()) {
+        // A crash closes several connections. A frame read between two of the close events must not
+        // end the suspicion.
+        if (last_heard_at(id) > known->second.since) known->second.since = context_.now();
+        return;
+    }
     Suspicion suspicion;
     suspicion.since = suspicion.probe_at = context_.now();
     suspicion.pause = std::chrono::milliseconds(1);
     suspects_[id] = suspicion;
     context_.status_changed();
     on_turn();
+}
+
+void FailureDetector::suspect_disconnected_voters() {
+    const Nanos now = context_.now();
+    if (now < next_voter_check_) return;
+    for (const MemberId id : group_.raft->configuration().distinct_voters()) {
+        if (id == context_.self || peers_.is_dead(id) || peers_.is_connected(id) ||
+            now <= last_heard_at(id) + context_.timing().election_max)
+            continue;
+        suspect(id);
+        next_voter_check_ = now + 4 * context_.timing().peer_timeout;
+    }
+}
+
+void FailureDetector::forget(MemberId id) {
+    if (!group_.raft || !group_.raft->configuration().is_voter(id)) suspects_.erase(id);
 }
 
 void FailureDetector::on_turn() {
@@ -87,11 +109,11 @@ void FailureDetector::starts_again(MemberId id, base::Start start) {
     if (peers_.is_dead(id)) lift(id);
 }
 
-void FailureDetector::note_endpoint(const MemberRecord& member) {
-    const Peer* peer = peers_.find(member.id);
+void FailureDetector::note_endpoint(MemberId id, const std::string& endpoint) {
+    const Peer* peer = peers_.find(id);
     if (peer != nullptr && peer->dead && !peer->sent_farewell && !peer->intro.endpoint.empty() &&
-        peer->intro.endpoint != member.endpoint)
-        lift(member.id);
+        peer->intro.endpoint != endpoint)
+        lift(id);
 }
 
 void FailureDetector::reconsider() {

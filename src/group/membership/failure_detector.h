@@ -35,8 +35,14 @@ public:
 
     /// Probes `id` repeatedly until it is heard, is declared dead, or peer_timeout has passed. A
     /// single probe is not enough, because a process that is exiting may still accept connections.
-    /// Does nothing if the endpoint of `id` is unknown.
+    /// Restarts the timeout if `id` was heard since the last call. Does nothing if the endpoint of
+    /// `id` is unknown.
     void suspect(MemberId id);
+    /// Suspects each voter that has no open connection and has been silent for election_max. A
+    /// follower can miss a crash: the voter may have had no connection to it, or a delayed frame
+    /// may have ended the suspicion. After suspecting a voter, does nothing for 4 * peer_timeout.
+    /// This member must be in an incarnation.
+    void suspect_disconnected_voters();
     bool suspects(MemberId id) const { return suspects_.contains(id); }
     void on_turn();
     void probe_answered(const io::ProbeAnswered& answer);
@@ -50,9 +56,9 @@ public:
     /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
     /// election_max ago, unless it is a volatile member that sent a Farewell.
     void speaks(MemberId id);
-    /// Revives `member` if it was declared dead at another endpoint than the roster lists. Call it
-    /// before Peers::introduce().
-    void note_endpoint(const MemberRecord& member);
+    /// Revives `id` if it was declared dead at another endpoint than `endpoint`, which must come
+    /// from the roster or a fresh HelloReply. Call it before Peers::introduce().
+    void note_endpoint(MemberId id, const std::string& endpoint);
     /// Records another start of the durable member `id`. The member is then considered alive, even
     /// if it was declared dead or sent a Farewell.
     void starts_again(MemberId id, base::Start start);
@@ -68,7 +74,9 @@ public:
     /// Returns the time of the last frame of any kind from `id`, or long_ago if there was none.
     Nanos last_heard_at(MemberId id) const;
 
-    void forget(MemberId id) { suspects_.erase(id); }
+    /// Stops probing `id`, which has left the roster, unless it still has a seat. Its death then
+    /// still decides whether a quorum is possible.
+    void forget(MemberId id);
     void forget_all() { suspects_.clear(); }
     Nanos next_deadline() const;
 
@@ -90,6 +98,7 @@ private:
     io::Transport& transport_;
     std::function<void(MemberId)> died_;
     std::map<MemberId, Suspicion> suspects_;
+    Nanos next_voter_check_ = base::long_ago;
 };
 
 }  // namespace quorate::group

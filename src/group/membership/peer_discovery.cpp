@@ -565,7 +565,10 @@ void PeerDiscovery::found_several(const io::SeveralAddresses& seed) {
 void PeerDiscovery::learn_contacts(const std::vector<wire::Contact>& contacts) {
     if (reaches_leader()) return;
     for (const wire::Contact& contact : contacts) {
-        if (contact.id == context_.self || peers_.is_dead(contact.id)) continue;
+        const bool may_have_moved =
+            group_.has(contact.id) && contact.endpoint != sender_.endpoint_of(contact.id);
+        if (contact.id == context_.self || (peers_.is_dead(contact.id) && !may_have_moved))
+            continue;
         transport_.learn_key(contact.endpoint, contact.key);
         HelloTarget& greeting = peers_.greet(contact.endpoint, context_.now());
         if (!greeting.owner) greeting.owner = contact.id;

@@ -50,6 +50,42 @@ TEST(FailureDetector, KeepsProbingASuspectThatAcceptsConnectionsUntilItSendsAFra
     EXPECT_TRUE(here.dead.empty());
 }
 
+TEST(FailureDetector, AFrameBetweenTwoClosedConnectionsDoesNotEndTheSuspicion) {
+    Watching here;
+    here.meet(2);
+    here.pass(1ms);
+    here.detection.suspect(member(2));
+    here.pass(1us);
+    here.peers.heard(member(2), {}, here.context.now());
+    here.pass(1us);
+    here.detection.suspect(member(2));
+    here.detection.on_turn();
+    here.answer(2, ProbeAnswer::refused);
+    EXPECT_EQ(here.dead, std::vector<MemberId>{member(2)});
+}
+
+TEST(FailureDetector, KeepsProbingAnEvictedMemberThatStillHasASeat) {
+    Watching here;
+    here.meet(2);
+    here.pass(1ms);
+    here.detection.suspect(member(2));
+    here.detection.forget(member(2));
+    here.answer(2, ProbeAnswer::refused);
+    EXPECT_EQ(here.dead, std::vector<MemberId>{member(2)});
+}
+
+TEST(FailureDetector, SuspectsASilentVoterOnlyIfItHasNoConnection) {
+    Watching here;
+    here.meet(2);
+    here.meet(3);
+    here.peers.connected(7, member(3));
+    here.detection.suspect_disconnected_voters();
+    EXPECT_TRUE(here.transport.probed.empty());
+    here.pass(2 * here.context.timing().election_max);
+    here.detection.suspect_disconnected_voters();
+    EXPECT_EQ(here.transport.probed, std::vector<std::string>{Watching::endpoint_of(2)});
+}
+
 TEST(FailureDetector, IgnoresARefusedConnectionIfThePeersEndpointChangedSinceTheProbe) {
     Watching here;
     here.meet(2);
