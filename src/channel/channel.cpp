@@ -186,7 +186,8 @@ void Channel::choose_route(Nanos now) {
         routed_ = queue_.end();
     }
     // Without recent loss, a stall is probably a new queue, which a copy over TCP would lengthen.
-    const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 2;
+    // A longer margin would cost the lease if UDP has just been blocked.
+    const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 5;
     if (age_of(stalled_since_, now) >= stall_time(now) + margin) stream_all(now);
 }
 
