@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 using ProbeAnswer = io::ProbeAnswered::Answer;
 
 struct Watching : AmongOthers {
-    Watching() : AmongOthers(3) { enter(); }
+    explicit Watching(std::uint32_t voters = 1) : AmongOthers(3) { enter(voters); }
 
     void answer(std::uint64_t number, ProbeAnswer answer) {
         detection.probe_answered({endpoint_of(number), answer});
@@ -65,7 +65,7 @@ TEST(FailureDetector, AFrameBetweenTwoClosedConnectionsDoesNotEndTheSuspicion) {
 }
 
 TEST(FailureDetector, KeepsProbingAnEvictedMemberThatStillHasASeat) {
-    Watching here;
+    Watching here(3);
     here.meet(2);
     here.pass(1ms);
     here.detection.suspect(member(2));
@@ -75,7 +75,7 @@ TEST(FailureDetector, KeepsProbingAnEvictedMemberThatStillHasASeat) {
 }
 
 TEST(FailureDetector, SuspectsASilentVoterOnlyIfItHasNoConnection) {
-    Watching here;
+    Watching here(3);
     here.meet(2);
     here.meet(3);
     here.peers.connected(7, member(3));
