@@ -75,8 +75,11 @@ struct ReplicaHost::Machine final : StateMachine {
         trace("is restored");
     }
 
-    /// The group waits neither for an absent observer, nor for a member that a resize adds later.
-    bool is_awaited() const { return host.process_.node < host.world_.profile().spec.size; }
+    /// The group does not wait for an absent observer, for a member that a resize adds later, or
+    /// for a member whose place a spare has taken.
+    bool is_awaited() const {
+        return host.process_.node < host.world_.profile().spec.size && !record.spare_took_over;
+    }
 
     void on_error(const Error& error) {
         trace("reports: " + error.message);

@@ -28,6 +28,8 @@ struct MachineRecord {
     std::set<std::string> attempted = {};     ///< the commands that their submitters have applied
     /// For each value of State::skipped, the previous value and the command that was skipped.
     std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> skips = {};
+    /// True once a spare machine has completed the roster, and so has taken another member's place.
+    bool spare_took_over = false;
 };
 
 class ReplicaHost {

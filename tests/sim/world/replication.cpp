@@ -83,6 +83,13 @@ void Replication::turned(Process& process) {
     if (host == hosts_.end()) return;
     host->second->wake();
     mirrors_.check(process);
+    const Profile& profile = world_.profile();
+    const consensus::StateMachine* const state = process.loop->machine();
+    const bool is_spare = process.node >= world_.size() && process.node < profile.deployed();
+    if (is_spare && state != nullptr && state->deployed() >= world_.size() &&
+        std::ranges::count(state->roster(), process.loop->id(), &consensus::MemberRecord::id) > 0) {
+        for (MachineRecord& machine : machines_) machine.spare_took_over = true;
+    }
 }
 
 bool Replication::take(Process& process, const Event& event) {
