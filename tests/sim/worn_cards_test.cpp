@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 
 class Cards : public testing::Test, protected SmallWorld {
 protected:
-    explicit Cards(bool auto_repair = false, Node size = 3)
-        : SmallWorld(profile_with(auto_repair, size)) {
+    explicit Cards(bool auto_repair = false, Node size = 3, Node spares = 0)
+        : SmallWorld(profile_with(auto_repair, size, spares)) {
         world_.dismiss_referee();  // Its invariants assume that disks keep their contents.
         world_.on_event = [this](Process& process, const Event& event) {
             if (const auto* refused = std::get_if<Refused>(&event))
@@ -23,9 +23,10 @@ protected:
         for (Node node = 0; node < size; ++node) world_.start(node);
         await_spare_voters((size - 1) / 2);
     }
-    static Profile profile_with(bool auto_repair, Node size) {
+    static Profile profile_with(bool auto_repair, Node size, Node spares) {
         Profile profile = group_of(size, true);
         profile.member.auto_repair = auto_repair;
+        profile.machines += spares;
         profile.dimensions.disks = true;  // makes stop() a clean stop
         profile.compaction = {.after_entries = 40, .keep_entries = 4};
         return profile;
@@ -187,6 +188,58 @@ TEST_F(Cards, TheCloneOfARunningLeaderOrFollowerIsRefused) {
         write(original, "/after" + std::to_string(original));
         EXPECT_EQ(status(0).term, term);
     }
+}
+
+class SoleVoter : public Cards {
+protected:
+    SoleVoter() : Cards(false, 1, 1) {
+        world_.deploy(2);
+        write(0, "/early");
+    }
+
+    void expect_no_lease_until_refused(Node node, const std::string& reason) {
+        world_.on_turned = [node](Process& process) {
+            EXPECT_FALSE(process.node == node && process.holds_lease());
+        };
+        expect_refusal(node, reason);
+    }
+};
+
+TEST_F(SoleVoter, RefusesItsClone) {
+    world_.replace_disk(1, world_.disk_image(0));
+    start({1});
+    expect_no_lease_until_refused(1, "clone");
+    write(0, "/next");
+}
+
+TEST_F(SoleVoter, PrevailsOverAnOlderImageThatStartsAtTheSameTime) {
+    world_.replace_disk(1, world_.disk_image(0));
+    write(0, "/late");
+    stop({0});
+    start({1, 0});
+    expect_no_lease_until_refused(1, "clone");
+    EXPECT_TRUE(has(0, "/late"));
+}
+
+TEST_F(SoleVoter, PrevailsOverACloneThatHasLedInIsolation) {
+    world_.replace_disk(1, world_.disk_image(0));
+    world_.network().cut(0, 1);
+    world_.network().cut(1, 0);
+    start({1});
+    write(1, "/other");
+    world_.network().mend_all();
+    expect_refusal(1, "may hold the only copy");
+    write(0, "/next");
+}
+
+TEST_F(SoleVoter, KeepsItsLastWriteIfItReturnsBesideALeadingClone) {
+    world_.replace_disk(1, world_.disk_image(0));
+    write(0, "/late");
+    world_.kill(0);
+    start({1});
+    write(1, "/other");
+    start({0});
+    expect_no_lease_until_refused(0, "may hold the only copy");
 }
 
 TEST_F(Cards, TheOriginalPrevailsIfItStartsTogetherWithItsClone) {

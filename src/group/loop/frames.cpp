@@ -51,9 +51,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     }
     if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
     const wire::Header& header = frame->header;
-    // Ignore this member's own frames, which arrive if its seed list contains its own endpoint.
-    // Also ignore frames whose key does not match their sender.
-    if (header.sender == context_.self || !access_.may_speak_for(arrived, header)) return;
+    if (header.sender == context_.self) return take_frame_with_own_id(arrived, *frame);
+    // Ignore frames whose key does not match their sender.
+    if (!access_.may_speak_for(arrived, header)) return;
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
@@ -105,6 +105,9 @@ void GroupLoop::Impl::take_datagram(const Payload& bytes) {
         ++context_.drops.garbage;
         return;
     }
+    if (frame->header.sender == context_.self && is_sole_durable_voter() &&
+        beacon->self.endpoint != sender_.own_endpoint())
+        return discovery_.heard_beacon(frame->header, *beacon);  // possibly from a clone
     if (!gate_.lets_in(frame->header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(frame->header);
     discovery_.heard_beacon(frame->header, *beacon);

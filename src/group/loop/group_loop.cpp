@@ -416,7 +416,7 @@ void GroupLoop::Impl::rejoin_if_needed() {
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
         // Contact the whole roster. If this data directory is a copy, the only seed may be the
-        // member that it was copied from, which ignores frames from its own id.
+        // member that it was copied from, whose objection stops only a sole voter.
         watch_.greet_members();
     }
 }

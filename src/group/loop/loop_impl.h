@@ -154,6 +154,8 @@ private:
     /// is a copy. Returns false if this member has stopped using the directory as a result.
     bool withstands_objection(const wire::Header& from, const wire::HelloReply& reply);
     void retire_copied_directory(MemberId detected_by);
+    bool is_sole_durable_voter() const;
+    void take_frame_with_own_id(const io::FrameArrived& arrived, const wire::Frame& frame);
     void store_refusal(io::Refusal refusal);
     bool is_overruled();
     void give_way_to(MemberId leader);

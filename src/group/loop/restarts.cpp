@@ -5,8 +5,10 @@
 // the frames of only one start, the *accepted* start. A *clone* is a process that runs on a copy of
 // another member's data directory.
 #include <algorithm>
+#include <tuple>
 
 #include "group/loop/loop_impl.h"
+#include "raft/quorum.h"
 
 namespace quorate::group {
 
@@ -16,6 +18,25 @@ constexpr const char* copied_directory =
     "member's id. With this copy, the member could vote twice in one term. Start from the latest "
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
+
+/// Returns whether `copy` was taken from the directory of `original` while that start was running.
+bool descends_from(const base::Lineage& copy, base::Start original) {
+    return copy.run > original.run && !copy.excludes(original);
+}
+
+/// Returns whether this sole voter prevails over the sender of `reply`, which has the same id. Both
+/// apply the same order, in which a start can only rise, so they never both stop.
+bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
+              const wire::HelloReply& reply) {
+    const wire::Provenance& theirs = reply.provenance;
+    if (context.admitted != theirs.admitted) return context.admitted;
+    if (theirs.admitted && theirs.objection == wire::Objection::confirmed) return false;
+    const base::Start own = context.start();
+    if (descends_from({from.run, theirs.tokens}, own)) return true;
+    if (descends_from(context.lineage, from.start())) return false;
+    if (!theirs.admitted && commit != theirs.commit) return commit > theirs.commit;
+    return std::tie(own.run, own.token) > std::tie(from.run, from.token);
+}
 }  // namespace
 
 bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
@@ -155,6 +176,55 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     }
     has_diverged ? give_way_to(from.sender) : retire_copied_directory(from.sender);
     return false;
+}
+
+bool GroupLoop::Impl::is_sole_durable_voter() const {
+    return inside_ && context_.run > 0 &&
+           raft::is_quorum(group_.raft->configuration(),
+                           [this](MemberId id) { return id == context_.self; });
+}
+
+/// Decides between a sole voter and its clone. Each could elect itself, and no other voter exists
+/// to refuse one, so the two compare their starts directly. Ignores this process's own frames,
+/// which arrive if its seeds include its own endpoint.
+void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
+                                             const wire::Frame& frame) {
+    const wire::Header& from = frame.header;
+    const base::Start own = context_.start();
+    if (!inside_ || from.incarnation != group_.incarnation() || from.token == 0 || own.token == 0 ||
+        from.start() == own || !access_.may_speak_for(arrived, from))
+        return;
+    if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
+        transport_.learn_key(hello->self.endpoint, arrived.key);
+        peers_.greet(hello->self.endpoint, now());
+        // `confirmed` reports that other voters share this start's history.
+        using wire::Objection;
+        return discovery_.object(
+            from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
+    }
+    const auto* reply = std::get_if<wire::HelloReply>(&frame.body);
+    if (reply == nullptr || !is_sole_durable_voter() ||
+        discovery_.asked_at(*reply) == base::long_ago)
+        return;
+    Raft& raft = *group_.raft;
+    if (outranks(context_, raft.commit_index(), from, *reply)) return;
+    const wire::Provenance& theirs = reply->provenance;
+    const std::string problem =
+        "a copy of this data directory is in use at " + reply->self.endpoint;
+    // Until the other start leads, it may still fail, so keep this directory usable.
+    if (!reply->standing.lease || !theirs.admitted) {
+        if (!reply->standing.leader_endpoint.empty())
+            peers_.greet(reply->standing.leader_endpoint, now());
+        if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two");
+        return raft.withhold(context_.time.raw + 2 * context_.timing().election_max);
+    }
+    context_.log_warning(problem);
+    is_copy_ = true;  // A Farewell under the shared id would make observers drop the survivor.
+    // A sole voter may have acknowledged its whole log, whatever commit index it has stored.
+    const raft::Index last = raft.log().last_index();
+    const bool is_covered =
+        theirs.commit >= last && !raft.log().terms().conflicts_with(theirs.terms, last);
+    is_covered ? retire_copied_directory({}) : give_way_to({});
 }
 
 void GroupLoop::Impl::store_refusal(io::Refusal refusal) {

@@ -532,10 +532,11 @@ const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beac
 }
 
 void PeerDiscovery::heard_beacon(const wire::Header& from, const wire::Beacon& beacon) {
-    const bool stranger =
-        context_.is_leaderless()
-            ? !group_.has(from.sender)
-            : !reaches_leader() || beacon.standing.incarnation != group_.incarnation();
+    const bool stranger = context_.is_leaderless()
+                              ? !group_.has(from.sender)
+                              : !reaches_leader() ||
+                                    beacon.standing.incarnation != group_.incarnation() ||
+                                    from.sender == context_.self;
     // Beacons are unauthenticated. To limit abuse, each beacon causes at most one dial, and each
     // endpoint is dialled at most once in two heartbeats.
     if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
