@@ -341,11 +341,14 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 /// members.
 ///
 /// The exception is a founding that too few members persisted. Two conditions must hold. The
-/// incarnation has committed no data, so none is lost. And so many members are free to found
-/// (count_ungrouped) that the remaining members cannot form a quorum of this incarnation.
+/// incarnation has committed no data, so none is lost. And so many members have left or are
+/// free to found (count_ungrouped) that the remaining members cannot form a quorum of this
+/// incarnation.
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
-    if (!is_empty() && may_have_committed_data(context_, group_, peers_, {})) return false;
+    // If voters that every quorum needs have left without data, they wait for this member.
+    if (!may_have_committed_data(context_, group_, peers_, {})) return true;
+    if (!is_empty()) return false;
     // With slow disks, the first election takes several writes, during which the voters seem
     // absent.
     const auto is_present = [&](MemberId id) {
@@ -363,7 +366,7 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // The other founders may have left without learning of the first commit or request. They
+        // The other founders may have left without learning of the first commit. They
         // may then be unable to found again until this member leaves too.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
