@@ -113,10 +113,15 @@ void Founding::begin_if_possible() {
     // Count no more witnesses than full members, because at most half of the voters may be
     // witnesses.
     const std::size_t present = members + std::min(witnesses, members);
-    if (present < spec.founders() || waits_for_better_claim()) {
-        restart_wait();
+    if (waits_for_better_claim()) return restart_wait();
+    if (present < spec.founders()) {
+        // Among many peers some reply is often late. A short gap must not restart the wait, unless
+        // so many are missing that the network may have failed.
+        const bool is_short = context_.now() < majority_last_seen_at_ + fresh_for(context_, peers_);
+        if (!is_short || 2 * present <= spec.founders() + 1) restart_wait();
         return;
     }
+    majority_last_seen_at_ = context_.now();
     if (majority_seen_at_ == base::never) {
         majority_seen_at_ = context_.now();
         delay_ = random_backoff();

@@ -108,6 +108,7 @@ private:
     /// operator may have stopped it to run `quorate recover`.
     std::map<std::string, DataHolder> data_holders_;
     Nanos majority_seen_at_ = base::never;
+    Nanos majority_last_seen_at_ = base::long_ago;
     /// The extra wait before proposing if a full member with a smaller id could propose instead.
     Nanos delay_{};
     Nanos retry_at_ = base::long_ago;
