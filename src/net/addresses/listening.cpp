@@ -52,16 +52,16 @@ Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAd
     return cannot_bind(given, "no such host, and no IPv4 interface of that name");
 }
 
-Result<Fd> listen_on(const std::string& listen) {
+Result<Fd> listen_on(const std::string& listen, std::uint8_t dscp) {
     const auto where = base::parse_endpoint(listen);
     if (!where) {
         return Error{ErrorCode::bad_argument,
                      "invalid listen address \"" + listen + "\": expected tcp://HOST:PORT"};
     }
-    return listen_on(*where, {listen});
+    return listen_on(*where, {listen}, dscp);
 }
 
-Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given) {
+Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given, std::uint8_t dscp) {
     const auto address = find_own_address(where, given);
     if (!address) return address.error();
     Fd socket(
@@ -70,6 +70,7 @@ Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given) {
     const int on = 1;
     const int off = 0;
     setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (dscp != 0) set_dscp(socket.get(), dscp);
     // Let a socket on the IPv6 wildcard accept IPv4 connections too.
     if (address->family() == AF_INET6) {
         setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);

@@ -26,7 +26,10 @@ Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAd
 /// Returns a non-blocking socket that listens on tcp://HOST:PORT, with HOST as in
 /// find_own_address(). Fails with bad_argument if `listen` is malformed, with not_permitted if file
 /// descriptors have run out, and with cannot_bind for any other error.
-Result<Fd> listen_on(const std::string& listen);
-Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given);
+///
+/// Accepted connections inherit `dscp`. It is set before listen(), because the kernel completes
+/// handshakes from then on.
+Result<Fd> listen_on(const std::string& listen, std::uint8_t dscp = 0);
+Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given, std::uint8_t dscp = 0);
 
 }  // namespace quorate::net

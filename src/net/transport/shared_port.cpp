@@ -124,7 +124,7 @@ std::vector<PassedConnection> PortShare::take_passed() {
 
 Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
                                                       const std::string& group,
-                                                      const Security& security) {
+                                                      const Security& security, std::uint8_t dscp) {
     const auto given = base::parse_endpoint(listen);
     if (!given || given->port == 0) return std::unique_ptr<PortShare>();
     const auto address = find_own_address(*given, {listen});
@@ -137,7 +137,7 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
     if (!port) port = std::make_shared<SharedPort>();
     const std::lock_guard lock(port->mutex);
     if (!port->listener) {
-        auto listener = listen_on(where, {listen});
+        auto listener = listen_on(where, {listen}, dscp);
         if (!listener) return listener.error();
         port->listener = std::move(*listener);
         port->security = security;
@@ -152,6 +152,7 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
             "same Security::secret_key and Security::authorized_keys";
         return cannot_bind({listen}, why.c_str());
     }
+    if (dscp != 0) set_dscp(port->listener.get(), dscp);
     port->enter(group, wakeup.get());
     return std::make_unique<PortShare>(port, group, std::move(wakeup));
 }

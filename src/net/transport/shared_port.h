@@ -5,7 +5,7 @@
 // for another group, passes the connection to that group's worker. From then on, only that worker
 // handles the connection.
 //
-//   auto share = ports.share("tcp://*:5600", "plant.A", security);
+//   auto share = ports.share("tcp://*:5600", "plant.A", security, dscp);
 //   poll: (*share)->listener(), (*share)->wakeup()
 //   if ((*share)->owner(named) == PortShare::Owner::other)
 //       (*share)->pass_on(named, std::move(connection));
@@ -78,9 +78,9 @@ public:
     /// Returns `group`'s handle on the port `listen`, opening the port if necessary. Returns null
     /// if `listen` is malformed, or if its port is 0, since each group then gets its own port.
     /// Fails with the errors of cannot_bind() if the port cannot be opened, or if the groups
-    /// already on it use different keys.
+    /// already on it use different keys. The listener keeps the last `dscp` other than 0.
     Result<std::unique_ptr<PortShare>> share(const std::string& listen, const std::string& group,
-                                             const Security& security);
+                                             const Security& security, std::uint8_t dscp);
 
 private:
     std::map<std::string, std::shared_ptr<SharedPort>> ports_;  ///< keyed by numeric endpoint

@@ -65,10 +65,10 @@ std::string group_named_by(std::string_view frame) {
 }  // namespace
 
 Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
-                           std::unique_ptr<PortShare> share) {
+                           std::unique_ptr<PortShare> share, std::uint8_t dscp) {
     share_ = std::move(share);
     if (!share_) {
-        auto own = listen_on(listen);
+        auto own = listen_on(listen, dscp);
         if (!own) return own.error();
         listener_ = std::move(*own);
     }
@@ -80,12 +80,6 @@ Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, c
     if (curve != nullptr) keys_ = curve->ring().keys();
     scratch_.resize(scratch_bytes);
     return Done{};
-}
-
-// Accepted connections inherit the listener's DSCP. It marks only their handshakes and TCP ACKs,
-// because they send nothing else.
-void StreamInbox::use_dscp(std::uint8_t dscp) {
-    if (dscp != 0) set_dscp(listener(), dscp);
 }
 
 bool StreamInbox::is_reached_at(const SocketAddress& own) const {

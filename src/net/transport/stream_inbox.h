@@ -23,13 +23,13 @@ namespace quorate::net {
 class StreamInbox {
 public:
     /// Starts listening. `curve` is null for plaintext, and otherwise must outlive the inbox.
-    /// `share` is null if the port is not shared with other groups. Fails as listen_on() does.
+    /// `share` is null if the port is not shared with other groups; only then is `dscp` used.
+    /// Fails as listen_on() does.
     Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
-                  std::unique_ptr<PortShare> share = {});
+                  std::unique_ptr<PortShare> share = {}, std::uint8_t dscp = 0);
     /// Makes handshakes announce support for channels. The caller must then handle the control
     /// frames that peers send (net/datagram/control_frames.h).
     void announce_channels() { has_channels_ = true; }
-    void use_dscp(std::uint8_t dscp);
     /// Returns a UDP socket on the listening port, as DatagramPort::take_slot() does.
     Result<DatagramPort::Slot> take_datagram_slot() {
         return share_ ? share_->take_datagram_slot() : DatagramPort().take_slot(listener());

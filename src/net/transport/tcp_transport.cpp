@@ -202,9 +202,9 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     const Curve* keys = impl->curve_.get();
     auto share = options.ports == nullptr
                      ? std::unique_ptr<PortShare>()
-                     : options.ports->share(options.listen, options.group, options.security);
+                     : options.ports->share(options.listen, options.group, options.security, options.dscp);
     if (!share) return share.error();
-    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share));
+    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share), options.dscp);
     if (!bound) return bound.error();
     if (keys != nullptr) {
         impl->key_watch_ = std::move(key_watch);
@@ -215,7 +215,6 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     if (!advertised) return advertised.error();
     impl->advertised_ = std::move(*advertised);
     impl->links_.dial_from(find_assigned(impl->advertised_));
-    impl->inbox_.use_dscp(options.dscp);
     if (options.channels) {
         if (auto opened = impl->open_channels(options); !opened) return opened.error();
     }
