@@ -7,6 +7,11 @@
 static char payload[4000];
 static int events[QUORATE_EVENT_SECURITY_NOTICE + 1];
 
+static void count_first_outcome(void* counter, const quorate_event* event) NONBLOCKING {
+    CHECK(event->request == 1);
+    ++*(int*)counter;
+}
+
 static void react(void* group, const quorate_event* event) NONBLOCKING {
     ++events[event->kind];
     quorate_member member;
@@ -100,19 +105,21 @@ static int restore(void* context, const void* state, size_t size) {
 
 int main(void) {
     quorate_mirror* mirrors[2];
+    int first_outcomes = 0;
     for (int i = 0; i < 2; ++i) {
         quorate_group* group = start(i == 0 ? "anna" : "bert", options_for(2))->group;
         for (int kind = 1; kind <= QUORATE_EVENT_SECURITY_NOTICE; ++kind) {
             OK(quorate_on(group, kind, react, group));
         }
-        OK(quorate_subscribe(group, "", NULL, NULL));
+        OK(quorate_subscribe(group, "", count_first_outcome, &first_outcomes));
         OK(quorate_mirror_create(group, "state", sizeof payload, &mirrors[i]));
     }
     const time_t deadline = time(NULL) + 60;
     for (int leased = 0; events[QUORATE_EVENT_ACTION_CANCELLED] < 40; usleep(1000)) {
         CHECK(time(NULL) < deadline);
         const int leases = cycle(&members[0], mirrors[0]) + cycle(&members[1], mirrors[1]);
-        if (leases == 0 || leased++ % 50 != 0) continue;
+        // make_requests() retries request 1, which is valid only after its outcome.
+        if (first_outcomes < 2 || leases == 0 || leased++ % 50 != 0) continue;
         for (int i = 0; i < 2; ++i) make_requests(members[i].group, members[i].id);
     }
     for (int kind = QUORATE_EVENT_LEASE; kind <= QUORATE_EVENT_QUESTION; ++kind) {
