@@ -30,10 +30,10 @@ Arguments of_size(const char* size, GroupOfMembers& group) {
 }
 
 TEST(Resize, lets_more_members_in_and_outlives_more_deaths) {
-    GroupOfMembers group(3);
+    GroupOfMembers group(3, calm_timing());
     ASSERT_EQ(group.follower().ask("resize 5")["ok"], true);
-    Member fourth("m3", of_size("5", group));
-    Member fifth("m4", of_size("5", group));
+    Member fourth("m3", calm_timing(of_size("5", group)));
+    Member fifth("m4", calm_timing(of_size("5", group)));
     std::vector<Member*> five = all_of(group);
     five.insert(five.end(), {&fourth, &fifth});
     for (Member* newcomer : {&fourth, &fifth}) {

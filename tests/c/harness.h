@@ -81,9 +81,9 @@ static inline quorate_options* options_for(int size) {
     return options;
 }
 
-/// Starts a member that records all events, and destroys `options`. The group's name contains the
-/// process id, so that parallel tests cannot join each other.
-static inline Member* start(const char* name, quorate_options* options) {
+/// Joins a member that records all events, but dispatches none, and destroys `options`. The group's
+/// name contains the process id, so that parallel tests cannot join each other.
+static inline Member* join_member(const char* name, quorate_options* options) {
     for (int i = 0; i < started; ++i) {
         const char* endpoint = members[i].seen[QUORATE_EVENT_STARTED].text;
         if (members[i].coordinator) OK(quorate_options_set_string(options, "seed", endpoint));
@@ -100,8 +100,16 @@ static inline Member* start(const char* name, quorate_options* options) {
     OK(quorate_join(member->coordinator, "c", instance, options, &joined));
     CHECK(joined == member->group);
     quorate_options_destroy(options);
+    return member;
+}
+
+static inline Member* await_start(Member* member) {
     member->id = next(&member->seen[QUORATE_EVENT_STARTED])->event.member;
     return member;
+}
+
+static inline Member* start(const char* name, quorate_options* options) {
+    return await_start(join_member(name, options));
 }
 
 /// Waits until a member holds the lease and all members report it as leader. Returns that member.

@@ -107,10 +107,11 @@ int main(void) {
     quorate_mirror* mirrors[2];
     int first_outcomes = 0;
     for (int i = 0; i < 2; ++i) {
-        quorate_group* group = start(i == 0 ? "anna" : "bert", options_for(2))->group;
+        quorate_group* group = join_member(i == 0 ? "anna" : "bert", options_for(2))->group;
         for (int kind = 1; kind <= QUORATE_EVENT_SECURITY_NOTICE; ++kind) {
-            OK(quorate_on(group, kind, react, group));
+            if (kind != QUORATE_EVENT_STARTED) OK(quorate_on(group, kind, react, group));
         }
+        await_start(&members[i]);
         OK(quorate_subscribe(group, "", count_first_outcome, &first_outcomes));
         OK(quorate_mirror_create(group, "state", sizeof payload, &mirrors[i]));
     }

@@ -11,6 +11,7 @@ static void mirror_replicates_only_data_published_by_the_lease_holder(void) {
     OK(quorate_mirror_create(follower->group, "pid", 4, &copy));
     bool current;
     UNTIL((quorate_mirror_is_current(copy, &current), current));
+    UNTIL((quorate_mirror_is_current(source, &current), current));
     char state[4] = "old";
     quorate_block block;
     OK(quorate_mirror_read(copy, state, sizeof state, &block));

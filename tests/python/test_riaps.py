@@ -459,7 +459,8 @@ def test_groups_keep_no_descriptor_after_they_are_left(plant):
         return len(os.listdir("/proc/self/fd"))
 
     before = count_after_visits(2)
-    assert count_after_visits(40) < before + 10  # libzmq closes its sockets in the background
+    count_after_visits(40)
+    until(lambda: count_after_visits(0) < before + 10)  # libzmq closes its sockets in the background
 
 
 def test_changed_group_parameters_are_the_default_timing(plant, monkeypatch):
