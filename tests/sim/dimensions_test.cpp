@@ -72,7 +72,7 @@ TEST(TcpComparison, PassesOnALanAndDetectsEachKindOfHarm) {
     for (const LinkPerformance& worse : {LinkPerformance{.failed = 1},
                                          {.commit_p90 = 1s},
                                          {.mirror_age_p90 = 1s},
-                                         {.bytes = 3 * tcp.bytes}}) {
+                                         {.bytes = 3 * tcp.bytes, .commits = tcp.commits}}) {
         EXPECT_THROW(expect_no_worse(worse, tcp, true), RuleBroken);
     }
 }

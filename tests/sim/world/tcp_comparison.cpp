@@ -18,7 +18,8 @@ Nanos p90_of(std::vector<Nanos> samples) {
 std::string describe_performance(const LinkPerformance& run) {
     return std::to_string(run.failed) + " of " + std::to_string(run.requests) +
            " requests failed, commit p90 " + seconds(run.commit_p90) + " s, mirror age p90 " +
-           seconds(run.mirror_age_p90) + " s, " + std::to_string(run.bytes) + " bytes";
+           seconds(run.mirror_age_p90) + " s, " + std::to_string(run.bytes) + " bytes for " +
+           std::to_string(run.commits) + " commits";
 }
 
 }  // namespace
@@ -83,10 +84,11 @@ LinkPerformance measure_links(const Profile& profile, std::uint64_t seed, bool w
         world.run_for(interval);
     }
     const std::uint64_t bytes = links.bytes_sent();
+    const std::size_t commits = latencies.size();
     world.run_until(group::request_timeout, [&] { return latencies.size() == submitted.size(); });
     const std::size_t failed = submitted.size() - latencies.size();
     latencies.resize(submitted.size(), group::request_timeout);
-    return {submitted.size(), failed, p90_of(latencies), p90_of(ages), bytes};
+    return {submitted.size(), failed, p90_of(latencies), p90_of(ages), bytes, commits};
 }
 
 void expect_no_worse(const LinkPerformance& udp, const LinkPerformance& tcp, bool is_rate_limited) {
@@ -100,8 +102,7 @@ void expect_no_worse(const LinkPerformance& udp, const LinkPerformance& tcp, boo
     expect(udp.commit_p90 <= tcp.commit_p90 * 5 / 4 + 5ms, "commit as fast as TCP");
     expect(udp.mirror_age_p90 <= tcp.mirror_age_p90 * 5 / 4 + 5ms, "keep mirrors as fresh as TCP");
     // A run that commits few requests also sends few bytes, so compare the bytes for each commit.
-    expect(!is_rate_limited || udp.bytes * (tcp.requests - tcp.failed) <=
-                                   2 * tcp.bytes * (udp.requests - udp.failed),
+    expect(!is_rate_limited || udp.bytes * tcp.commits <= 2 * tcp.bytes * udp.commits,
            "send at most twice the bytes of TCP");
 }
 

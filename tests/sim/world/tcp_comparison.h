@@ -12,6 +12,7 @@ struct LinkPerformance {
     Nanos commit_p90{};
     Nanos mirror_age_p90{};
     std::uint64_t bytes = 0;
+    std::uint64_t commits = 0;  ///< completed while `bytes` were counted
 };
 
 /// Forms a volatile group on a perfect LAN, then applies the links of `profile` and a steady load
