@@ -20,27 +20,34 @@ public:
     /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
     void measure(const Path& path, Nanos now) {
         using namespace std::chrono_literals;
-        const Nanos round_trip = std::min(path.latest_round_trip, path.round_trip);
-        slow_.update(round_trip > 2ms, now);
+        // A shaper passes the first packet of each burst at once, so one fast sample must not
+        // reset slow_. It must not activate slow_ either, because a stalled process may have
+        // raised the smoothed round trip.
+        const bool exceeds_lan = path.round_trip > 2ms;
+        if (!exceeds_lan || path.latest_round_trip > 2ms) slow_.update(exceeds_lan, now);
+        // If a queue is building, switch to TCP at once: more datagrams would lengthen it.
+        if (std::min(path.latest_round_trip, path.round_trip) > path.least_round_trip + 5ms)
+            slow_.activate(now);
         congested_.update(has_queue(path), now);
     }
-    /// Returns whether the round-trip time has recently stayed above that of a LAN.
+    /// Returns whether the link has recently been slower than a LAN, or has had a queue.
     bool is_slow(Nanos now) const { return now < slow_.until; }
     /// Returns whether the link has a standing queue, so that losses indicate overload.
     bool is_congested(Nanos now) const { return now < congested_.until; }
 
 private:
     /// A condition with hysteresis. It takes effect once it has held for 100 ms (CoDel's interval,
-    /// RFC 8289). It then lasts 10 s, because switching to TCP may itself lower the round trip.
+    /// RFC 8289), or by activate(). It then lasts 10 s, because switching to TCP may itself lower
+    /// the round trip.
     struct Condition {
         Nanos since = base::never;
         Nanos until = base::long_ago;
 
         void update(bool holds, Nanos now) {
             since = holds ? std::min(since, now) : base::never;
-            if (holds && now - since >= std::chrono::milliseconds(100))
-                until = now + std::chrono::seconds(10);
+            if (holds && now - since >= std::chrono::milliseconds(100)) activate(now);
         }
+        void activate(Nanos now) { until = now + std::chrono::seconds(10); }
     };
     Condition slow_;
     Condition congested_;

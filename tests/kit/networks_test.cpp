@@ -91,6 +91,24 @@ TEST(KitNetworks, LeaderKeepsItsLeaseThroughShortNetworkOutages) {
     EXPECT_EQ(plant.seen.failures, 0);
 }
 
+TEST(KitNetworks, LeaderKeepsItsLeaseThroughAShortOutageAfterADelaySpike) {
+    for (Duration phase = 0ms; phase < 50ms; phase += 2ms) {
+        Plant plant({.busy = false, .one_down = true});
+        // The links count as slow after the spike, so frames take TCP first.
+        plant.cluster.set_network({5ms, 5ms});
+        plant.cluster.run_for(500ms);
+        plant.lose_one_in(0);
+        plant.cluster.run_for(1s + phase);
+        plant.cluster.cut_network(0);
+        plant.cluster.run_for(75ms);
+        // The follower's next heartbeat response queues behind this lost frame.
+        ASSERT_TRUE(plant.member(1).send_ordered("lost"));
+        plant.black_out(5ms);
+        plant.cluster.run_for(300ms);
+        EXPECT_EQ(plant.seen.lease_percent(), 100) << "phase " << phase / 1ms;
+    }
+}
+
 TEST(KitNetworks, LeaseReturnsSoonAfterALongBlackoutOnlyWithDatagrams) {
     for (const bool datagrams : {true, false}) {
         Plant plant({.datagrams = datagrams});
