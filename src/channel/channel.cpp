@@ -45,6 +45,13 @@ void Channel::set_heartbeat(Nanos heartbeat) {
                                    std::chrono::milliseconds(5));
 }
 
+void Channel::set_packet_limit(std::size_t bytes, Nanos now) {
+    const bool was_too_long = size_.loses_only_long_packets(now);
+    size_.set_limit(bytes);
+    // The losses end once the packets fit, so they must not keep frames off TCP.
+    if (was_too_long && !size_.has_black_hole(now)) lossy_until_ = base::long_ago;
+}
+
 void Channel::start(std::size_t path_count, Nanos now) {
     stop_keeping(now);
     paths_ = Paths(std::min(path_count, max_paths));
@@ -346,7 +353,8 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
-    if (!keeps_frames_) return std::max({paths_.timeout(), ack_delay_, silence / 2});
+    // TCP carries the frames meanwhile, and the round trip of a new link is still unknown.
+    if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
     const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
@@ -376,8 +384,12 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
         breaker_.note_losses(max_losses_per_event / 2, now);
         follow_breaker(now);
     }
+    const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
     if (ack_at_ != base::never || !paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
-    ack_at_ = is_hurried(now) ? now : now + ack_delay_for(peer_route_);
+    // The full delay leaves no margin for a queue before the peer probes. A large group has
+    // hundreds of idle links, whose probes would then all lengthen that queue at once.
+    const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
+    ack_at_ = is_hurried(now) ? now : now + delay;
     deadline_ = std::min(deadline_, ack_at_);
 }
 
@@ -529,6 +541,7 @@ void Channel::detect_losses(Nanos now) {
         if (sent.is_trial) breaker_.note_trial(false, now);
         Segment segment = std::exchange(sent.segment, {});
         sent.lost_bytes = segment.size;
+        if (segment.size == 0 && !sent.is_trial) size_.note_loss(0, now);
         if (segment.size == 0) continue;
         in_flight_bytes_ -= max_header_bytes + segment.size;
         --in_flight_segments_;

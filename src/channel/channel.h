@@ -38,8 +38,9 @@ public:
 
     /// Scales the timers to the interval at which heartbeats must arrive: a third of a lease.
     void set_heartbeat(Nanos heartbeat);
-    /// Lowers the size of packets for a path with a small MTU.
-    void set_packet_limit(std::size_t bytes) { size_.set_limit(bytes); }
+    /// Limits the size of packets to what a segment of the TCP connection can carry. If that
+    /// avoids an MTU hole, the link no longer counts as lossy.
+    void set_packet_limit(std::size_t bytes, Nanos now);
     /// Resets the channel for a new process of the peer. That process has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
     /// Requests an acknowledgement, and repeats the request until it arrives or times out.
@@ -94,6 +95,9 @@ public:
     /// Like is_held_up(), but also returns true if a burst or long frame is unacknowledged on TCP
     /// and not yet overdue.
     bool may_be_held_up(Nanos now) const;
+    /// Returns whether long datagrams vanish while short ones arrive. Full TCP segments then
+    /// probably vanish too. Becomes false once set_packet_limit() rules out long datagrams.
+    bool loses_only_long_packets(Nanos now) const { return size_.loses_only_long_packets(now); }
     /// Returns whether a new connection could repeat every unacknowledged frame.
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
     /// Returns whether TCP has frames that are unacknowledged, and that no datagram repeats.
@@ -204,6 +208,7 @@ private:
     std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)
     std::uint64_t received_ = 0;
     Nanos ack_at_ = base::never;
+    Nanos frame_at_ = base::long_ago;  ///< when the last frame arrived over TCP
     bool peer_waits_ = false;  ///< true if the peer has requested an acknowledgement not yet sent
     Route peer_route_ = Route::datagrams;
 };

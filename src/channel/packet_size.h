@@ -13,6 +13,8 @@ class PacketSize {
 public:
     /// With all headers, this much data fits into the 576 bytes that every IPv4 host accepts.
     static constexpr std::size_t base_data = 576 - 28 - 24 - max_header_bytes;
+    /// The TCP segment size that fits into the same 576 bytes (RFC 9293, section 3.7.1).
+    static constexpr std::size_t base_segment = 536;
 
     void set_limit(std::size_t packet_bytes) {
         full_data_ =
@@ -20,13 +22,24 @@ public:
     }
     /// Returns the most data that a packet may carry now.
     std::size_t data_bytes(base::Nanos now) const {
-        return has_black_hole(now) ? std::min(base_data, full_data_) : full_data_;
+        return has_black_hole(now) ? base_data : full_data_;
     }
-    bool has_black_hole(base::Nanos now) const { return now < reduced_until_; }
+    /// Returns whether packets of the full size seem to vanish.
+    bool has_black_hole(base::Nanos now) const {
+        return now < reduced_until_ && full_data_ > base_data;
+    }
+    /// Like has_black_hole(), but returns false if short packets have recently been lost too.
+    /// Random loss or overload is then the likelier cause.
+    bool loses_only_long_packets(base::Nanos now) const {
+        return has_black_hole(now) && now >= short_lost_at_ + std::chrono::seconds(5);
+    }
 
     /// Reports that a packet with this much data was lost, although a later packet has arrived.
     void note_loss(std::size_t data, base::Nanos now) {
-        if (data <= base_data) return;
+        if (data <= base_data) {
+            short_lost_at_ = now;
+            return;
+        }
         shortest_lost_ = losses_ == 0 ? data : std::min(shortest_lost_, data);
         if (++losses_ < max_losses) return;
         reduced_until_ = now + std::chrono::seconds(15);
@@ -46,6 +59,7 @@ private:
     std::size_t losses_ = 0;
     std::size_t shortest_lost_ = 0;
     base::Nanos reduced_until_ = base::long_ago;
+    base::Nanos short_lost_at_ = base::long_ago;
 };
 
 }  // namespace quorate::channel

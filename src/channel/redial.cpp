@@ -35,6 +35,11 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     const bool can_repeat_all = channel.is_up() && channel.keeps_all();
     if (connection.is_open && !can_repeat_all) return false;
 
+    if (!history.segment_limit && connection.is_retransmitting &&
+        channel.loses_only_long_packets(now)) {
+        history.segment_limit = PacketSize::base_segment;
+        return true;
+    }
     // A new connection resends a long frame from its start. Require progress between redials, or
     // frequent outages could keep that frame from ever completing.
     const bool has_progressed = history.redialled_at_position != channel.acknowledged();

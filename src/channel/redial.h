@@ -17,6 +17,9 @@ struct DialHistory {
     /// True if datagrams have worked on the connection's path. The link clears it when it dials.
     bool path_was_up = false;
     Nanos left_lossy_path_at = base::long_ago;
+    /// The maximum segment size of all further connections, once one has stalled at an MTU hole.
+    /// It is never cleared, because datagrams cannot find the hole again behind a long frame.
+    std::optional<std::size_t> segment_limit;
 };
 
 struct ConnectionState {
@@ -24,8 +27,9 @@ struct ConnectionState {
     bool is_connected = false;  ///< TCP's handshake is complete
     bool is_open = false;       ///< ZMTP's handshake is complete too
     Nanos open_since{};
-    bool is_restored = false;        ///< an outage that makes TCP back off has just ended
-    bool is_retransmitting = false;  ///< read only if `is_restored` and `is_connected` are set
+    bool is_restored = false;  ///< an outage that makes TCP back off has just ended
+    /// TCP has timed out. Read only if `is_restored` or Channel::loses_only_long_packets() holds.
+    bool is_retransmitting = false;
 };
 
 /// Returns the path that a connection on `current` should use, or nullopt if none is up. That is

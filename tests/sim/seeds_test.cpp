@@ -178,6 +178,18 @@ TEST(Seeds, QueuedRepairsAreNotTakenForAnMtuHole) {
     expect_packet_seeds_pass({92108301, 92113103});
 }
 
+TEST(Seeds, TcpTakesOverAgainBehindAnMtuHole) {
+    expect_packet_seeds_pass({92100695, 94000825, 107001237});
+}
+
+TEST(Seeds, FramesMoveToTcpIfUdpIsSlightlyShaped) {
+    expect_packet_seeds_pass({107000213, 113000319});
+}
+
+TEST(Seeds, FramesMoveToTcpBeforeANarrowLinkBuildsAQueue) {
+    expect_packet_seeds_pass({94000413});
+}
+
 TEST(Seeds, ProbesDoNotExhaustASharedPolicer) {
     expect_packet_seeds_pass({105000417});
 }

@@ -63,10 +63,11 @@ public:
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
     /// Closes any current connection and starts to connect to `to`, giving up after `timeout`.
-    /// Returns false if no socket could be created.
+    /// `segment_limit` lowers TCP's maximum segment size. Returns false if no socket could be
+    /// created.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
               base::Nanos timeout = longest_dial, const std::optional<AssignedAddress>& source = {},
-              std::uint8_t dscp = 0);
+              std::uint8_t dscp = 0, std::optional<std::size_t> segment_limit = {});
     /// Works like dial(), but uses an existing socket, such as a reverse connection
     /// (reverse_connection.h).
     void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,

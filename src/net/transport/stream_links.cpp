@@ -151,6 +151,7 @@ StreamLinks::Link StreamLinks::second_link_to(const Link& link) {
     second.where = link.where;
     second.addresses = {link.addresses[link.at]};
     second.search = link.search;
+    second.segment_limit = link.segment_limit;
     second.opened = io::read_monotonic();
     return second;
 }
@@ -266,7 +267,7 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     link.dialled_at = now;
     link.wants_dial = link.path_was_up = false;
     if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now,
-                          dial_timeout_for(link), source_, limits_.dscp)) {
+                          dial_timeout_for(link), source_, limits_.dscp, link.segment_limit)) {
         link.dial_at = now + longest_pause;
     }
 }

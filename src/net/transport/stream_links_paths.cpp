@@ -72,8 +72,8 @@ void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
 void StreamLinks::choose_path(Link& link, base::Nanos now) {
     const channel::Channel& channel = link.peer->channel();
     const bool is_restored = link.peer->take_restored();
-    const auto paths = channel.paths();
-    if (paths.size() < 2 && !is_restored) return;
+    const bool may_be_stalled = is_restored || channel.loses_only_long_packets(now);
+    if (channel.paths().size() < 2 && !may_be_stalled) return;
     link.peer->channel().set_stream_path(link.path_of(link.at));
     const auto best_path = channel::choose_path(channel, link.path_of(link.at));
     std::size_t best = 0;
@@ -89,7 +89,7 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
         .open_since = link.open_since,
         .is_restored = is_restored,
         .is_retransmitting =
-            is_restored && is_connected && is_retransmitting(link.stream.socket())};
+            may_be_stalled && is_connected && is_retransmitting(link.stream.socket())};
     if (!channel::decide_redial(channel, connection, link.path_of(best), link, now)) return;
     link.at = best;
     link.search.start_again();

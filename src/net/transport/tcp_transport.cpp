@@ -202,9 +202,11 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     const Curve* keys = impl->curve_.get();
     auto share = options.ports == nullptr
                      ? std::unique_ptr<PortShare>()
-                     : options.ports->share(options.listen, options.group, options.security, options.dscp);
+                     : options.ports->share(options.listen, options.group, options.security,
+                                            options.dscp);
     if (!share) return share.error();
-    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share), options.dscp);
+    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share),
+                                   options.dscp);
     if (!bound) return bound.error();
     if (keys != nullptr) {
         impl->key_watch_ = std::move(key_watch);

@@ -19,6 +19,7 @@ constexpr Nanos idle_marker_interval = 1s;
 constexpr std::size_t rounds_per_long_dial = 64;
 constexpr std::size_t rounds_until_suspension = 16;
 constexpr std::size_t stream_header_bytes = 9;
+constexpr std::size_t datagram_key_bytes = 24;  ///< as net::datagram_overhead
 }  // namespace
 
 PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
@@ -45,7 +46,7 @@ bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) {
         second_ =
             std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
-        second_->dial(endpoints_.front());
+        second_->dial(endpoints_.front(), history_.segment_limit);
         second_dialled_at_ = now();
         unsent_ahead_.clear();
     }
@@ -115,7 +116,7 @@ void PacketLink::dial() {
         network_, owner_.node(), lan_, waker(), at_peer([](PacketLink& link, Incoming& from) {
             link.owner_.post(io::ConnectionClosed{from.id});
         }));
-    connection_->dial(endpoints_.front());
+    connection_->dial(endpoints_.front(), history_.segment_limit);
     const std::size_t round = failed_dials_ / endpoints_.size() + 1;
     const bool is_long =
         opened_in_ ? round % rounds_per_long_dial == 0 : endpoints_.size() == 1 || round % 4 == 0;
@@ -161,7 +162,7 @@ void PacketLink::choose_network() {
         .is_open = is_open_,
         .open_since = open_since_,
         .is_restored = is_restored,
-        .is_retransmitting = is_restored && is_connected && connection_->is_retransmitting()};
+        .is_retransmitting = is_connected && connection_->is_retransmitting()};
     if (!channel::decide_redial(channel_, state, *best, history_, now())) return;
     hang_up();
     lan_ = *best;
@@ -174,6 +175,7 @@ void PacketLink::open() {
     if (connection_->state() == TcpConnection::State::open) opened_in_ = now() - dial_at_;
     failed_dials_ = refusals_ = 0;
     pause_ = first_dial_pause;
+    channel_.set_packet_limit(connection_->segment_bytes() - datagram_key_bytes, now());
     send_offer();
     std::vector<base::OutgoingFrame> unsent = std::exchange(unsent_, {});
     channel_.connected(unsent, now());

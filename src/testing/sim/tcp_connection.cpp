@@ -8,7 +8,8 @@ namespace quorate::sim {
 using namespace std::chrono_literals;
 
 namespace {
-constexpr std::uint64_t tcp_segment_bytes = 1448;
+constexpr std::size_t tcp_ethernet_segment = 1460;
+constexpr std::size_t tcp_timestamp_bytes = 12;
 constexpr std::uint64_t tcp_unsent_bytes = 128 << 10;
 constexpr Nanos tcp_least_timeout = 200ms;
 constexpr Nanos tcp_timer_tick = 4ms;
@@ -18,7 +19,8 @@ constexpr Nanos tcp_wheel_offset = 11ms;
 constexpr int tcp_most_timeouts = 8;
 }  // namespace
 
-void TcpConnection::dial(const std::string& endpoint) {
+void TcpConnection::dial(const std::string& endpoint, std::optional<std::size_t> segment_limit) {
+    segment_bytes_ = segment_limit.value_or(tcp_ethernet_segment) - tcp_timestamp_bytes;
     const std::optional<Node> home = network_.home(endpoint);
     if (!home) return;
     to_ = *home;
@@ -85,7 +87,7 @@ std::int64_t TcpConnection::in_flight() const {
 }
 
 TcpConnection::Segment& TcpConnection::next_segment() {
-    const std::uint64_t begin = std::exchange(sent_, std::min(written_, sent_ + tcp_segment_bytes));
+    const std::uint64_t begin = std::exchange(sent_, std::min(written_, sent_ + segment_bytes_));
     return segments_.emplace_back(Segment{.begin = begin, .end = sent_});
 }
 
@@ -93,7 +95,7 @@ TcpConnection::Segment& TcpConnection::next_segment() {
 TcpConnection::Segment& TcpConnection::merge_with_next(std::deque<Segment>::iterator lost) {
     auto next = std::next(lost);
     for (; next != segments_.end(); ++next) {
-        if (next->is_acknowledged || next->end - lost->begin > tcp_segment_bytes) break;
+        if (next->is_acknowledged || next->end - lost->begin > segment_bytes_) break;
         lost->end = next->end;
         const bool have_arrived = lost->arrived_as != 0 && next->arrived_as != 0;
         lost->arrived_as = have_arrived ? std::max(lost->arrived_as, next->arrived_as) : 0;

@@ -35,7 +35,7 @@ public:
           ended_(std::move(ended)) {}
 
     /// Sends one SYN. It is never retransmitted, because a link redials before TCP's SYN timeout.
-    void dial(const std::string& endpoint);
+    void dial(const std::string& endpoint, std::optional<std::size_t> segment_limit = {});
     /// Queues data for transmit(). Calls `arrival` once it has arrived, after all earlier data.
     void write(std::size_t bytes, Arrival arrival);
     void transmit();
@@ -47,6 +47,7 @@ public:
     void reject();
 
     State state() const { return state_; }
+    std::size_t segment_bytes() const { return segment_bytes_; }
     Life receiver() const { return receiver_; }
     Nanos written_at() const { return written_at_; }
     bool is_retransmitting() const { return timeouts_ > 0; }
@@ -99,6 +100,7 @@ private:
     Node to_ = 0;
     Life receiver_ = 0;
     State state_ = State::dialling;
+    std::size_t segment_bytes_ = 0;  ///< the most data in one segment
 
     std::deque<Write> writes_;      ///< not yet delivered
     std::deque<Segment> segments_;  ///< from the first unacknowledged one

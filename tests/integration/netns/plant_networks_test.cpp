@@ -47,7 +47,7 @@ protected:
         settings.mirror_ms = 20;
         settings.message_ms = 20;
         settings.bulk_ms = 500;
-        settings.bulk_bytes = 1'000'000;
+        if (settings.bulk_bytes == 0) settings.bulk_bytes = 1'000'000;
         group_ = std::make_unique<LanGroup>(settings);
     }
 
@@ -232,6 +232,14 @@ TEST_F(PlantNetworks, ALeaderWhoseLongPacketsVanishGivesWay) {
         };
         return holds(leader + 1) || holds(leader + 2);
     });
+}
+
+TEST_F(PlantNetworks, TcpShortensItsSegmentsIfLongDatagramsVanish) {
+    create({.bulk_bytes = 10'000});
+    const std::size_t follower = (start_healthy() + 1) % hosts;
+    count(follower, "short", "ip protocol tcp meta length 576");
+    lans().drop({"meta length > 800"});
+    Plant::await("bulk data in short segments", [&] { return counted(follower, "short") > 50; });
 }
 
 TEST_F(PlantNetworks, TcpLeavesALossyLan) {
