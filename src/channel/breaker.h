@@ -11,6 +11,8 @@ namespace quorate::channel {
 class Breaker {
 public:
     bool is_closed() const { return is_closed_; }
+    /// Returns whether recent losses exceed twice the deliveries by at least three packets.
+    bool has_heavy_loss() const { return excess_losses_ >= 3; }
 
     /// Reports that a packet with data has arrived.
     void note_delivery();

@@ -14,6 +14,9 @@ constexpr std::size_t largest_backlog = 32 << 10;
 constexpr std::size_t most_in_flight = 12 << 10;
 /// The limit while TCP goes first. A burst of repairs would fill a slow link's queue.
 constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
+/// Under heavy loss, one packet may be in flight, plus one for each such part of the round trip. A
+/// fixed limit would starve a long link that loses packets at random.
+constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
 constexpr std::size_t max_sent_packets = 512;
 /// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
 /// frame after its datagrams have stalled.
@@ -220,6 +223,11 @@ void Channel::follow_breaker(Nanos now) {
 }
 
 bool Channel::may_send_data(Nanos now) const {
+    // Retransmitting a whole window into a policer would only raise the loss, for TCP as well.
+    const auto packets_under_loss =
+        static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
+    if (breaker_.has_heavy_loss() && in_flight_bytes_ > packets_under_loss * max_packet_bytes)
+        return false;
     const std::size_t window = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
     return in_flight_bytes_ < window && paths_.has_tokens(&Path::bucket);
 }
@@ -238,9 +246,11 @@ Route Channel::route(Nanos now) const {
 }
 
 /// Returns whether packets are acknowledged immediately, to detect losses sooner. That is not worth
-/// the extra packets if the round trip is much longer than ack_delay_, or during a back-off.
+/// the extra packets beyond a LAN, behind a queue, or during a back-off.
 bool Channel::is_hurried(Nanos now) const {
-    return is_lossy(now) && now >= backs_off_until_ && paths_.fastest().round_trip < 4 * ack_delay_;
+    const Path& path = paths_.fastest();
+    return is_lossy(now) && now >= backs_off_until_ &&
+           path.least_round_trip <= LinkSpeed::lan_round_trip && path.round_trip < 4 * ack_delay_;
 }
 
 /// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
@@ -311,7 +321,7 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     // A response to a waiting peer need not request an acknowledgement: if it is lost, the peer
     // probes, and the reply to that probe requests one. On an idle link, a heartbeat and its
     // response therefore take only two datagrams.
-    const bool is_response = peer_waits_ && !is_lossy(now);
+    const bool is_response = peer_waits_ && !is_hurried(now);
     // Request an acknowledgement at most once per segment. Otherwise the two sides would
     // acknowledge each other's acknowledgements forever.
     const bool asks_for_data = awaited_ < last_data_ &&
@@ -420,7 +430,7 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         const std::uint64_t step = packet.number - newest_;
         if (step > 1 && newest_ != 0 && now >= reorders_until_) {
             lossy_until_ = now + loss_memory;
-            ack_at_ = now;
+            ack_at_ = is_hurried(now) ? now : std::min(ack_at_, now + ack_delay_);
         }
         received_ = step < replay_window ? received_ << step : 0;
         newest_ = packet.number;

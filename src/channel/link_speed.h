@@ -12,6 +12,9 @@ namespace quorate::channel {
 
 class LinkSpeed {
 public:
+    /// The longest round trip that counts as a LAN's.
+    static constexpr Nanos lan_round_trip = std::chrono::milliseconds(2);
+
     /// Returns whether the path's latest round trips indicate a queue.
     static bool has_queue(const Path& path) {
         return std::min(path.latest_round_trip, path.round_trip) >
@@ -23,8 +26,8 @@ public:
         // A shaper passes the first packet of each burst at once, so one fast sample must not
         // reset slow_. It must not activate slow_ either, because a stalled process may have
         // raised the smoothed round trip.
-        const bool exceeds_lan = path.round_trip > 2ms;
-        if (!exceeds_lan || path.latest_round_trip > 2ms) slow_.update(exceeds_lan, now);
+        const bool exceeds_lan = path.round_trip > lan_round_trip;
+        if (!exceeds_lan || path.latest_round_trip > lan_round_trip) slow_.update(exceeds_lan, now);
         // If a queue is building, switch to TCP at once: more datagrams would lengthen it.
         if (std::min(path.latest_round_trip, path.round_trip) > path.least_round_trip + 5ms)
             slow_.activate(now);

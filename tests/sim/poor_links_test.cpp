@@ -41,6 +41,18 @@ TEST(NoWorseThanTcp, BehindAPolicer) {
     expect_no_worse_than_tcp(Timing::wan(), 1ms, 0ms, {.bits_per_second = 160'000});
 }
 
+TEST(NoWorseThanTcp, TwelveMembersKeepCommittingBehindASharedPolicer) {
+    Profile profile;
+    profile.lans = 1;
+    profile.spec.size = 12;
+    profile.weather.delay_min = 3ms;
+    profile.weather.delay_max = 9ms;
+    profile.links = {.bits_per_second = 7'680'000, .shared = true};
+    // TCP alone also fails one of the 150 requests in some runs.
+    for (std::uint64_t seed = 1; seed <= 3; ++seed)
+        EXPECT_LE(measure_links(profile, seed, true, Story(false)).failed, 1U) << "seed " << seed;
+}
+
 TEST(NoWorseThanTcp, IfOnlyUdpIsThrottled) {
     expect_no_worse_than_tcp({}, 100us, 0ms,
                              {.bits_per_second = 160'000, .shared = true, .limits_udp_only = true});
