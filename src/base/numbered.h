@@ -40,7 +40,7 @@ public:
     /// Removes and returns the value for `number`, or returns nullopt if there is none.
     std::optional<Value> take(std::uint64_t number) {
         if (!places_.empty() && places_.front().number == number) {
-            std::optional<Value> first = std::move(places_.front().value);
+            std::optional<Value> first(std::move(*places_.front().value));
             places_.pop_front();
             --held_;
             close_gaps();

@@ -15,7 +15,7 @@ namespace quorate::group {
 namespace {
 
 /// The delay before a request is retried after a transient error.
-constexpr base::Nanos pause = std::chrono::milliseconds(50);
+constexpr base::Nanos retry_pause = std::chrono::milliseconds(50);
 
 /// Returns true if the error is transient, so that the same request may succeed later.
 bool is_transient(ErrorCode code) {
@@ -287,7 +287,7 @@ void PersistentNode::retry_request() {
 }
 
 void PersistentNode::try_later() {
-    again_at_ = backend_->monotonic() + pause;
+    again_at_ = backend_->monotonic() + retry_pause;
     backend_->look_later(weak_from_this(), again_at_);
 }
 

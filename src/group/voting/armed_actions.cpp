@@ -35,8 +35,8 @@ void ArmedActions::agreed(const consensus::Action& action, const consensus::Stat
 
 /// Returns true if the action may only seem past, because the host has booted with a wrong clock.
 bool ArmedActions::doubts_own_clock(const consensus::ActionTerms& terms) const {
-    constexpr Nanos longest_wait = std::chrono::seconds(5);
-    return clocks_.is_comparison_pending() && context_.now() < recovered_at_ + longest_wait &&
+    constexpr Nanos longest_comparison = std::chrono::seconds(5);
+    return clocks_.is_comparison_pending() && context_.now() < recovered_at_ + longest_comparison &&
            clocks_.read_for(terms) >= terms.at &&
            (context_.options.member.clock_error || !clocks_.good_enough_for(terms));
 }
