@@ -17,6 +17,8 @@ constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 /// Under heavy loss, one packet may be in flight, plus one for each such part of the round trip. A
 /// fixed limit would starve a long link that loses packets at random.
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
+/// Frames from TCP are acknowledged at least once per this many bytes.
+constexpr Position bytes_per_ack = 256 << 10;
 constexpr std::size_t max_sent_packets = 512;
 /// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
 /// frame after its datagrams have stalled.
@@ -395,11 +397,14 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
         follow_breaker(now);
     }
     const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
-    if (ack_at_ != base::never || !paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
+    if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
+    // The peer keeps every frame until it is acknowledged, which costs memory at a high rate.
+    const bool is_due = begin / bytes_per_ack != position / bytes_per_ack;
+    if (ack_at_ != base::never && !is_due) return;
     // The full delay leaves no margin for a queue before the peer probes. A large group has
     // hundreds of idle links, whose probes would then all lengthen that queue at once.
     const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
-    ack_at_ = is_hurried(now) ? now : now + delay;
+    ack_at_ = is_due || is_hurried(now) ? now : now + delay;
     deadline_ = std::min(deadline_, ack_at_);
 }
 
