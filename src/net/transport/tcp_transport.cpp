@@ -200,10 +200,9 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     }
     auto impl = std::make_unique<Impl>(options, std::move(curve), std::move(beacon));
     const Curve* keys = impl->curve_.get();
-    auto share = options.ports == nullptr
-                     ? std::unique_ptr<PortShare>()
-                     : options.ports->share(options.listen, options.group, options.security,
-                                            options.dscp);
+    auto share = options.ports == nullptr ? std::unique_ptr<PortShare>()
+                                          : options.ports->share(options.listen, options.group,
+                                                                 options.security, options.dscp);
     if (!share) return share.error();
     auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share),
                                    options.dscp);
