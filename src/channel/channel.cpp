@@ -226,9 +226,11 @@ void Channel::follow_breaker(Nanos now) {
 
 bool Channel::may_send_data(Nanos now) const {
     // Retransmitting a whole window into a policer would only raise the loss, for TCP as well.
+    // A LAN is exempt until it backs off, because random loss also comes in short bursts.
     const auto packets_under_loss =
         static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
-    if (breaker_.has_heavy_loss() && in_flight_bytes_ > packets_under_loss * max_packet_bytes)
+    if (!is_hurried(now) && breaker_.has_heavy_loss() &&
+        in_flight_bytes_ > packets_under_loss * max_packet_bytes)
         return false;
     const std::size_t window = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
     return in_flight_bytes_ < window && paths_.has_tokens(&Path::bucket);
