@@ -238,6 +238,8 @@ TEST_F(PlantNetworks, TcpShortensItsSegmentsIfLongDatagramsVanish) {
     create({.bulk_bytes = 10'000});
     const std::size_t follower = (start_healthy() + 1) % hosts;
     count(follower, "short", "ip protocol tcp meta length 576");
+    // Probes can be lost while a link starts, and a lost short packet prevents the redial for 5 s.
+    for (auto loaded = 0ms; loaded < 6s; loaded += outage) await_commits();
     lans().drop({"meta length > 800"});
     Plant::await("bulk data in short segments", [&] { return counted(follower, "short") > 50; });
 }
