@@ -70,8 +70,8 @@ struct MirrorChannel {
     MirrorChannel(std::uint64_t its_id, std::string its_name, std::size_t its_capacity)
         : id(its_id), name(std::move(its_name)), capacity(its_capacity) {}
 
-    /// Returns the header of the newer of the two blocks, or nullopt if there is none or it is a
-    /// tombstone. Also copies the block to `into` if it fits.
+    /// Returns the header of the newer of `own` and `received`, or nullopt if there is no block or
+    /// the newer one is a tombstone. Also copies the block to `into` if it fits.
     std::optional<BlockHeader> newest(std::span<std::byte> into = {}) const {
         const BlockHeader header = newest_or_tombstone(into);
         if (header.version.sequence == 0 || header.is_tombstone) return std::nullopt;
@@ -122,8 +122,8 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest discarded epoch. Blocks above it are valid, because the incarnation that
-    /// survives a split may raise its epoch.
+    /// The highest epoch that discard_above() has discarded. Blocks with a higher epoch are valid,
+    /// because the incarnation that survives a split may raise its epoch beyond this one.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

@@ -12,7 +12,7 @@ namespace quorate::observe {
 
 namespace {
 
-/// The quantiles cover the scrapes within both of these limits.
+/// The latency quantiles cover only recent scrapes. These constants limit their age and number.
 constexpr std::chrono::seconds quantile_window{60};
 constexpr std::size_t max_recent_scrapes = 256;
 

@@ -10,9 +10,10 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// If two proposals within this period each arrive max_delay or more after a commit, the leader
-/// stops postponing notices for this period. The proposer may be waiting for a follower to apply
-/// its entry, and then loses at most a tenth of its time to postponed notices.
+/// A proposal that arrives max_delay or more after a commit suggests that its proposer was waiting
+/// for a follower to apply the entry, and so was stalled by the postponed notice. After two such
+/// proposals within this period, the leader stops postponing notices for the same period. Such a
+/// proposer thus loses at most a tenth of its time.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// While notices are postponed, Appends with entries advance the commit index at this interval, so
 /// that a follower applies several entries at once.
@@ -55,8 +56,8 @@ void CommitNotices::interrupt(Index awaited) {
 
 void CommitNotices::update(Nanos now, Index commit, bool has_new_entries) {
     if (commit == index_) return;
-    // Each new commit advances `committed_at_`, so the limit based on `released_at_` keeps a stream
-    // of commits from postponing the notice forever.
+    // Each new commit advances `committed_at_`, so a stream of commits could postpone the notice
+    // forever. The second limit, counted from the last notice, prevents that.
     deadline_ = std::min(committed_at_ + max_delay, released_at_ + 2 * max_delay);
     const bool is_carried = has_new_entries && (commit - index_ >= entries_per_notice ||
                                                 now >= released_at_ + notice_interval);

@@ -228,8 +228,9 @@ void Journal::close_entries() {
 }
 
 Result<> Journal::add(const Identity& identity) {
-    // Starting a segment syncs the log, which must not make the id durable without its snapshot. So
-    // make room now for the id (2 words), the hard state (3), the base (4) and a sync marker.
+    // The member id must not become durable without the snapshot that follows it. Starting a
+    // segment syncs the log, so no segment may start between the two. Make room now for the id (2
+    // words), the hard state (3), the snapshot's base block (4) and a sync marker.
     constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;

@@ -286,10 +286,10 @@ bool LogReading::take_entries(EntryReader entries) {
     return true;
 }
 
-/// A member enters an incarnation by writing its id, a hard state and a snapshot. Discards the
-/// first two if the log ends before the third. Otherwise the member would restart in its former
-/// incarnation under an id that has no seat there. Journal::begin() then removes the blocks.
-/// Blocks up to `last_synced_block` stay, because the manifest requires them.
+/// Discards a trailing member id and hard state whose snapshot is missing. A member writes these
+/// three in order to enter an incarnation. With only the first two, it would restart in its former
+/// incarnation under an id that has no seat there. Journal::begin() later removes the discarded
+/// blocks. Blocks up to `last_synced_block` stay, because the manifest requires them.
 void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
     if (!before_identity_ || before_identity_->last_block < last_synced_block) return;
     LogState& log_state = found_.log_state;

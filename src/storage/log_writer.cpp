@@ -27,7 +27,7 @@ Result<> LogWriter::start_empty_log() {
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
     // The new log keeps this process's run and start token, because the member's request numbers
-    // contain the run. Journal::begin() increments the run again.
+    // contain the run. Subtract 1 because Journal::begin() increments the run.
     LogState empty;
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();

@@ -57,7 +57,7 @@ Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
 
 LogWriter::SetAside make_set_aside(Folder& folder, const std::string& path,
                                    const std::string& group, std::uint64_t seed) {
-    // The process may change its working directory before the call.
+    // Make the path absolute now, because the working directory may change before the lambda runs.
     std::error_code ignored;
     return [&folder, group, absolute = std::filesystem::absolute(path, ignored).string(),
             random = base::Random(seed)]() mutable -> Result<MemberId> {

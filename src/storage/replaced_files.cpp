@@ -194,7 +194,8 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     if (!names) return names.error();
 
     // Delete the files of the previous repair, unless that repair was interrupted and now resumes.
-    // The metadata file moves first and the manifest last, so their locations show an interruption.
+    // A repair moves the metadata file aside first and the manifest last, so the locations of these
+    // two files show whether it was interrupted.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

@@ -39,7 +39,8 @@ public:
     /// Woken::ready spuriously.
     template <class Condition>
     Woken wait(base::Nanos deadline, Condition is_ready) {
-        // A store would do on real hardware, but QEMU 7.2 on x86 lets an arm64 load overtake it.
+        // Use exchange() because QEMU 7.2, emulating arm64 on x86, can reorder a store with the
+        // load in is_ready(). On real hardware, a store would suffice.
         asleep_.exchange(true);
         const Woken woken = is_ready() ? Woken::ready : sleep(deadline);
         asleep_ = false;
@@ -135,8 +136,8 @@ public:
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
     /// Lowers `proxy_` unless a flag without a descriptor is still raised. WakeFlag::lower() calls
-    /// it. The waiting thread must call it too, because a concurrent raise() may raise `proxy_`
-    /// after its own flag has been lowered.
+    /// this. The waiting thread must call it too: WakeFlag::raise() raises the flag first and
+    /// `proxy_` second, and lower() may run between the two.
     void refresh();
 
 private:

@@ -65,9 +65,9 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, this member asks the kernel whether its clock is synchronised only
-    // from the first action on. The majority time prefers synchronised clocks, so give it time to
-    // reflect the result before rejecting the request for a deviation.
+    // Under a seccomp filter, this member does not ask the kernel whether its clock is synchronised
+    // until it sees its first action. The answer may change the majority time, which prefers
+    // synchronised clocks. Wait for that update before rejecting the request for a clock deviation.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
@@ -134,8 +134,8 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
     if (!error) return {};
     const Nanos reading = read(clock);
     // Omit `earliest` until the clock has been checked against the majority time. The group
-    // permanently drops actions that are past by that bound, so a clock that is ahead would lose
-    // them.
+    // permanently drops an action once `earliest` shows that it is past, so a clock that is ahead
+    // would drop future actions.
     if (is_own_wall_clock(clock) && !measured && is_comparison_pending())
         return {.latest = reading + *error};
     const Nanos strayed = clock == ActionClock::group ? group_clock_.known().strayed : Nanos{0};

@@ -19,10 +19,11 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if `acted_before_`, the stored time of the last performed action, suggests that
-/// this action ran before the restart. By default, that holds for every action scheduled up to that
-/// time. But unless the clock is monotonic, it may have been far ahead. So if a list of settled
-/// actions was stored too, the action must also lie within its tolerance of that time.
+/// Returns true if this action may have run before the restart, because it is scheduled at or
+/// before `acted_before_`, the stored time of the last performed action. A clock other than the
+/// monotonic one may have been far ahead when that time was stored. So on such a clock, if a list
+/// of settled actions was stored too, the action must also be within its tolerance of
+/// `acted_before_`.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
@@ -33,7 +34,8 @@ void ArmedActions::agreed(const consensus::Action& action, const consensus::Stat
     arm(request_clocks_.as_requested(action, machine));
 }
 
-/// Returns true if the action may only seem past, because the host has booted with a wrong clock.
+/// Returns true if the action seems past, but the host may have booted with a wrong clock that has
+/// not yet been checked against the majority time.
 bool ArmedActions::doubts_own_clock(const consensus::ActionTerms& terms) const {
     constexpr Nanos longest_comparison = std::chrono::seconds(5);
     return clocks_.is_comparison_pending() && context_.now() < recovered_at_ + longest_comparison &&

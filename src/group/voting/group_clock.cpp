@@ -38,9 +38,9 @@ void GroupClock::drop_bound() {
     time_.error = base::never;
 }
 
-/// Changes the accumulated error by at least `lost`, which invalidates all earlier actions and
-/// makes the followers measure again. The new value is random, because it must also be far from the
-/// values of leaders that this member has never heard.
+/// Marks a jump of the clock by changing the accumulated error by at least GroupClock::lost. This
+/// invalidates all earlier actions, and makes the followers measure the clock again. The new value
+/// is random, because it must also be far from the values of leaders unknown to this member.
 void GroupClock::break_continuity(const Moment& now) {
     base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
                         (time_.term << 40));
@@ -168,9 +168,9 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // A follower rejects this clock if it lags by more than max_setback (is_ahead_of()). Jump at
-    // half that lag, so that such a follower's report still causes a jump after its time in
-    // transit.
+    // A follower rejects the leader's clock if it lags by more than max_setback (is_ahead_of()).
+    // The follower's report ages in transit, so the lag looks smaller here. The leader therefore
+    // jumps forward once the lag exceeds half of max_setback.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);

@@ -22,9 +22,10 @@ public:
     explicit SettledActions(Context& context) : context_(context) {}
 
     bool is_durable() const { return context_.run != 0; }
-    /// Returns how long before its scheduled time an action must be marked as settled. After a
-    /// crash in that interval, the action is neither performed nor reported. So the interval is
-    /// only as long as two disk syncs at the 99th percentile: the write may queue behind one other.
+    /// Returns how long before its scheduled time an action must be marked as settled. The interval
+    /// must be short, because after a crash within it, the action is neither performed nor
+    /// reported. It covers two disk syncs at the 99th percentile: one for this write, and one for a
+    /// write that may be ahead of it.
     Nanos write_ahead() const {
         const DurationHistogram& syncs = context_.measurements.values().disk_syncs;
         const auto& bounds = DurationHistogram::bounds_ns;

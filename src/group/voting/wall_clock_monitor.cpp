@@ -12,7 +12,8 @@ Nanos first_report_time(const Timing& timing) {
     return 2 * timing.heartbeat + timing.election_min;
 }
 
-/// Returns how long a report stays current. Later measurements are rarer than short heartbeats.
+/// Returns how long a follower's report stays current. The 100 ms floor is for short heartbeat
+/// intervals, at which followers do not report on every heartbeat after their first measurements.
 Nanos report_lifetime(const Timing& timing) {
     return 2 * timing.heartbeat +
            std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));

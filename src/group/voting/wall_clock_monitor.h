@@ -61,7 +61,8 @@ private:
     Nanos led_since_{};
     bool is_synchronised_ = false;  ///< false while unknown
     Nanos queried_kernel_at_ = base::long_ago;
-    /// On the leader, GroupTime::strayed when it last computed a median; 0 if that failed.
+    /// The group clock's accumulated error (GroupTime::strayed) when this leader last computed the
+    /// median, or 0 if the last attempt failed. median() returns nullopt once that error changes.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;

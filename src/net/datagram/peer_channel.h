@@ -60,7 +60,8 @@ public:
     /// Queues an offer with a fresh key, if the link is open.
     void renew_offer();
     void monitor();
-    /// Returns whether an outage that makes TCP back off has ended since the last call.
+    /// Returns whether the channel has recovered, since the last call, from an outage long enough
+    /// to make TCP back off.
     bool take_restored() { return std::exchange(is_restored_, false); }
     /// Returns whether the peer has recently sent anything over TCP.
     bool hears_stream() const;

@@ -13,7 +13,8 @@ constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 }  // namespace
 
 /// After a handshake, attaches `link` to the peer's channel if the peer supports channels and
-/// `link` is its entry in `links_`. Otherwise removes stale control frames from the link's queue.
+/// `link` is the main link to that peer (the one in `links_`). Otherwise removes stale control
+/// frames from the link's queue.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);

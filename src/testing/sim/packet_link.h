@@ -20,7 +20,8 @@ public:
     bool is_held_up() const { return is_backlogged() || channel_.is_held_up(now()); }
     bool may_be_held_up() const { return is_backlogged() || channel_.may_be_held_up(now()); }
     void monitor();
-    /// Leaves the queued frames to TCP. The next send() or monitor() reopens the link.
+    /// Closes the link, but lets TCP finish sending the queued frames. The next send() or monitor()
+    /// reopens the link.
     void close();
     /// Simulates the kernel's cleanup of the sockets when this process ends. If `silently`, the
     /// peer is not notified.

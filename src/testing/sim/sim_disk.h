@@ -44,11 +44,11 @@ public:
     void fill() { full_ = true; }
     void make_room();
     void fail_next_sync() { fails_ = true; }
-    /// No sync ends for so long.
+    /// Stalls the disk: no sync completes until `time` has passed.
     void hold_for(Nanos time) { held_until_ = scheduler_.now() + time; }
     /// Adds `time` to every further sync.
     void set_sync_time(Nanos time) { sync_time_ = time; }
-    /// None of that any more, but for what has failed.
+    /// Undoes fill(), fail_next_sync() and hold_for(). A disk that has already failed stays failed.
     void mend();
 
 private:
