@@ -98,8 +98,8 @@ void GroupSession::execute(const CommandName& name, const command::RequestAction
     const Duration at = group_.action_time() + command.in;
     const ActionOptions options{
         .kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes};
-    // If the clock's error is unknown, as without a time service, the action can be requested only
-    // by its delay. The time `at` in the reply is then approximate.
+    // request_action() needs an error bound for the clock. Without one (no time service, for
+    // example), use request_action_in(). The time `at` in the reply is then approximate.
     expect({.name = name, .at = at},
            group_.action_time_error()
                ? group_.request_action(command.topic, at, options)

@@ -14,9 +14,9 @@ namespace quorate::apps::page {
 
 class NetworkPaths {
 public:
-    /// Sets the fields `paths` and `paths_left_out` of `now`, and adds a warning for each kind of
-    /// fault that has lasted. `members` has one response per member. The result changes only once
-    /// per second, so that the figures are legible and browsers reload the data no more often.
+    /// Sets `paths` and `paths_left_out` in the JSON object `now`, and adds a warning for each kind
+    /// of persistent fault. `members` has one response per member. The result changes at most once
+    /// per second, which keeps the figures legible and limits how often browsers reload the data.
     void describe(const std::vector<const InspectedStatus*>& members, std::int64_t now_ms,
                   Json& now, Findings& findings);
 

@@ -151,7 +151,7 @@ Job::Job(const Hook& hook, const Variables& variables, const Inheritance& inheri
     : Job(variables, timer) {
     if (pid_ != 0) return;
     close(STDIN_FILENO);
-    open("/dev/null", O_RDONLY);  // takes the lowest free number
+    open("/dev/null", O_RDONLY);  // becomes standard input, the lowest free descriptor
     execute_job({"/bin/sh", "-c", hook.command}, inheritance);
 }
 

@@ -162,9 +162,9 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // The leader was declared dead sooner than a timeout allows, so it crashed or left. The
-        // loss of the quorum therefore does not count as a partition, during which the other
-        // members could accept orders.
+        // The leader was declared dead before any timeout could expire, so it crashed or left. The
+        // quorum was therefore not lost to a partition, and this member need not expect orders that
+        // the others accepted without it.
         may_miss_orders_ = false;
     }
 }

@@ -261,8 +261,8 @@ int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
 
 // ---- queries: they write to the caller's memory, and store zero or false on failure ----
 
-/// Gets the token of this member's lease, or fails with QUORATE_NOT_LEADER. Call it before each output, and
-/// send the token along. Any thread; lock-free.
+/// Gets the token of this member's lease, or fails with QUORATE_NOT_LEADER. Call it before each write to a
+/// device or service, and send the token with the write. Any thread; lock-free.
 int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 /// Gets whether this member holds the lease. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
@@ -389,9 +389,9 @@ int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size
 /// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
 /// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
-/// Gets whether this member has the newest block, or knows that none exists. A leader change makes
-/// this false for a round trip. Call quorate_fencing_token() first, so that the result is not from
-/// before that token's lease. Any thread; lock-free.
+/// Gets whether this member has the newest block, or knows that none exists. A leader change makes this false
+/// for a round trip. Call quorate_fencing_token() first: in the opposite order, the leader could change
+/// between the calls, and you would use a stale result with the new token. Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns the reason why the mirror cannot work, such as another member's larger block, or QUORATE_OK.
 /// Any thread; allocates.

@@ -14,7 +14,7 @@ namespace quorate::base {
 /// A reading of the group clock that the component has obtained.
 struct GroupTimeReading {
     Nanos time{};
-    Nanos taken_at{};  ///< Moment::elapsed
+    Nanos taken_at{};  ///< Moment::elapsed when `time` was read
 };
 
 struct GroupTime {

@@ -12,8 +12,8 @@ struct ClockMedian {
     /// in a MajorityTime.
     Nanos offset{};
     Nanos error = never;  ///< bounds the error of the measurement; `never` if there is none
-    /// With an even number of voters, or absent ones, the possible medians extend this far on
-    /// either side of `offset`.
+    /// The median is a range if the number of voters is even or some are absent. That range extends
+    /// this far on either side of `offset`.
     Nanos spread{};
     /// How much the clocks disagree: the smallest distance from `offset` within which a majority of
     /// the sampled clocks may lie.

@@ -1,5 +1,6 @@
-// Reference-counted arrays. They replace std::allocate_shared<T[]> and its _for_overwrite variant,
-// which the standard library of g++ 11 lacks. There, the reference count takes a second allocation.
+// Reference-counted arrays. These functions replace std::allocate_shared<T[]> and its
+// _for_overwrite variant, which the standard library of g++ 11 lacks. The fallback for g++ 11 needs
+// a second allocation for the reference count.
 #pragma once
 
 #include <cstddef>

@@ -15,7 +15,7 @@ struct Registration {
     quorate_callback callback;
     void* context;
 
-    /// Sets the handler through `setter` and returns true if `kind` is the wanted kind.
+    /// If `kind` equals `wanted`, installs the handler through `setter` and returns true.
     template <int kind, class E>
     bool set(void (Group::*setter)(Group::Handler<E>)) const {
         if (kind == wanted) (group.*setter)(handler<kind, E>(callback, context));

@@ -16,8 +16,8 @@ int quorate_mirror_create(quorate_group* group, const char* name, size_t capacit
     return guarded(__func__, [&]() -> int {
         output(mirror);
         Mirror created(cpp(group), required(name, "name"), capacity);
-        // Ignore too_large, or success would depend on whether another member's larger block has
-        // already arrived.
+        // too_large means that another member's block exceeds `capacity`. Ignore it here, so that
+        // success does not depend on whether that block has arrived yet.
         const auto problem = created.problem();
         if (problem && problem->code != ErrorCode::too_large) return fail(*problem);
         *mirror = new quorate_mirror{std::move(created), capacity};

@@ -25,7 +25,7 @@ void describe_machines(const StateMachine& state, std::vector<MachineStatus>& ma
             replica.version = note.version;
             replica.current = note.current && is_connected(note.replica);
             replica.lag_bytes = end - std::min(end, note.cursor.value_or(end));
-            // A new replica starts from the snapshot, not from the machine's first command.
+            // Cursor 0 marks a new replica, which needs only the commands since the snapshot.
             if (note.cursor == std::uint64_t{0}) replica.lag_bytes = status->command_bytes;
             replica.problem = note.problem;
         }

@@ -37,7 +37,7 @@ struct OrderedRun {
 
     base::RecyclingVector<OrderedMessage> messages;
     std::uint64_t first_index = 0;
-    std::uint64_t settled_below = 0;  ///< the highest of all messages
+    std::uint64_t settled_below = 0;  ///< the highest `settled_below` in `messages`
     std::size_t data_bytes = 0;
 };
 

@@ -59,9 +59,9 @@ public:
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
     /// Records all requests of `range` as apply() would, and returns true. Returns false and
-    /// changes nothing if `member` is unknown, or if `range` starts below its window or not above
-    /// all its recorded requests. `settled_below` must not exceed the last serial number in
-    /// `range`.
+    /// changes nothing unless `member` is known, and `range.serial` is at least the member's `base`
+    /// and above all its recorded serial numbers. `settled_below` must not exceed the last serial
+    /// number in `range`.
     bool apply_range(MemberId member, const Range& range, std::uint64_t settled_below);
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.

@@ -127,8 +127,9 @@ void record_departure(UserMachine::Control& control, MemberId member) {
     erase_note(control, member);
 }
 
-/// Removes a new replica's `version` from Control::absent, or else the lowest version, whose
-/// replica has presumably been upgraded. If none is absent, counts down Control::unseen.
+/// Counts a new replica as the return of an absent one, by removing `version` from Control::absent.
+/// If `version` is not listed, assumes an upgrade and removes the lowest version instead. If the
+/// list is empty, decrements Control::unseen.
 void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     const auto same = std::ranges::find(control.absent, version);
     if (!control.absent.empty()) {
@@ -398,8 +399,8 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
 
 void UserMachines::remove(std::uint64_t index, std::string_view name) {
     std::erase_if(machines_, [name](const UserMachine& each) { return each.name() == name; });
-    // A Raft snapshot without machines omits index_base_, so a member that installs one has 0. All
-    // members must have the same value.
+    // A Raft snapshot without machines omits index_base_, so a member that installs it gets 0.
+    // Reset index_base_ here too, because all members must have the same value.
     if (machines_.empty()) index_base_ = 0;
     changed_at_ = control_changed_at_ = index;
 }

@@ -49,7 +49,8 @@ struct CommandVersions {
 };
 
 struct UserMachine {
-    /// The fields that commands rarely change. They are replaced as a whole, so copies share them.
+    /// The fields that commands rarely change. Copies of a UserMachine share one Control, so a
+    /// change replaces it as a whole.
     struct Control {
         Payload name;
         std::vector<MemberId> replicas = {};  ///< the members that a checkpoint waits for; sorted
@@ -63,8 +64,9 @@ struct UserMachine {
         /// received the snapshot otherwise. Not part of the replicated state.
         std::uint64_t stored_at = 0;
 
-        // Members of level 4 lack the following fields, and drop them from their Raft snapshots. So
-        // these may influence what a member proposes, but never how the fields above change.
+        // Members of protocol level 4 lack the fields below, and drop them from their Raft
+        // snapshots, so the values can differ between members. They may influence what a member
+        // proposes, but never how a log entry changes the fields above.
         std::vector<ReplicaNote> notes = {};  ///< sorted by replica
         /// The sorted indexes of the stored commands that their submitters will never report as
         /// successful (ControlMachine::waived).

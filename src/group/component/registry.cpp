@@ -359,8 +359,8 @@ bool Registry::Impl::publish_watched_paths() {
 }
 
 /// Returns true if, since the last call, the session's id has changed, locks were revoked, or the
-/// lease has expired or become valid. Locks must then be rechecked, because a lock is held only
-/// while that lease is valid.
+/// session's lease has expired or become valid. The caller must then recheck the locks, because a
+/// lock is held only while the session's lease is valid.
 bool Registry::Impl::session_has_changed() {
     const std::uint64_t number = backend_->usable() ? published_.session().session() : 0;
     const std::tuple now(number, backend_->elapsed() < published_.session().until(number),

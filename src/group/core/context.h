@@ -78,7 +78,7 @@ struct Context {
     /// When a HelloReply last arrived late, which indicates a congested network
     /// (discovery_rules.h).
     Nanos congested_at = base::long_ago;
-    Nanos uses_hubs_until = base::never;  ///< see hubs.h
+    Nanos uses_hubs_until = base::never;  ///< when this member stops using hubs (hubs.h)
     struct {
         base::MajorityTime majority_time;
         /// The time until which this member waits for its first measurement of the majority time.

@@ -9,8 +9,9 @@ namespace {
 /// The number of queued bytes from which has_bulk_for() can be true. A shorter queue delays the
 /// next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
-/// Appends overtake only this much bulk data or more. If they overtook a backlog of other Appends,
-/// the follower would reject them, and Raft would resend all entries in flight.
+/// An Append bypasses the send queue only if at least this much bulk data is queued. Otherwise the
+/// backlog may consist of earlier Appends: the follower would reject the Append that overtook them,
+/// and Raft would resend all entries in flight.
 constexpr std::size_t least_overtaken_bytes = 64 << 10;
 
 /// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive
@@ -63,7 +64,8 @@ bool FrameSender::has_bulk_for(MemberId to) const {
 bool FrameSender::weigh_against_bulk(MemberId to, const raft::Append& append) {
     const auto found = bulk_bytes_.find(to);
     if (found == bulk_bytes_.end()) return false;
-    // An overloaded link never drains, so assume that bulk data leaves as fast as entries do.
+    // An overloaded link never drains, so forget_sent_bulk() never resets its estimate. Lower the
+    // estimate here, assuming that one byte of bulk data is sent for each byte of entries.
     std::uint64_t& queued = found->second;
     for (const raft::Entry& entry : append.entries)
         queued -= std::min<std::uint64_t>(queued, entry.data.size());

@@ -113,9 +113,9 @@ using Enter = std::function<void(std::shared_ptr<const raft::Snapshot> snapshot,
 
 class Peers;
 
-/// Returns whether the group can use the protocol level `needed`. Raising the
-/// level locks older members out, so a voter that is known to be older prevents it even while it is
-/// absent. This member must be in an incarnation.
+/// Returns whether the group has the protocol level `needed`, or can raise its level that far.
+/// Raising the level locks older members out, so any voter with a known lower level blocks the
+/// raise, even an absent voter. This member must be in an incarnation.
 bool supports_level(const GroupState& group, const Peers& peers, std::uint16_t needed);
 
 }  // namespace quorate::group

@@ -108,7 +108,7 @@ struct LoopOptions {
     LoopProbe probe;
     /// How long a leaving member waits for its last messages to be read (messages/message_drain.h).
     base::Nanos drain_timeout = std::chrono::seconds(1);
-    std::shared_ptr<RetainedSettings> retained = {};  ///< Null starts with no settings.
+    std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
     bool keys_omitted = false;                        ///< GroupStatus::keys_omitted
 };
 

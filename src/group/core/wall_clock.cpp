@@ -22,9 +22,9 @@ std::optional<Deviation> WallClock::deviation() const {
     const base::Nanos error =
         median.error + own.error +
         base::GroupTime::grown(own.now.raw - majority.since, majority.drift_ppm);
-    // Without new measurements, as in a partition, `error` grows until it would hide a wrong clock.
-    // So the deviation proven by the last measurement still counts, minus the amount by which the
-    // wall clock has been adjusted since.
+    // Without new measurements, as in a partition, `error` grows until `offset` no longer proves
+    // that the clock is wrong. So compute a second lower bound: the deviation at the last
+    // measurement, minus the amount by which the wall clock has been adjusted since.
     const base::Nanos uncorrected =
         majority.own_distance - abs(own.offset - majority.own_offset) - own.error;
     return Deviation{own.now.raw + median.offset, offset, error + median.spread,

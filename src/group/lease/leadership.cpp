@@ -12,9 +12,10 @@ Nanos Leadership::hung_at() const {
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
-/// A replica that is not ready makes this member decline leadership. A ready replica that still
-/// waits for a sync with the leader only delays the lease: after a lost quorum all replicas wait
-/// for one, so declining would delay the election.
+/// A replica is *ready* if it has been current, and has had no fault or restore since. This member
+/// declines leadership while a required replica is not ready. A ready replica that awaits a sync
+/// with the leader only delays the lease. Declining in that case would delay the election after a
+/// lost quorum, when every member's replica awaits a sync.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

@@ -1,9 +1,11 @@
 // Lets a durable follower abandon a leader that keeps its lease but cannot commit.
 //
-// A member with a hung disk still sends and answers heartbeats. If the leader's quorum includes
-// such a member, the followers' support blocks an election that a voter out of the leader's reach
-// could complete. Without such a voter, no election could succeed, so the leader keeps its lease.
-// Ignoring a leader is as safe as a partition.
+// A member with a hung disk still sends and answers heartbeats. A leader whose quorum depends on
+// that member keeps its lease, but commits nothing. A voter that the leader cannot reach could form
+// a working quorum with the followers, but their promises to the leader block an election. So if
+// commits have stalled and another voter reports having no leader, the follower drops the leader's
+// Appends, which is as safe as a partition. Without such a voter, no election could succeed, so the
+// leader keeps its lease.
 #pragma once
 
 #include <utility>
@@ -50,7 +52,7 @@ public:
 private:
     std::pair<raft::Term, raft::Index> progress_;
     Nanos progressed_at_ = base::never;  ///< when an entry last committed, or none was uncommitted
-    /// The first and last of the current series of calls to on_leaderless_voter().
+    /// The times of the first and last call to on_leaderless_voter() since the last long gap.
     Nanos first_reported_at_{};
     Nanos reported_at_ = base::long_ago;
     Nanos ignores_until_ = base::long_ago;

@@ -76,9 +76,9 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// A durable incarnation is never abandoned once its log holds a command other than Join and Leave,
-/// so such commands wait until a commit shows that the founding has succeeded. To preserve the
-/// order, commands also wait behind queued ones.
+/// In a durable group, commands other than Join and Leave wait until the first commit shows that
+/// the founding has succeeded. Appending one earlier would prevent members from ever abandoning an
+/// incarnation whose founding failed. To preserve the order, commands also wait behind queued ones.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
