@@ -348,8 +348,9 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
         // Detect an outcome that belongs to another request with the same number: this is a first
-        // attempt, yet the number was applied before or the result has the wrong shape. A copy of
-        // this member's data directory can cause that if some members do not support start tokens.
+        // attempt, yet the number was applied before or `done.parts` contradicts `has_parts`. A
+        // copy of this member's data directory can cause that if some members do not support start
+        // tokens.
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

@@ -36,8 +36,9 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       applied_index_(group.raft->handed_out()) {}
 
 void RaftDriver::process_output() {
-    // A busy member frees compacted entries only as fast as it applies new ones, which then reuse
-    // their memory. Otherwise malloc would return it to the system, and fault it in again.
+    // A busy member frees compacted entries only as fast as it applies new ones, so that the new
+    // entries reuse the memory. If all were freed at once, malloc would return the memory to the
+    // system, and later allocations would cause page faults.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
     if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
@@ -184,7 +185,8 @@ void RaftDriver::compact_log(raft::Index applied) {
 void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     if (compacted_.empty()) return;
     raft::Entries& oldest = compacted_.front();
-    // Limits the pause if the applied entries are large and the compacted ones small.
+    // Bound the time spent here: freeing `bytes` takes many entries if the applied entries are
+    // large and the compacted ones small.
     constexpr std::size_t most_extra = 4096;
     const std::size_t most = std::min(count + most_extra, oldest.size());
     std::size_t freed = 0;

@@ -57,8 +57,8 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // A member that has moved is declared dead if another takes its address. The gate would then
-    // drop the reply that reveals its new endpoint.
+    // A member that has moved is declared dead if another member takes its old address. Revive it
+    // here, or `gate_` would drop the reply that reveals its new endpoint.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)

@@ -356,8 +356,9 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto finish = timings_.finish()) proposer_.propose(*finish);
         if (const auto raise = inside_->rivals.raise_epoch()) proposer_.propose(*raise);
         inside_->admission.on_heartbeat();
-        // Only a volatile group is reset by crashes. In a large one, most members are not connected
-        // to each other, and their probes would flood the network.
+        // Probe for crashed voters only in a volatile group, because crashes never reset a durable
+        // one. Skip a large group: most of its members are not connected to each other, so their
+        // probes would flood the network.
         if (!watch_.has_quorum() && !context_.options.spec.durable &&
             group_.roster().size() <= context_.options.crowd)
             failure_detector_.suspect_disconnected_voters();
@@ -415,8 +416,9 @@ void GroupLoop::Impl::rejoin_if_needed() {
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // Contact the whole roster. If this data directory is a copy, the only seed may be the
-        // member that it was copied from, whose objection stops only a sole voter.
+        // Contact the whole roster to learn whether this data directory is a copy. The seeds are
+        // not enough: the only seed may be the original member, and a clone ignores the original's
+        // objection unless the clone is the sole voter.
         watch_.greet_members();
     }
 }

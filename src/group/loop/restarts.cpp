@@ -24,8 +24,9 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
 
-/// Returns whether this sole voter prevails over the sender of `reply`, which has the same id. Both
-/// apply the same order, in which a start can only rise, so they never both stop.
+/// Returns whether this sole voter prevails over the sender of `reply`, which has the same id. The
+/// two processes never both stop, because they use the same ranking and a process's rank never
+/// falls.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -93,10 +94,10 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     sender_.forget(id);
 }
 
-/// Handles a HelloReply from another start than the sender's accepted one. If the Hello was sent
-/// after the accepted start became known, then the reply is not just late: the sender runs on a
-/// copy. If it also holds the lease while this member has no leader, the group has continued with
-/// that copy.
+/// Handles a HelloReply whose start is not the sender's accepted start. If the Hello was sent after
+/// the accepted start became known, the reply cannot be a delayed one, so the sender runs on a
+/// copied data directory. If the sender also holds the lease while this member has no leader, the
+/// group has continued with that copy.
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
@@ -262,7 +263,8 @@ bool GroupLoop::Impl::is_overruled() {
     }
     const Peer* leader = conflict_.leader ? peers_.find(conflict_.leader) : nullptr;
     if (leader != nullptr) ask_for_proof(conflict_.leader);
-    // Without this member, the leader may never get the lease that would decide the conflict.
+    // This member yields only to a leader with a lease, but the leader may need this member's
+    // support to get one. Report the possible deadlock to the operator.
     if (leader != nullptr && context_.run > 0 && !context_.admitted)
         context_.set_join_problem(
             "the data directory has committed entries that the leader lacks, because a member was "

@@ -301,8 +301,9 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
                                                 {},
                                                 progress.upload_end,
                                                 chunk})) {
-            // Refund the rejected chunk. A spent budget starts the next iteration at once, so the
-            // loop would spin until the leadership transfer ends or the log has room.
+            // Refund the rejected chunk's bytes. The loop does not sleep after exhausting
+            // `copy_budget`, so without the refund it would spin until the leadership transfer ends
+            // or the log has room.
             context_.copy_budget = budget;
             return;
         }

@@ -102,8 +102,9 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control) {
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     // A ReplyClaim covers only replies, which may depend on the host even if the states are equal.
-    // So a mismatch counts only if a second replica has the replies of `own`, if the states differ
-    // as well, or if it counted at the last checkpoint.
+    // So ignore a contradicting claim unless a second replica has the same replies as `own`,
+    // another replica's state differs from `own`, or a claim was already unmet at the last
+    // checkpoint.
     std::size_t equal_replies = 0;
     bool states_differ = false;
     for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
@@ -127,9 +128,9 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine) {
-    // With versions, is_outdated() already keeps older replicas from compacting the commands. After
-    // an exception (all_replies is 0), compaction must not wait, because the replicas need a
-    // snapshot to become current.
+    // A replica with a version needs no check, because is_outdated() already keeps older replicas
+    // from compacting the commands. If apply() threw (all_replies is 0), compaction must not wait,
+    // because the replicas need a snapshot to become current.
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     const consensus::UserMachine::Control& control = *machine.control;
     std::vector<MemberId> submitters;

@@ -23,8 +23,8 @@ bool is_stalled_replica(const Context& context, const GroupState& group, const P
            peer->heard_at + context.timing().election_min > context.now();
 }
 
-/// Returns whether the group is complete, and all of its full members have reported a snapshot. A
-/// restarted submitter is then among them, whatever its id.
+/// Returns whether the roster has the planned size, and all full members have reported a snapshot.
+/// If so, a restarted submitter has reported too, even if its id has changed.
 bool all_members_have_reported(const Context& context, const GroupState& group,
                                const consensus::Checkpoint& checkpoint) {
     const auto count = std::ranges::count_if(group.roster(), [&](const MemberRecord& member) {

@@ -307,7 +307,7 @@ void MachineReplica::restore(const UserMachine& stored) {
     std::optional<std::string> failure;
     if (control.snapshot_id != 0) {
         failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
-        // The user's state now includes these commands, even if the verification fails.
+        // The user's state now includes the snapshot's commands, even if verify_restore() fails.
         if (!failure && stored.commands.begin() > 0 && control.snapshot_id > furthest_.index) {
             furthest_ = {control.snapshot_id, {}};
         }
@@ -449,7 +449,8 @@ void MachineReplica::publish_claim() {
         signals().claim = 0;
         signals().claim_snapshot = digests_.snapshot();
     }
-    // Replies from a state that may lack data must not keep the others from storing a snapshot.
+    // Publish no claim if this state may lack data, because a claim can keep the other replicas
+    // from storing a snapshot.
     const bool is_valid = is_trusted() && digests_.is_complete() && !has_doubtful_restore();
     signals().claim.store(is_valid ? digests_.claim() : 0, std::memory_order_release);
 }

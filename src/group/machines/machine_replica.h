@@ -186,10 +186,10 @@ private:
     /// Set only if `compares_snapshots_` is false.
     std::pair<std::uint64_t, std::uint64_t> first_snapshot_;
     std::uint64_t snapshots_taken_ = 0;  ///< in this incarnation
-    /// The earliest time of another replay for the same fault, and the pause that led to it.
+    /// The earliest time of another replay for the same fault, and the current backoff interval.
     base::Nanos replay_at_ = base::long_ago;
     base::Nanos replay_pause_{};
-    /// The commands up to this index for which apply() threw have been retried by a replay.
+    /// A replay has retried every command up to this index for which apply() threw.
     std::uint64_t replayed_through_ = 0;
     bool has_replayed_ = false;    ///< true from such a replay until the next comparison
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared

@@ -170,8 +170,8 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
                                     Tracked& tracked) {
     const io::ReplicaSignals& signals = *replica.signals;
     if (control.replicas.size() < 2 || signals.claim_snapshot != control.snapshot_id) return;
-    // `signals.claim` belongs to the snapshot that was just checked: the component's thread changes
-    // `claim_snapshot` only after this thread has published a newer snapshot.
+    // `claim_snapshot` cannot change between the check above and this read of `signals.claim`: the
+    // component's thread changes it only after this thread has published a newer snapshot.
     const consensus::ReplyClaim claim{context_.self, signals.claim};
     if (std::exchange(tracked.claim, claim.digest) != claim.digest && !context_.leaving) {
         tracked.claim_due =

@@ -37,7 +37,7 @@ void ReplyDigests::rebase(std::uint64_t snapshot) {
         const std::uint64_t sum = marked.value();
         sums_[sender].drop_prefix(sum);
         if (sender == own_) first_sum_ -= sum;
-        // Only an idle submitter loses its entry, so that add() rarely allocates.
+        // Erase the entry only if its submitter is idle, so that add() rarely allocates.
         if (sum == 0 && sums_[sender].value() == 0) sums_.erase(sender);
     }
     is_reproducible_ = true;

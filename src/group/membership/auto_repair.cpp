@@ -30,8 +30,8 @@ void AutoRepair::begin(io::Remains remains) {
 }
 
 bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
-    // Require a lease that was renewed without this member. Wait until every lease that it may have
-    // supported under its old id has expired.
+    // Require a lease that was renewed without this member. So wait for the expiry of every lease
+    // that this member may have supported under its old id.
     const Nanos lease = std::max<Nanos>(context_.longest_lease(), reply.spec.timing.election_min);
     if (!remains_ || !reply.standing.lease || asked_at < since_ + 2 * lease) return false;
     // A leader that has only just restarted may yet find that its own directory is a copy.

@@ -53,7 +53,7 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
             if (peer.answered_at - uptime > latest_start) newest = id;
             latest_start = std::max(latest_start, peer.answered_at - uptime);
         }
-        // If there is a seat for every member, a peer without one has only just started.
+        // If the group has a seat for every member, a peer without a seat must have just started.
         has_evidence |= !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) &&
                                      !configuration.is_voter(id));
     }

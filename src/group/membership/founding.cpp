@@ -63,8 +63,9 @@ void Founding::note_data(const wire::Header& from, const wire::Introduction& sen
     }
 }
 
-/// Returns whether this member must not found, because a peer stores the group's data. A silent
-/// peer stops counting once all planned members are visible without data: it has been replaced.
+/// Returns whether this member must not found the group, because a peer stores the group's data. If
+/// that peer is silent and all planned members are visible without data, the peer is assumed to
+/// have been replaced, and is ignored.
 bool Founding::waits_for_data() const {
     if (data_holders_.empty()) return false;
     const auto is_running = [&](const auto& holder) {
@@ -115,8 +116,8 @@ void Founding::begin_if_possible() {
     const std::size_t present = members + std::min(witnesses, members);
     if (waits_for_better_claim()) return restart_wait();
     if (present < spec.founders()) {
-        // Among many peers some reply is often late. A short gap must not restart the wait, unless
-        // so many are missing that the network may have failed.
+        // With many peers, one late reply often leaves too few founders for a moment. Restart the
+        // wait only if the shortfall lasts, or is so large that the network may have failed.
         const bool is_short = context_.now() < majority_last_seen_at_ + fresh_for(context_, peers_);
         if (!is_short || 2 * present <= spec.founders() + 1) restart_wait();
         return;

@@ -44,9 +44,9 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // Do not slow the Hellos if there are many peers, because greeting_beat() already does. Nor if
-    // a founding needs so few members that this member's peers may suffice, because it counts only
-    // peers with a fresh reply.
+    // Keep the normal interval if there are many peers, because greeting_beat() already lengthens
+    // it. Also keep it if this member's few peers may be enough to found the group, because a
+    // founding counts only peers with a fresh reply.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -27,7 +27,7 @@ inline bool uses_hubs(const Context& context) {
            context.now() < context.uses_hubs_until;
 }
 
-/// Restarts the time for which uses_hubs() holds. Call it when the group makes progress.
+/// Extends the period in which uses_hubs() returns true. Call it when the group makes progress.
 void prolong_use_of_hubs(Context& context, bool has_committed);
 
 /// Returns the factor by which to lengthen the interval between Hellos to `id`. The hub with the

@@ -486,7 +486,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     if (!group_.raft) joining_.reached(endpoint);
     hold_off_.heard_of(std::max(reply.standing.epoch, reply.standing.token_epoch));
     learn_contacts(reply.contacts);
-    // Outside an incarnation, a member lists only the peers that reply to it.
+    // A sender in no incarnation lists only the peers that reply to it, so its contacts are alive.
     if (!reply.standing.incarnation) {
         for (const wire::Contact& contact : reply.contacts)
             peers_.heard_indirectly(contact.id, context_.now());

@@ -26,7 +26,7 @@ std::string in_ms(Nanos time) {
 /// ended, and the caller need not wait for links to reconnect.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
-    // The reply's latency makes the start seem later than it was.
+    // Subtract a heartbeat, because the reply's latency makes `latest_start` too late.
     return founders.latest_start - timing.heartbeat <= since &&
            since <= founders.latest_start + timing.election_max && !founders.voter_is_returning &&
            !founders.include_quorum;
@@ -140,7 +140,7 @@ void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
     if (std::holds_alternative<raft::Append>(message) ||
         std::holds_alternative<raft::InstallSnapshot>(message)) {
         // A leader that cannot hear this member evicts it, but still sends it an occasional frame
-        // (Links::reaches()). A single frame therefore proves nothing.
+        // (Links::reaches()). So require two frames within election_max as evidence of a leader.
         if (now <= seen_.leader_frame_at + context_.timing().election_max)
             seen_.steadily_led_at = now;
         seen_.leader_frame_at = now;
@@ -281,7 +281,8 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     const Nanos now = context_.now();
     const Founders founders = find_founders(context_, group_, peers_, seen_.leader_heard_at);
     if (founders.include_quorum) seen_.quorum_at = now;
-    // Among many peers some reply is often late, so a short gap must not restart the wait.
+    // With many peers, one late reply often leaves too few founders for a moment. So reset
+    // `founders_since` only if the shortfall lasts longer than election_max.
     if (founders.suffice) {
         seen_.founders_since = std::min(seen_.founders_since, now);
         seen_.founders_at = now;
@@ -308,8 +309,8 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
         const bool is_empty = context_.options.member.role != Role::witness && !holds_state(group_);
         return founders.suffice || is_empty ? why : std::nullopt;
     }
-    // Links do not all return at the same instant, so allow time for further voters to reply. A
-    // quorum that is already connected gets the time for several elections.
+    // After an outage, links reconnect at different times, so wait for further voters to reply. If
+    // a quorum is already connected, wait long enough for several elections.
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
     Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
@@ -346,11 +347,12 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 /// incarnation.
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
-    // If voters that every quorum needs have left without data, they wait for this member.
+    // If every quorum includes a voter that has left without data, no data can have committed.
+    // Those voters are waiting for this member to found the group again.
     if (!may_have_committed_data(context_, group_, peers_, {})) return true;
     if (!is_empty()) return false;
-    // With slow disks, the first election takes several writes, during which the voters seem
-    // absent.
+    // Keep waiting for a while if a quorum still replies to Hellos. The first election takes
+    // several disk writes, during which voters with slow disks seem absent.
     const auto is_present = [&](MemberId id) {
         const Peer* peer = peers_.find(id);
         return id == context_.self || (peer != nullptr && answers(context_, peers_, *peer) &&

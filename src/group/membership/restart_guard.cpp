@@ -12,8 +12,8 @@ namespace {
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
 /// The longest time that the accepted start, if it still runs, needs to reconnect and reply,
-/// whatever the group's timing is. If this host has just booted, that peer's dial first waits 1 s
-/// for its lost SYN, and then pauses for up to 250 ms.
+/// whatever the group's timing is. If this host has just booted, the peer's SYN may have been lost,
+/// which delays its dial by 1 s. The peer then pauses for up to 250 ms.
 constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
 
 bool have_one_host(const std::string& one, const std::string& other) {

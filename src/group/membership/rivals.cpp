@@ -36,8 +36,8 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // The voter was in no incarnation before it joined, too, so an old status proves
-            // nothing.
+            // If `destination` is empty, require a fresh reply under a new id. An old status may
+            // date from before the voter joined, when it was also in no incarnation.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -109,8 +109,9 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         // Never yield to a rival of an older Quorate version. It does not report whether
         // `quorate recover` created it, and never stops itself.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // A member with data stops if it loses, and then needs an operator. So give its incarnation
-        // time to elect a leader after a partition, and do not yield to a rival without data.
+        // A member with data that yields must stop, and then needs an operator. So give this
+        // incarnation time to elect a leader after a partition, and do not yield to a rival without
+        // data.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +

@@ -21,9 +21,9 @@ bool prevails(const wire::Standing& one, const wire::Standing& other);
 /// `former` acknowledged no write, which they cannot assume of a member whose disk was replaced.
 MemberId derive_id(MemberId fresh, MemberId former);
 
-/// Returns whether application data beyond this member's commit index may have committed. It cannot
-/// have if every quorum includes a voter that abandoned `group` without data (see derive_id()) and
-/// is now in the incarnation `destination`, or in none if that is empty.
+/// Returns whether application data beyond this member's commit index may have committed. Returns
+/// false if every quorum includes a voter that abandoned `group` without data (see derive_id()) and
+/// is now in the incarnation `destination`. An empty `destination` means in no incarnation.
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 

@@ -34,7 +34,7 @@ constexpr std::uint64_t heap_per_request = 3072;
 constexpr std::uint64_t mailbox_slot_bytes = 192;
 /// The address space of a malloc arena on a 64-bit system.
 constexpr std::uint64_t arena_bytes = 64 * one_mebibyte;
-/// glibc has fixed its limit on arenas, and ignores M_ARENA_MAX, once more than this many exist.
+/// Once more than this many arenas exist, glibc freezes its arena limit and ignores M_ARENA_MAX.
 constexpr std::size_t max_arenas_before_limit = 9;
 /// The threads besides the worker that may each create an arena: libzmq, beacon, keys, addresses,
 /// disk and actions.

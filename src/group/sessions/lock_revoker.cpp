@@ -14,7 +14,8 @@ constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 LockRevoker::LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox,
                          Propose propose)
     : context_(context), group_(group), mailbox_(mailbox), propose_(std::move(propose)) {
-    // Reset the bound, because this incarnation's lock tokens may be lower than the last one's.
+    // Reset the bound on revoked tokens, because this incarnation's lock tokens may be lower than
+    // the previous incarnation's.
     mailbox_.publish_revoked_locks(0);
 }
 
@@ -43,7 +44,8 @@ void LockRevoker::on_turn(bool hung) {
     }
     if (context_.now() < check_at_) return;
     if (remove_revoked()) {
-        // A proposal can be lost. Back off, because an access list may refuse it permanently.
+        // Retry, because a proposal can be lost. Back off, because an access list may forbid the
+        // removal permanently.
         const Timing& timing = context_.timing();
         retry_delay_ = std::clamp<Nanos>(2 * retry_delay_, timing.heartbeat, timing.peer_timeout);
         check_at_ = context_.now() + retry_delay_;
