@@ -48,6 +48,13 @@ TEST_F(MirrorCurrent, IsNotCurrentWhileTheNewestBlockExceedsItsCapacity) {
     ASSERT_TRUE(small.problem());
 }
 
+TEST_F(MirrorCurrent, BecomingCurrentKeepsTheErrorOfAnOversizedPublish) {
+    ASSERT_FALSE(active->publish(std::array<std::byte, 17>{}));
+    ASSERT_TRUE(becomes_current(*active));
+    ASSERT_TRUE(active->problem());
+    EXPECT_EQ(active->problem()->code, ErrorCode::too_large);
+}
+
 TEST_F(MirrorCurrent, BecomesCurrentOnceNoMemberHoldsTheOversizedBlock) {
     const Mirror small(plant.group(1), "pid", 8);
     ASSERT_TRUE(active->publish(block));

@@ -57,9 +57,9 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // Discard blocks of another incarnation that would outrank this one's. For a new mirror
-            // (`before` is 0), the limit is the current epoch: its blocks are from this
-            // incarnation, whose epoch may have been raised since the founding.
+            // Discard blocks of another incarnation that would outrank this incarnation's blocks. A
+            // new mirror (`before` is 0) has only blocks of this incarnation, so keep them up to
+            // the current epoch, which may have been raised since the founding.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
@@ -102,7 +102,11 @@ void Mirrors::update_current(OpenMirror& mirror) {
         const bool has_newest =
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
         mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
-        if (mirror.is_complete && !is_too_small(mirror)) mirror.channel->rejected_bytes.store(0);
+        if (mirror.is_complete && !is_too_small(mirror)) {
+            // Clear only the error of a received block. That of an oversized publish() must stay.
+            std::size_t received = std::exchange(mirror.rejected_size, 0);
+            mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
+        }
         mirror.was_complete |= mirror.is_complete;
         if (!mirror.is_complete && context_.now() >= mirror.query_at) {
             mirror.query_at = context_.now() + context_.timing().heartbeat;
@@ -277,6 +281,7 @@ void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
     if (block.version <= newest_seen(*mirror)) return;
     if (block.size > channel.capacity) {
         mirror->rejected = block.version;
+        mirror->rejected_size = block.size;
         channel.received.store({block.version, context_.time.elapsed, 0, true}, "");
         channel.rejected_bytes.store(block.size);
     } else if (block.data.size() == block.size) {

@@ -48,6 +48,7 @@ private:
         std::map<MemberId, Subscriber> subscribers = {};
         base::BlockVersion published = {};  ///< the last own block that was offered to subscribers
         base::BlockVersion rejected = {};   ///< the last block that exceeded the capacity
+        std::size_t rejected_size = 0;      ///< its size, until a query shows that it is gone
         std::size_t unacknowledged = 0;     ///< the blocks received since the last acknowledgement
         Nanos ask_leader_at = base::long_ago;
         Nanos ask_voters_at = base::long_ago;
