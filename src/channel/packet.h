@@ -14,7 +14,9 @@ namespace quorate::channel {
 using Position = std::uint64_t;
 
 inline constexpr std::size_t max_paths = 4;
-/// With its key id and authentication tag, a packet takes 1,200 bytes, which fit any IPv6 path.
+/// The bytes that a datagram adds to its packet: a key id and an authentication tag.
+inline constexpr std::size_t datagram_overhead = 24;
+/// With datagram_overhead, a packet takes 1,200 bytes, which fit any IPv6 path.
 inline constexpr std::size_t max_packet_bytes = 1176;
 /// A packet starts with its number and path. The pair is unique in a channel, so it is the nonce.
 inline constexpr std::size_t nonce_bytes = 8;

@@ -12,7 +12,7 @@ namespace quorate::channel {
 class PacketSize {
 public:
     /// With all headers, this much data fits into the 576 bytes that every IPv4 host accepts.
-    static constexpr std::size_t base_data = 576 - 28 - 24 - max_header_bytes;
+    static constexpr std::size_t base_data = 576 - 28 - datagram_overhead - max_header_bytes;
     /// The TCP segment size that fits into the same 576 bytes (RFC 9293, section 3.7.1).
     static constexpr std::size_t base_segment = 536;
 

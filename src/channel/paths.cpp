@@ -16,9 +16,9 @@ constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
 constexpr Nanos loss_half_life = std::chrono::seconds(5);
 constexpr Nanos minimum_period = std::chrono::seconds(15);
 constexpr double total_loss = 65535;
-/// The bytes that a packet adds to its data: Ethernet, IP and UDP headers (42), the key id and
-/// authentication tag (24), and a Packet header with one PathReport (61).
-constexpr std::size_t wire_overhead = 42 + 24 + 61;
+/// The bytes that a packet adds to its data: Ethernet, IP and UDP headers (42), datagram_overhead,
+/// and a Packet header with one PathReport (61).
+constexpr std::size_t wire_overhead = 42 + datagram_overhead + 61;
 /// A path may send this multiple of what it delivers, which allows for the repair of heavy loss.
 constexpr double tokens_per_delivered_byte = 3;
 constexpr double least_bytes_per_second = 2000;

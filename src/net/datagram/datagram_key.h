@@ -13,8 +13,9 @@
 
 namespace quorate::net {
 
+using channel::datagram_overhead;
+
 inline constexpr std::size_t key_id_bytes = 8;
-inline constexpr std::size_t datagram_overhead = key_id_bytes + 16;
 inline constexpr std::size_t max_datagram_bytes = channel::max_packet_bytes + datagram_overhead;
 
 /// Returns the channel that a key id belongs to.

@@ -19,7 +19,6 @@ constexpr Nanos idle_marker_interval = 1s;
 constexpr std::size_t rounds_per_long_dial = 64;
 constexpr std::size_t rounds_until_suspension = 16;
 constexpr std::size_t stream_header_bytes = 9;
-constexpr std::size_t datagram_key_bytes = 24;  ///< as net::datagram_overhead
 }  // namespace
 
 PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
@@ -175,7 +174,7 @@ void PacketLink::open() {
     if (connection_->state() == TcpConnection::State::open) opened_in_ = now() - dial_at_;
     failed_dials_ = refusals_ = 0;
     pause_ = first_dial_pause;
-    channel_.set_packet_limit(connection_->segment_bytes() - datagram_key_bytes, now());
+    channel_.set_packet_limit(connection_->segment_bytes() - channel::datagram_overhead, now());
     send_offer();
     std::vector<base::OutgoingFrame> unsent = std::exchange(unsent_, {});
     channel_.connected(unsent, now());
