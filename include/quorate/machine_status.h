@@ -11,16 +11,16 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The status of one replica, as its member last reported it. Members that run Quorate 0.1.0 do not report
-/// it.
+/// The status of one replica, as its member last reported it. Members that run Quorate 0.1.0 send no such
+/// reports.
 struct ReplicaStatus {
     MemberId id;
     std::string name;           ///< the member's name
     std::uint32_t version = 0;  ///< ReplicatedOptions::version
     bool current = false;       ///< true if the replica has a valid state and keeps up
-    /// The size of the commands that the replica has yet to apply; 0 unless it is over 2 s behind.
+    /// The size of the commands that the replica has yet to apply; 0 unless the replica lags by over 2 s.
     std::uint64_t lag_bytes = 0;
-    std::string problem = {};  ///< empty if there is none
+    std::string problem = {};  ///< describes the replica's error; empty if it has none
 };
 
 /// The stored size and the replicas of one state machine.

@@ -89,9 +89,9 @@ struct ReplicatedOptions {
     /// snapshots differ, a checkpoint prefers the highest version. A nonzero value is refused while any
     /// member runs Quorate 0.1.0, and prevents such members from joining afterwards.
     std::uint32_t version = 0;
-    /// If true, this member holds the lease only while the replica is current. While the replica is not, the
-    /// member transfers leadership to a member that can hold the lease. Create the replica before you first
-    /// use the lease.
+    /// If true, this member holds the lease only while Replicated::is_current() is true. A leader whose
+    /// replica is not current transfers leadership to a member that can hold the lease. Create the replica
+    /// before you first use the lease.
     bool required_for_lease = false;
 };
 

@@ -19,7 +19,7 @@
 #pragma once
 
 #ifndef __cpp_rtti
-// This header deliberately does not exist: unlike #error, that stops the compiler at once.
+// The header below deliberately does not exist. Unlike #error, a missing header stops the compiler at once.
 #include <quorate/testing.h needs RTTI, and reports failures as exceptions: compile your tests with -frtti -fexceptions>
 #endif
 
@@ -223,7 +223,7 @@ public:
     void set_clock_drift(Coordinator& host, double rate);
     /// Steps the host's wall clock, on which timed actions run by default.
     void step_clock(Coordinator& host, Duration by);
-    /// Sets whether the host has a time service, as it initially does. Without one, its wall clock has
+    /// Starts or stops the host's time service, which runs by default. Without it, the host's wall clock has
     /// no error bound, so request_action() needs ActionClock::group or MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
     /// Makes the host report the clock error that `service` would report. step_clock() then does

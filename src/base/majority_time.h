@@ -11,7 +11,7 @@ struct ClockMedian {
     /// The majority time minus a reference clock: the group clock in a wire::Tick, and Moment::raw
     /// in a MajorityTime.
     Nanos offset{};
-    Nanos error = never;  ///< bounds the error of the measurement; `never` if there is none
+    Nanos error = never;  ///< bounds the measurement error; `never` if nothing was measured
     /// The median is a range if the number of voters is even or some are absent. That range extends
     /// this far on either side of `offset`.
     Nanos spread{};
@@ -23,10 +23,10 @@ struct ClockMedian {
 
 struct MajorityTime {
     ClockMedian median;  ///< relative to Moment::raw
-    /// The error grows by `drift_ppm` from this Moment::raw on.
+    /// The Moment::raw from which `median.error` grows at the rate `drift_ppm`.
     Nanos since{};
     std::int64_t drift_ppm = 0;
-    Nanos slept{};       ///< as in GroupTime: a suspend invalidates the estimate
+    Nanos slept{};       ///< the host's total time in suspend; a change invalidates the estimate
     Nanos own_offset{};  ///< this member's wall clock minus Moment::raw, at `since`
     /// A lower bound on how far this member's wall clock was from the majority time, at `since`.
     Nanos own_distance{};

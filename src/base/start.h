@@ -1,5 +1,5 @@
-// Identifies the starts of a durable member. The run number alone cannot, because a copy of the
-// data directory counts the same numbers again.
+// Identifies each start of a durable member by a run number and a random token. The number alone is
+// ambiguous, because a copy of the data directory reuses the original's run numbers.
 #pragma once
 
 #include <cstddef>

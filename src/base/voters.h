@@ -11,7 +11,8 @@ namespace quorate::base {
 inline constexpr std::uint32_t max_explicit_voters = 15;
 
 /// Returns the max_voters that members exchange and store. The default (no limit) is encoded as 7,
-/// the default below level 6, so that the spec matches those of older members and directories.
+/// which was the default below level 6. A default GroupSpec thus still matches the one that older
+/// members send or have stored on disk.
 constexpr std::uint32_t exchanged_max_voters(const GroupSpec& spec) {
     return spec.max_voters == GroupSpec::max_size ? 7 : spec.max_voters;
 }

@@ -61,7 +61,7 @@ T& output(T* pointer) {
     return *required(pointer, "the output parameter") = T{};
 }
 
-/// Implements a C function that stores the result of `read`.
+/// Implements a C getter: calls `read` inside guarded(), and stores its value in `*result`.
 template <class T, class Read>
 [[gnu::always_inline]] inline int query(const char* function, T* result, Read read) {
     return guarded(function, [&] {

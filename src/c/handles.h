@@ -1,7 +1,8 @@
 // Converts between C++ objects and their C representations.
 //
-// The handle of a coordinator or group is the C++ object's address, so a call touches no further
-// memory. Enumerators convert by value; tests/compatibility keeps the C++ values fixed.
+// The handle of a coordinator or group is the C++ object's address, so a call needs no extra
+// indirection. C and C++ enumerators convert by numeric value; tests/compatibility checks that the
+// C++ values never change.
 #pragma once
 
 #include "quorate/c.h"

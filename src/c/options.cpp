@@ -34,7 +34,7 @@ struct IntSetter {
     }
 };
 
-/// Stores a string, or the value that it names, in a field.
+/// Stores a string in a field, converting it to the field's type if necessary.
 struct StringSetter {
     std::string_view name;
     const char* value;
@@ -64,7 +64,7 @@ struct StringSetter {
         field = *loaded;
     }
 
-    /// `words` names the enumerators in their order.
+    /// Sets `field` to the enumerator that the string names. `words` lists the names in enum order.
     template <class Enum>
     void choose(Enum& field, std::initializer_list<std::string_view> words) const {
         const auto found = std::find(words.begin(), words.end(), value);

@@ -10,7 +10,7 @@ using namespace quorate::c;
 
 struct quorate_buffer {
     std::string content;
-    bool incomplete = false;  ///< an append has failed
+    bool incomplete = false;  ///< true if appending to `content` has failed
 };
 
 namespace quorate::c {

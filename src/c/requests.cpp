@@ -7,7 +7,7 @@ using namespace quorate::c;
 
 namespace {
 
-/// Returns VoteOptions or ActionOptions.
+/// Converts C poll options to VoteOptions or ActionOptions. Returns the defaults for NULL.
 template <class Options>
 Options poll_options(const quorate_poll_options* pointer) {
     Options options;

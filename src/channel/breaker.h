@@ -16,8 +16,8 @@ public:
 
     /// Reports that a packet with data has arrived.
     void note_delivery();
-    /// Reports `count` lost packets with data. Trips if over two thirds keep being lost, which is
-    /// more than any usable link loses at random.
+    /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
+    /// above two thirds, which is more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
     void trip(base::Nanos now);
 

@@ -12,10 +12,11 @@ constexpr std::size_t largest_backlog = 32 << 10;
 /// The limit on bytes in flight as datagrams. It is well below the size of Path::bucket, so that
 /// tokens remain for retransmissions after an outage.
 constexpr std::size_t most_in_flight = 12 << 10;
-/// The limit while TCP goes first. A burst of repairs would fill a slow link's queue.
+/// Replaces most_in_flight under Route::tcp_first, where a burst of retransmitted datagrams would
+/// fill the slow link's queue.
 constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
-/// Under heavy loss, one packet may be in flight, plus one for each such part of the round trip. A
-/// fixed limit would starve a long link that loses packets at random.
+/// Under heavy loss, 1 + round_trip / round_trip_per_packet packets may be in flight. A fixed limit
+/// would starve a high-latency link that loses packets at random.
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
@@ -23,13 +24,15 @@ constexpr std::size_t max_sent_packets = 512;
 /// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
 /// frame after its datagrams have stalled.
 constexpr int max_losses_per_event = 8;
-/// Unless the link is lossy, a batch of more segments goes over TCP, which takes less CPU time.
+/// A batch that needs more datagrams than this goes over TCP to save CPU time, unless the link is
+/// lossy.
 constexpr std::size_t segments_per_batch = 2;
 /// The number of packets that one acknowledgement describes.
 constexpr std::uint64_t replay_window = 64;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
-/// How long a link counts as lossy after a loss, and how long a back-off lasts.
+/// How long a link counts as lossy after a loss, and how long retransmissions stay slowed after
+/// repeated losses (backs_off_until_).
 constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment by three timeouts plus this margin. A longer delay counts as
 /// persistent congestion, much as in RFC 9002, section 7.6.
@@ -37,7 +40,7 @@ constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 constexpr Nanos keepalive_interval = std::chrono::seconds(1);
 
-/// Returns the time from `since`, which may be base::never, until `now`.
+/// Returns the time elapsed since `since`, or 0 if `since` is in the future or base::never.
 Nanos age_of(Nanos since, Nanos now) {
     return since < now ? now - since : Nanos{};
 }
@@ -53,7 +56,8 @@ void Channel::set_heartbeat(Nanos heartbeat) {
 void Channel::set_packet_limit(std::size_t bytes, Nanos now) {
     const bool was_too_long = size_.loses_only_long_packets(now);
     size_.set_limit(bytes);
-    // The losses end once the packets fit, so they must not keep frames off TCP.
+    // Only oversized packets were lost, and the new limit prevents them. Stop treating the link as
+    // lossy, so that bursts use TCP again.
     if (was_too_long && !size_.has_black_hole(now)) lossy_until_ = base::long_ago;
 }
 
@@ -147,7 +151,8 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
-    // On a slow link, a backlog becomes overdue only after a heartbeat.
+    // On a slow link, is_held_up() takes over a heartbeat interval to notice a backlog, so also
+    // check the backlog's size.
     const bool has_slow_backlog =
         route(now) == Route::tcp_first && kept_bytes() > max_repaired_frame;
     if (!is_held_up(now) && !has_slow_backlog) {
@@ -197,8 +202,9 @@ void Channel::choose_route(Nanos now) {
         if (is_burst && !is_lossy(now) && !size_.has_black_hole(now)) return stream_all(now);
         routed_ = queue_.end();
     }
-    // Without recent loss, a stall is probably a new queue, which a copy over TCP would lengthen.
-    // A longer margin would cost the lease if UDP has just been blocked.
+    // Without recent loss, the datagrams are probably just queued in the network, and a copy over
+    // TCP would lengthen that queue, so wait a little longer. The margin must be short, or the
+    // lease would expire if UDP has just been blocked.
     const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 5;
     if (age_of(stalled_since_, now) >= stall_time(now) + margin) stream_all(now);
 }
@@ -225,8 +231,9 @@ void Channel::follow_breaker(Nanos now) {
 }
 
 bool Channel::may_send_data(Nanos now) const {
-    // Retransmitting a whole window into a policer would only raise the loss, for TCP as well.
-    // A LAN is exempt until it backs off, because random loss also comes in short bursts.
+    // Send less under heavy loss: if a rate limiter drops the packets, resending a whole window
+    // would raise the loss, for TCP as well. A LAN is exempt until a segment is lost repeatedly
+    // (backs_off_until_), because a short burst of losses may be random.
     const auto packets_under_loss =
         static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
     if (!is_hurried(now) && breaker_.has_heavy_loss() &&
@@ -237,8 +244,8 @@ bool Channel::may_send_data(Nanos now) const {
 }
 
 bool Channel::is_lossy(Nanos now) const {
-    // If a slow link has a lossless path, TCP moves there or is repaired from there, which takes
-    // less capacity than datagrams on all paths.
+    // A slow link does not count as lossy if it has a lossless path. Moving TCP to that path, or
+    // resending TCP's lost frames on it, takes less bandwidth than datagrams on all paths.
     return now < lossy_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
@@ -249,8 +256,8 @@ Route Channel::route(Nanos now) const {
                                                                                : Route::datagrams;
 }
 
-/// Returns whether packets are acknowledged immediately, to detect losses sooner. That is not worth
-/// the extra packets beyond a LAN, behind a queue, or during a back-off.
+/// Returns whether packets are acknowledged immediately, to detect losses sooner. The extra packets
+/// pay off only on a lossy LAN with little queueing delay, and not before backs_off_until_.
 bool Channel::is_hurried(Nanos now) const {
     const Path& path = paths_.fastest();
     return is_lossy(now) && now >= backs_off_until_ &&
@@ -348,13 +355,14 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     ack_at_ = base::never;
     peer_waits_ = false;
     sent_at_ = now;
-    // On a slow link, a copy would only queue behind the frame that it repeats.
+    // On a slow link, resend TCP's data on another path if possible. On TCP's own path, the copy
+    // would queue behind the original.
     const bool repeats_stream =
         !packet.is_ahead && !packet.data.empty() && packet.position < queue_.streamed();
     const auto only_path =
         repeats_stream && speed_.is_slow(now) ? paths_.beside_stream() : std::nullopt;
     paths_.send(packet, carrier_, now, only_path);
-    // In an outage, the records of probes would accumulate.
+    // Drop the records of packets without data, because unanswered probes accumulate in an outage.
     if (sent_packets_.size() >= max_sent_packets)
         std::erase_if(sent_packets_, [](const Sent& sent) { return sent.segment.size == 0; });
     return sent_packets_.emplace_back(
@@ -367,7 +375,8 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
-    // TCP carries the frames meanwhile, and the round trip of a new link is still unknown.
+    // Probe slowly while TCP alone carries the frames: no frame waits for the probe, and the round
+    // trip of a new link is still unknown.
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
@@ -400,11 +409,13 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     }
     const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
     if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
-    // The peer keeps every frame until it is acknowledged, which costs memory at a high rate.
+    // Acknowledge immediately after every bytes_per_ack bytes, so that a fast sender can free its
+    // copies of the frames.
     const bool is_due = begin / bytes_per_ack != position / bytes_per_ack;
     if (ack_at_ != base::never && !is_due) return;
-    // The full delay leaves no margin for a queue before the peer probes. A large group has
-    // hundreds of idle links, whose probes would then all lengthen that queue at once.
+    // Halve the delay on an idle link, so that the acknowledgement arrives before the peer probes,
+    // even if it is queued in the network. Otherwise a large group's hundreds of idle links would
+    // all probe at once, and add to the congestion.
     const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
     ack_at_ = is_due || is_hurried(now) ? now : now + delay;
     deadline_ = std::min(deadline_, ack_at_);
@@ -492,7 +503,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
     if (speed_.is_congested(now) && LinkSpeed::has_queue(paths_.fastest()) &&
         !size_.has_black_hole(now)) {
-        // TCP loses frames because the link is full, and repeating them would halve its capacity.
+        // TCP loses frames because the link is congested. Do not resend them as datagrams, which
+        // would halve the link's throughput.
         if (routed_ <= queue_.streamed()) routed_ = next_;
     } else if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
         routed_ = std::max(routed_, queue_.repairable_end());
@@ -529,7 +541,7 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
 }
 
 /// Returns whether `sent` took a single path, on which no later packet is known to have arrived.
-/// Packets on other paths overtake that path's queue, so their arrival indicates no loss.
+/// `sent` may still be queued there, even if later packets have arrived on other paths.
 bool Channel::may_be_queued(const Sent& sent) const {
     if (!sent.only_path) return false;
     const Path& path = paths()[*sent.only_path];
@@ -567,7 +579,8 @@ void Channel::detect_losses(Nanos now) {
             now - segment.first_sent_at > 3 * path.timeout() + congestion_margin)
             backs_off_until_ = now + loss_memory;
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
-        // A full queue drops long packets first, like an MTU hole.
+        // Losses during an outage or congestion are no evidence of an MTU black hole. A full queue
+        // also drops long packets first.
         if (sent.at >= outage_ended_at_ &&
             !(speed_.is_congested(now) && LinkSpeed::has_queue(path)))
             size_.note_loss(segment.size, now);

@@ -38,14 +38,15 @@ public:
 
     /// Scales the timers to the interval at which heartbeats must arrive: a third of a lease.
     void set_heartbeat(Nanos heartbeat);
-    /// Limits the size of packets to what a segment of the TCP connection can carry. If that
-    /// avoids an MTU hole, the link no longer counts as lossy.
+    /// Limits the size of packets to what a segment of the TCP connection can carry. If only
+    /// packets above the new limit were being lost, the link no longer counts as lossy.
     void set_packet_limit(std::size_t bytes, Nanos now);
     /// Resets the channel for a new process of the peer. That process has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
     /// Requests an acknowledgement, and repeats the request until it arrives or times out.
     void probe(Nanos now);
-    /// Keeps an idle channel's paths measured. Call it several times a second.
+    /// Schedules probes on an idle channel, to keep each path's state and round trip up to date.
+    /// Call it several times a second.
     void monitor(Nanos now);
 
     // ---- the outgoing TCP link ----
@@ -98,13 +99,14 @@ public:
     /// Returns whether long datagrams vanish while short ones arrive. Full TCP segments then
     /// probably vanish too. Becomes false once set_packet_limit() rules out long datagrams.
     bool loses_only_long_packets(Nanos now) const { return size_.loses_only_long_packets(now); }
-    /// Returns whether a new connection could repeat every unacknowledged frame.
+    /// Returns whether every unacknowledged frame is kept, so that a new connection could resend
+    /// it.
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
-    /// Returns whether TCP has frames that are unacknowledged, and that no datagram repeats.
+    /// Returns whether any unacknowledged frames rely on TCP alone, with no copy as datagrams.
     bool waits_for_stream() const;
     Position acknowledged() const { return queue_.acknowledged(); }
     std::uint64_t kept_bytes() const { return queue_.end() - queue_.begin(); }
-    /// Returns the size of the unacknowledged frames that TCP does not have.
+    /// Returns the size of the unacknowledged frames that have not been passed to TCP.
     std::uint64_t unstreamed_bytes() const {
         return queue_.end() - std::max(queue_.begin(), queue_.streamed());
     }
@@ -164,9 +166,9 @@ private:
     PacketSize size_;
     Nanos deadline_ = base::never;
     Nanos lossy_until_ = base::long_ago;
-    /// Repairs are slowed until this time, because one segment was lost repeatedly. That suggests a
-    /// policer, which causes no queue, and whose rate quick probes and acknowledgements would use
-    /// up.
+    /// Repairs are slowed until this time, because one segment was lost repeatedly. The likely
+    /// cause is a rate limiter that drops packets without queueing them. Frequent probes and
+    /// acknowledgements would use up the rate that it allows.
     Nanos backs_off_until_ = base::long_ago;
 
     SendQueue queue_;
@@ -178,8 +180,9 @@ private:
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// The last heartbeat that send_ahead() left to send(). A copy is sent ahead if the link is
-    /// then held up or bulk data follows, which clears this field.
+    /// The last heartbeat that send_ahead() declined because the link had no backlog. If
+    /// is_held_up() becomes true or a long frame follows, a copy is sent as a datagram and this
+    /// field is cleared.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
@@ -195,8 +198,9 @@ private:
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// The value of sent_ when a TCP frame last arrived while acknowledgements were overdue. It
-    /// ensures that the breaker counts this evidence at most once per packet.
+    /// The value of sent_ when a TCP frame last arrived while acknowledgements were overdue. Such a
+    /// frame suggests that UDP is blocked, and counts towards the breaker at most once per sent
+    /// packet.
     std::uint64_t outrun_ = 0;
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
     Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
