@@ -1,4 +1,4 @@
-// Describes a member's clock offset for `quorate status` and the page.
+// Describes a member's clock offset for `quorate status` and `quorate page`.
 #pragma once
 
 #include <iomanip>
@@ -9,15 +9,15 @@
 
 namespace quorate::apps {
 
-/// Returns whether the member's clock offset, minus its measurement error, exceeds half an action's
-/// default tolerance. The Prometheus alert QuorateClockOffset has the same threshold.
+/// Returns whether the member's clock offset, minus its measurement error, exceeds half the default
+/// ActionOptions::tolerance. The Prometheus alert QuorateClockOffset has the same threshold.
 inline bool is_clock_off(const GroupStatus& status) {
     return status.clock_offset &&
            std::chrono::abs(*status.clock_offset) - status.clock_offset_error >
                ActionOptions{}.tolerance / 2;
 }
 
-/// Returns a text such as "+0.25 ± 0.10 ms". The status must have an offset.
+/// Returns a text such as "+0.25 ± 0.10 ms". `status.clock_offset` must be set.
 inline std::string readable_clock_offset(const GroupStatus& status) {
     using Milliseconds = std::chrono::duration<double, std::milli>;
     std::ostringstream text;

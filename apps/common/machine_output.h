@@ -1,4 +1,4 @@
-// Formats a group's state machines for `quorate status`, `quorate inspect` and the page.
+// Formats a group's state machines for `quorate status`, `quorate inspect` and `quorate page`.
 #pragma once
 
 #include <string>

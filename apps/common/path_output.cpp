@@ -7,7 +7,8 @@
 namespace quorate::apps {
 
 bool is_faulty(const PathStatus& path) {
-    // On an idle path, a single lost datagram already reads as a few percent.
+    // The threshold is high because one lost datagram is already a few percent of an idle path's
+    // traffic.
     constexpr double high_loss = 0.1;
     return path.state == PathState::down || path.state == PathState::tcp_only ||
            path.loss >= high_loss;

@@ -1,4 +1,4 @@
-// Formats the network paths between members for `quorate status` and the page.
+// Formats the network paths between members for `quorate status` and `quorate page`.
 #pragma once
 
 #include <string>

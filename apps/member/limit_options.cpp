@@ -69,7 +69,7 @@ void take_limits(const Values& values, MemberOptions& member) {
         if (!values.has(option.name)) continue;
         MemberOptions checked;
         member.*option.field = checked.*option.field = limit_in(values, option);
-        // The library's message begins with the field's name, which the option's name replaces.
+        // The library's message begins with the C++ field name. Print the option name instead.
         if (const auto problem = find_problem(checked))
             refuse(option.name, problem->message.substr(problem->message.find(' ') + 1));
     }

@@ -7,8 +7,8 @@ namespace quorate::apps {
 
 void add_limit_options(boost::program_options::options_description& described);
 
-/// Sets the limits that `values` holds, and leaves the others unchanged. Throws Unusable if one is
-/// malformed or outside the library's range.
+/// Copies the limits given in `values` to `member`, and leaves its other limits unchanged. Throws
+/// Unusable if a value is malformed or outside the library's range.
 void take_limits(const Values& values, MemberOptions& member);
 
 }  // namespace quorate::apps

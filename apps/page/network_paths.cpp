@@ -11,8 +11,8 @@ namespace quorate::apps::page {
 namespace {
 
 constexpr std::size_t max_path_rows = 100;
-/// A warning needs this many consecutive faulty samples, because a path appears briefly down
-/// whenever a process stalls.
+/// Warn only after a path has been faulty in this many consecutive samples, because a path briefly
+/// appears to be down whenever a process stalls.
 constexpr int lasting_fault_samples = 3;
 
 std::string path_warning(PathState state, const std::vector<std::string>& pairs) {

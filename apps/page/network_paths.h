@@ -1,4 +1,4 @@
-// Combines the network paths that the members report into the page's table and warnings.
+// Builds the status page's table of network paths, and its warnings, from the members' reports.
 #pragma once
 
 #include <cstdint>

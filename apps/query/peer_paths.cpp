@@ -27,7 +27,7 @@ std::string readable_peer_paths(const InspectedStatus& member, InspectorOptions 
     if (member.paths.empty() || member.status.members.size() <= 2) return "";
     options.group = member.group;
     options.timeout = std::min(options.timeout, peer_query_timeout);
-    // Each query needs a port of its own.
+    // The queries run in parallel, so let the kernel choose a separate port for each.
     if (!options.listen.empty())
         options.listen = options.listen.substr(0, options.listen.rfind(':')) + ":0";
     std::set<MemberId> queried;

@@ -1,5 +1,5 @@
-// Queries a member's peers for `quorate status`, because no member can see a fault between two
-// others.
+// Queries a member's peers for `quorate status`, because no member can see a network fault between
+// two other members.
 #pragma once
 
 #include <string>

@@ -52,9 +52,9 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
-/// Returns whether another member is expected to run a standby program. A complete roster without
-/// another program does not rule that out at once, because a member publishes its ProgramStatus
-/// only after joining. The result therefore stays true until `is_only_program_at_`.
+/// Returns whether another member is expected to run a standby program. A member publishes its
+/// ProgramStatus only after joining. So even if all planned members have joined and no other has
+/// published one, the result stays true until `is_only_program_at_`.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();

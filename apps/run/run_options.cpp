@@ -92,14 +92,16 @@ void fit_member(const Values& values, GroupOptions& group) {
                "must be member: an observer or witness never holds the lease; start it with "
                "quorate member instead");
     }
-    // With lower limits, the library could reject the requests of `quorate run` itself, such as
+    // With lower limits, the library could reject requests that `quorate run` itself makes, such as
     // resign() or the write of a full switch-over history.
     if (member.mailbox_commands < 64)
         refuse("mailbox-commands", "must be at least 64 for quorate run");
     if (member.message_bytes < 64 << 10)
         refuse("message-bytes", "must be at least 64K for quorate run");
     member.keeps_lease = member.waits_for_resign = true;
-    member.keep_state_on_reset = true;  // The registry holds the operator's orders.
+    // `quorate maintenance` and `quorate switchover` store their settings in the registry, so
+    // preserve the registry across a group reset.
+    member.keep_state_on_reset = true;
     if (!values.has("priority")) member.priority = priority_of_run;
     // Enable the component timeout by default. If the event loop of `quorate run` hangs, the guard
     // stops the program. The timeout then makes this member give up leadership, so that another

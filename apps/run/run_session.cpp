@@ -134,12 +134,13 @@ void RunSession::exit() {
     extend_stop_timeout();
 }
 
-/// Asks the service manager for the time that a planned stop can take. The request is repeated
-/// while the program runs, because the program can prolong the stop with EXTEND_TIMEOUT_USEC=.
+/// Asks the service manager to extend its timeout by the longest duration of a planned stop. The
+/// request is repeated while the program runs, because the program can prolong the stop with
+/// EXTEND_TIMEOUT_USEC=.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
-    // A --warm program may use --shutdown-within twice: first to read the line "standby" from
-    // QUORATE_FD, and then to exit.
+    // A --warm program gets the --shutdown-within period twice: first to read the line "standby"
+    // from QUORATE_FD, and then to exit.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 

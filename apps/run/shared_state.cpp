@@ -13,7 +13,8 @@ constexpr const char* ending_topic = "quorate.run.ended";
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
-/// The time that a running member gets to find a new group, join it and restore the orders. It
+/// The time that a running member gets to find a new group, join it and restore the "orders": the
+/// settings that `quorate maintenance` and `quorate switchover` store in the registry. This time
 /// covers a repeated connection attempt and a repeated write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
@@ -108,8 +109,8 @@ bool SharedState::read(KnownNode& node) {
         node.is_outdated = !node.data.empty();
         return false;
     }
-    // After a group reset, the node may come from a lagging member, and so be older than
-    // `node.data`. In that case keep `node.data`, and mark it to be written back.
+    // After a group reset, `found` may come from a lagging member's registry, and so be older than
+    // the cached `node.data`. In that case keep `node.data`, and mark it to be written back.
     const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
                                                     ordered_at_field, found.changed_at());
     const bool is_copy = ordered_at != found.changed_at();

@@ -1,5 +1,6 @@
-// A `quorate run` member's access to its standby group's registry nodes: the operator's orders
-// (standby/control.h) and the history of switch-overs (standby/switchovers.h). No method blocks.
+// A `quorate run` member's access to its standby group's registry nodes: the operator's orders (the
+// settings of `quorate maintenance` and `quorate switchover`; see standby/control.h) and the
+// history of switch-overs (standby/switchovers.h). No method blocks.
 //
 // The library carries both nodes through a volatile group's reset (keep_state_on_reset), but only
 // from the survivors that take part in the founding. A member that joins later restores the orders
@@ -48,8 +49,8 @@ private:
         std::string data = {};  ///< kept if the node disappears
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
-        /// The `changed_at` of the operator's write. It stays the same when a member rewrites the
-        /// orders.
+        /// The `changed_at` of the operator's original write. It stays the same when a member
+        /// rewrites the orders.
         std::uint64_t ordered_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         bool is_outdated = false;  ///< true if the registry lacks `data`, which must be restored
@@ -77,11 +78,11 @@ private:
     std::optional<std::uint64_t> withdrawn_revision_;
     const bool may_lose_orders_;
     bool awaits_orders_;
-    // The group as of the last time that this member had a leader.
+    // The next three fields are updated only while this member has a leader.
     IncarnationId incarnation_;
     Duration had_leader_at_{};
     MemberId leader_;
-    bool may_miss_orders_ = false;  ///< true if the group can have continued without this member
+    bool may_miss_orders_ = false;  ///< true if the group may have continued without this member
     std::optional<Duration> has_leader_since_;
     std::optional<Duration> is_complete_since_;
 

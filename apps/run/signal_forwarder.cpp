@@ -40,7 +40,7 @@ std::uint64_t proc_field(const std::string& text, const std::string& name, int b
     return at == std::string::npos ? 0 : std::strtoull(&text[at + name.size() + 2], nullptr, base);
 }
 
-/// Returns the directory of `process`, even if /proc belongs to an enclosing PID namespace.
+/// Returns the /proc directory of `process`, even if /proc belongs to an enclosing PID namespace.
 std::string proc_directory(pid_t process) {
     if (has_own_proc()) return "/proc/" + std::to_string(process);
     const Descriptor handle(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
@@ -48,7 +48,8 @@ std::string proc_directory(pid_t process) {
     return "/proc/" + std::to_string(proc_field(info, "Pid", 10));
 }
 
-/// Returns false before exec(2), while the child may still have the guard's signal mask.
+/// Returns whether the child has called exec(2). Before that call, it may still have the guard's
+/// signal mask.
 bool has_executed(const std::string& process) {
     constexpr unsigned forked_without_exec = 0x40;  // PF_FORKNOEXEC
     const std::string stat = read_proc_file(process + "/stat");
@@ -59,15 +60,16 @@ bool has_executed(const std::string& process) {
     return fields >> flags && (flags & forked_without_exec) == 0;
 }
 
-/// Returns the signals for which `thread` sleeps in sigwait(3) or a related call. Returns none if
-/// this process lacks the permission to trace it.
+/// Returns the signals for which `thread` sleeps in sigwait(3) or a related call. Returns 0 if this
+/// process lacks the permission to trace the thread.
 std::uint64_t awaited_signals(const std::string& thread) {
     std::istringstream call(read_proc_file(thread + "/syscall"));
     long number = 0;
     std::uint64_t address = 0;
     if (!(call >> number >> std::hex >> address)) return 0;
     constexpr long sigtimedwait_time64 = 421;  // the same on all 32-bit architectures
-    // A 32-bit program on a 64-bit kernel uses other call numbers, but the same kernel function.
+    // A 32-bit program on a 64-bit kernel uses other system call numbers, so also check wchan,
+    // which names the kernel function in which the thread sleeps.
     if (number != SYS_rt_sigtimedwait && number != sigtimedwait_time64 &&
         read_proc_file(thread + "/wchan").find("sigtimedwait") == std::string::npos) {
         return 0;

@@ -19,9 +19,9 @@ namespace quorate::apps {
 /// All times are boot_time() values.
 class SignalForwarder {
 public:
-    /// Holds a signal for forward(). As in the kernel, equal pending signals are merged.
+    /// Queues a signal for forward(). As in the kernel, duplicates of a pending signal are merged.
     void add(int number);
-    /// Returns when forward() is due, or Duration::max() if no signal is held.
+    /// Returns the time at which to call forward(), or Duration::max() if no signal is pending.
     Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
     /// Sends each pending signal that would not terminate `process`, an unreaped child. Stops
     /// reading /proc at the time `limit`. Returns the signals that it has discarded as unsafe.

@@ -35,7 +35,7 @@ struct ProgramStatus {
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
     /// False once the member has established that no other member runs a program. The roster alone
-    /// cannot show that, because a member publishes its program only after it has joined.
+    /// cannot show that, because a member publishes its ProgramStatus only after it has joined.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };
@@ -69,7 +69,8 @@ struct Assessment {
     std::string active;              ///< the name of the active member, or empty
     std::vector<std::string> ready;  ///< the names of the members that can take over
 };
-/// Returns true if every deployed member is in the roster, and at most one publishes a program.
+/// Returns true if all planned members (`group.size`) are in the roster, and at most one has
+/// published a ProgramStatus.
 bool seems_to_have_one_program(const GroupStatus& group);
 /// Assesses a standby group from one member's status. Returns nullopt if no member in the roster
 /// runs a program. A member that is missing from the roster is assumed to be a standby.

@@ -47,7 +47,7 @@ typedef struct quorate_buffer quorate_buffer;            ///< the output of a st
 
 // ---- errors ----
 
-/// The return codes, which docs/reference/errors.md explains.
+/// The return codes, which docs/reference/errors.md explains. "also:" marks a further cause in the C interface.
 enum quorate_code {
     QUORATE_OK = 0,
     QUORATE_NO_LEADER = 1,
@@ -96,13 +96,13 @@ const char* quorate_version(void);
 
 // ---- values ----
 
-/// Identifies a member, a poll or a question. All zero means none.
+/// Identifies a member, a poll or a question (see quorate_ask()). All zero means none.
 typedef struct quorate_id {
     uint64_t high;
     uint64_t low;
 } quorate_id;
 
-/// A fencing token, which identifies one leadership of a group.
+/// A fencing token, which identifies one leader's term in a group.
 typedef struct quorate_token {
     uint64_t epoch;
     uint64_t term;
@@ -110,7 +110,7 @@ typedef struct quorate_token {
 
 /// Returns true if the ids are equal. Any thread; lock-free.
 static inline bool quorate_id_equal(quorate_id a, quorate_id b) { return a.high == b.high && a.low == b.low; }
-/// Returns true if `a` belongs to an earlier leadership than `b`. Any thread; lock-free.
+/// Returns true if `a` belongs to an earlier leader's term than `b`. Any thread; lock-free.
 static inline bool quorate_token_older(quorate_token a, quorate_token b) {
     return a.epoch != b.epoch ? a.epoch < b.epoch : a.term < b.term;
 }
@@ -130,7 +130,7 @@ typedef struct quorate_member {
     quorate_id id;
     int role;        ///< a quorate_role
     bool voter;      ///< whether the member holds a Raft seat
-    bool alive;      ///< whether the member was heard recently
+    bool alive;      ///< whether the member was heard from recently
     char name[258];  ///< the component's name in UTF-8, zero-terminated
 } quorate_member;
 
@@ -149,12 +149,12 @@ enum quorate_event_kind {
     QUORATE_EVENT_MEMBER_JOINED = 9,    ///< member, name
     QUORATE_EVENT_MEMBER_LEFT = 10,     ///< member, name, lost
     QUORATE_EVENT_MEMBER_CHANGED = 11,  ///< A property has changed: member, name.
-    QUORATE_EVENT_SEATS = 12,           ///< count (the voters that may fail without the loss of the quorum)
+    QUORATE_EVENT_SEATS = 12,           ///< count (how many voters can fail without loss of the quorum)
     QUORATE_EVENT_QUORUM_LOST = 13,     ///< count (the members that are alive)
     QUORATE_EVENT_QUORUM_REGAINED = 14,    ///< count (the members that are alive)
     QUORATE_EVENT_LEADER_ELECTED = 15,     ///< member, name, token. The leader may not hold the lease yet.
     QUORATE_EVENT_LEADER_LOST = 16,        ///< member, token
-    QUORATE_EVENT_LEASE = 17,              ///< held, token. The event may be stale, so call quorate_fencing_token() before each output.
+    QUORATE_EVENT_LEASE = 17,              ///< held, token. The event may be stale, so call quorate_fencing_token() before each write to a device or service.
     QUORATE_EVENT_MESSAGE = 18,            ///< member, data, sent_ns, received_ns, from_leader, token, index (0 if unordered)
     QUORATE_EVENT_MESSAGE_TO_LEADER = 19,  ///< member, data, sent_ns, received_ns
     QUORATE_EVENT_MESSAGE_TO_MEMBER = 20,  ///< member, data, sent_ns, received_ns, from_leader, token
@@ -163,7 +163,7 @@ enum quorate_event_kind {
     QUORATE_EVENT_MESSAGES_LOST = 23,      ///< member, count
     QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
     QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
-    QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate), index, request, error
+    QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate's size), index, request, error
     /// id, topic, scheduled_ns. If quorate_dispatch() is called late, it still delivers this event,
     /// even if the delay exceeds the action's `tolerance_ns`.
     QUORATE_EVENT_ACTION_DUE = 27,
@@ -222,7 +222,7 @@ int quorate_event_member(const quorate_event* event, size_t index, quorate_membe
 int quorate_options_create(quorate_options** options);
 /// Frees the options. Ignores NULL. Any thread; allocates.
 void quorate_options_destroy(quorate_options* options);
-/// Sets a number, a time or a switch (0 or 1), such as "size". quorate_join() checks the limits.
+/// Sets an integer, duration or boolean (0 or 1) option, such as "size". quorate_join() checks the range.
 /// One thread at a time; allocates.
 int quorate_options_set_int(quorate_options* options, const char* name, int64_t value);
 /// Sets an option such as "listen" or "data_dir" to a copy of `value`. One thread at a time; blocks to read key files.
@@ -271,7 +271,7 @@ int quorate_am_leader(const quorate_group* group, bool* held);
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);
-/// Gets this member's id, which changes after a reset or a new join. Any thread; lock-free.
+/// Gets this member's id, which changes after a group reset or a new join. Any thread; lock-free.
 int quorate_own_id(const quorate_group* group, quorate_id* id);
 /// Gets whether this member is in contact with a quorum. Any thread; lock-free.
 int quorate_has_quorum(const quorate_group* group, bool* quorum);
@@ -284,10 +284,10 @@ int quorate_members(const quorate_group* group, quorate_member* members, size_t 
 /// QUORATE_TOO_LARGE but still sets `size`. Any thread; allocates.
 int quorate_property(const quorate_group* group, quorate_id member, const char* name, void* value, size_t capacity,
                      size_t* size);
-/// Gets the time on the clock of timed actions, which the option "clock" selects. Any thread; lock-free.
+/// Reads the clock that schedules timed actions. The option "clock" selects it. Any thread; lock-free.
 int quorate_action_time(const quorate_group* group, int64_t* time_ns);
-/// Gets the error bound of that clock, or stores INT64_MAX and fails with QUORATE_CLOCK_UNSYNCHRONISED.
-/// Any thread; real-time.
+/// Gets the error bound of quorate_action_time(). If no bound is known, stores INT64_MAX and fails with
+/// QUORATE_CLOCK_UNSYNCHRONISED. Any thread; real-time.
 int quorate_action_time_error(const quorate_group* group, int64_t* error_ns);
 
 // ---- requests ----
@@ -343,12 +343,12 @@ typedef struct quorate_poll_options {
     int voting;            ///< a quorate_voting
     uint32_t min_yes;      ///< the fewest yes votes with which the poll passes
     int64_t timeout_ns;    ///< how long the poll stays open; the default is 1 s
-    int64_t tolerance_ns;  ///< an action's limit for clock error and lateness; the default is 100 ms
-    int64_t margin_ns;     ///< how long before its time an action must be decided; the default is one heartbeat
+    int64_t tolerance_ns;  ///< the maximum clock error and lateness of a timed action; the default is 100 ms
+    int64_t margin_ns;     ///< how long before its scheduled time an action must be decided; the default is one heartbeat
 } quorate_poll_options;
 
-/// Asks all members to vote on a copy of `topic`. Completes when the poll `id` is open. `options` and `on_result`
-/// are optional. `on_result` runs once after `done`, with a QUORATE_EVENT_VOTE_RESULT and the same
+/// Asks all members to vote on a copy of `topic`. Completes when the poll is open, with its id in `id`. `options` and
+/// `on_result` are optional. `on_result` runs once after `done`, with a QUORATE_EVENT_VOTE_RESULT and the same
 /// `context`, even if `done` reports an error. Any thread; real-time.
 int quorate_request_vote(quorate_group* group, const void* topic, size_t size, const quorate_poll_options* options,
                          quorate_callback done, quorate_callback on_result, void* context);
@@ -359,7 +359,7 @@ int quorate_send_vote(quorate_group* group, quorate_id poll, bool yes, quorate_c
 int quorate_request_action(quorate_group* group, const void* topic, size_t size, int64_t at_ns,
                            const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
                            void* context);
-/// Like quorate_request_action(), for the time `delay_ns` after this call. Any thread; real-time.
+/// Like quorate_request_action(), but schedules the action `delay_ns` after this call. Any thread; real-time.
 int quorate_request_action_in(quorate_group* group, const void* topic, size_t size, int64_t delay_ns,
                               const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
                               void* context);
@@ -372,7 +372,7 @@ int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callbac
 /// Describes a block of a mirror.
 typedef struct quorate_block {
     quorate_token token;  ///< the lease under which the block was published
-    uint64_t sequence;    ///< counts the blocks from 1
+    uint64_t sequence;    ///< the block's sequence number, starting at 1
     int64_t age_ns;       ///< the time since the block was published
     size_t size;
 } quorate_block;
@@ -383,25 +383,25 @@ int quorate_mirror_create(quorate_group* group, const char* name, size_t capacit
 /// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
 void quorate_mirror_destroy(quorate_mirror* mirror);
 /// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease, and with
-/// QUORATE_TOO_LARGE beyond the capacity. Any thread; real-time for any size.
+/// QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity. Any thread; real-time for any size.
 int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
-/// Copies the newest block to `data`, and describes it in `block`, which is all zero if there is none. If it
-/// exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
+/// Copies the newest block to `data`, and describes it in `block`, which is all zero if there is none. If the newest
+/// block exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
 /// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
 /// Gets whether this member has the newest block, or knows that none exists. A leader change makes this false
 /// for a round trip. Call quorate_fencing_token() first: in the opposite order, the leader could change
 /// between the calls, and you would use a stale result with the new token. Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
-/// Returns the reason why the mirror cannot work, such as another member's larger block, or QUORATE_OK.
-/// Any thread; allocates.
+/// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
+/// block exceeds this mirror's capacity. Any thread; allocates.
 int quorate_mirror_problem(const quorate_mirror* mirror);
 
 // ---- replicated state machines ----
 
 /// A committed command, which is the same at all replicas. Later releases may append fields.
 typedef struct quorate_command {
-    size_t struct_size;  ///< as in quorate_event
+    size_t struct_size;  ///< sizeof(quorate_command) in the loaded library
     const void* data;  ///< `size` bytes, neither aligned nor zero-terminated
     size_t size;
     uint64_t index;    ///< the position in the group's log
@@ -425,7 +425,7 @@ typedef struct quorate_machine {
     void (*on_current)(void* context, bool current);
     /// Reports an error such as QUORATE_MACHINE_FAILED, QUORATE_DIVERGED or QUORATE_LOST.
     void (*on_error)(void* context, int code, const char* message);
-    uint64_t snapshot_after_bytes;  ///< the size of the commands between snapshots; the default is 1 MiB
+    uint64_t snapshot_after_bytes;  ///< take a snapshot after this many bytes of commands; the default is 1 MiB
     int64_t snapshot_interval_ns;   ///< the time between snapshots; the default is 5 s, and -1 means no limit
     uint32_t version;               ///< the version of your commands and snapshots
     uint32_t flags;                 ///< a bitwise or of quorate_machine_flag values
@@ -433,7 +433,7 @@ typedef struct quorate_machine {
 
 enum quorate_machine_flag {
     QUORATE_REQUIRED_FOR_LEASE = 1,      ///< The member holds the lease only while the replica is current.
-    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2  ///< Equal states may give different bytes, so divergence is not detected.
+    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2  ///< Lets equal states have different snapshots; divergence is not detected.
 };
 
 /// Appends a copy of `data` to a reply or snapshot. If this call fails, the machine is faulty even if its
@@ -460,7 +460,7 @@ int quorate_replica_sync(quorate_replica* replica, quorate_callback done, void* 
 int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void* context);
 /// Gets whether the replica has caught up, has no fault and is in contact with a quorum. Any thread; lock-free.
 int quorate_replica_is_current(const quorate_replica* replica, bool* current);
-/// Gets the lowest version among the group's replicas, or 0 if it is unknown. Any thread; lock-free.
+/// Gets the lowest quorate_machine.version among the group's replicas, or 0 if it is unknown. Any thread; lock-free.
 int quorate_replica_common_version(const quorate_replica* replica, uint32_t* version);
 
 #ifdef __GNUC__
