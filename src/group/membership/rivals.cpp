@@ -36,14 +36,16 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // If `destination` is empty, require a fresh reply under a new id. An old status may
-            // date from before the voter joined, when it was also in no incarnation.
+            // If `destination` is empty, require a fresh reply under a new id. An old status that
+            // reports no incarnation may date from before the voter joined, and so does not prove
+            // that the voter has left.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
         });
     };
-    // An entry may have committed under a configuration that a later entry replaces.
+    // Check every configuration since the commit index, because an entry may have committed under a
+    // configuration that a later entry replaces.
     const raft::Log& log = group.raft->log();
     for (raft::Index index = group.raft->commit_index(); index <= log.last_index(); ++index) {
         if (raft::is_quorum(log.configuration_at(index), may_store_data)) return true;
@@ -54,8 +56,9 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
     // Uncommitted entries count as data only against a rival of protocol level 6 or higher. A
-    // member with data never yields to a rival below that level (see meet()), so it would wait
-    // forever if the other founders had founded the group again.
+    // member with data never leaves its incarnation for a rival below that level (see meet()).
+    // Counting them would therefore strand this member if the other founders had founded the group
+    // again at such a level.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -89,7 +92,8 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
     note_epoch(theirs);
     const bool yields = yields_to(theirs);
     const std::string rival = "another incarnation (" + theirs.incarnation.hex().substr(0, 8) + ")";
-    // A recovery is the operator's decision, so it needs no quorum to end an earlier incarnation.
+    // A rival created by `quorate recover` is the operator's decision, so it ends an earlier
+    // incarnation even if the rival has no quorum yet.
     if (theirs.recovered && yields && theirs.epoch > group_.machine->founding().epoch &&
         from.run > 0 && has_stored_data(peer)) {
         return "`quorate recover` has replaced this member's incarnation with " + rival;
@@ -109,9 +113,9 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         // Never yield to a rival of an older Quorate version. It does not report whether
         // `quorate recover` created it, and never stops itself.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // A member with data that yields must stop, and then needs an operator. So give this
-        // incarnation time to elect a leader after a partition, and do not yield to a rival without
-        // data.
+        // A member with data must stop if its incarnation loses, and needs an operator to return.
+        // So give this incarnation time to elect a leader after a partition. The lack of a leader
+        // never makes it lose to a rival without data.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +
@@ -140,8 +144,8 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
         context_.now() < raise_at_ || !supports_level(group_, peers_, consensus::level_of_fleets))
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
-    // Derive the epoch from the wall clock. Adding 1 would not exceed the rival's lock tokens,
-    // because those also grow with its log index.
+    // Derive the epoch from the wall clock. With the rival's epoch plus 1, new lock tokens could
+    // still be below the rival's, because a lock token also grows with the log index.
     const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
     const std::uint64_t epoch =
         consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);

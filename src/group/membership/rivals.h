@@ -16,9 +16,10 @@ namespace quorate::group {
 /// the newer one was created by `quorate recover` or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
-/// Returns `fresh` with the last 32 bits of `former`. A durable member takes such an id when it
-/// abandons an incarnation without having stored data. The id proves to the remaining members that
-/// `former` acknowledged no write, which they cannot assume of a member whose disk was replaced.
+/// Returns `fresh` with its last 32 bits replaced by those of `former`. A durable member takes such
+/// an id when it abandons an incarnation without having stored data. The id proves to the remaining
+/// members that `former` acknowledged no write. An unrelated id would not, because the member might
+/// have lost acknowledged writes with a replaced disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
 /// Returns whether application data beyond this member's commit index may have committed. Returns

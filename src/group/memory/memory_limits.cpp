@@ -23,7 +23,8 @@ namespace quorate::group {
 namespace {
 
 constexpr std::uint64_t one_mebibyte = 1 << 20;
-/// This much spare memory is enough for the default bounds, and for a malloc arena for each thread.
+/// This much spare memory is enough for the default size limits of the log and the queues, and for
+/// a malloc arena for each thread.
 constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
 /// A process that maps this much has a sanitizer, which turns mlockall() into a no-op.
 constexpr std::uint64_t shadow_memory = std::uint64_t{1} << 40;
@@ -36,8 +37,8 @@ constexpr std::uint64_t mailbox_slot_bytes = 192;
 constexpr std::uint64_t arena_bytes = 64 * one_mebibyte;
 /// Once more than this many arenas exist, glibc freezes its arena limit and ignores M_ARENA_MAX.
 constexpr std::size_t max_arenas_before_limit = 9;
-/// The threads besides the worker that may each create an arena: libzmq, beacon, keys, addresses,
-/// disk and actions.
+/// The number of threads besides the worker that may each create an arena. They serve libzmq, the
+/// beacon, key look-ups, address look-ups, the disk and timed actions.
 constexpr std::uint64_t helper_threads = 6;
 /// fit_default_bounds() lowers no option below this value.
 constexpr std::uint64_t least_fitted_bound = 512;
@@ -238,8 +239,7 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     if (spare == ample_memory) return {};
     if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
         new_threads_create_arenas()) {
-        // Each helper thread may reserve an arena. Subtract those, but assume that the worker gets
-        // one arena for itself.
+        // Subtract one arena for each helper thread, but leave up to `arena_bytes` for the worker.
         spare = std::max(std::min(spare, arena_bytes),
                          spare - std::min(spare, helper_threads * arena_bytes));
     }

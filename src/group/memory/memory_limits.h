@@ -32,8 +32,8 @@ Result<> check_worker_heap(const std::string& user);
 /// affects the whole process, and must precede the start of the member's threads.
 void limit_malloc_arenas(const MemberOptions& member);
 
-/// Lowers the bounds of the log and the queues that have their default value and do not fit the
-/// process's limits. Returns a description of the changes, or an empty string if there are none.
+/// Lowers each size limit of the log and the queues that is at its default and too large for the
+/// process's memory limits. Returns a description of the changes, or an empty string if none.
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
 
 /// Returns whether the action thread's whole stack should be locked, so that a callback with deep

@@ -34,7 +34,8 @@ public:
     bool acknowledge(MemberId from, std::uint64_t nonce);
     /// Returns whether every receiver has replied or is gone.
     bool is_complete() const { return pending_.empty(); }
-    /// Returns whether a heartbeat has passed since begin().
+    /// Returns whether a heartbeat interval has passed since begin(). If so, a leaving leader
+    /// releases its lease without waiting for the drain.
     bool is_slow() const { return context_.now() >= began_at_ + context_.timing().heartbeat; }
 
 private:

@@ -96,8 +96,8 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
     }
     sender.behind_next = messages.before + messages.messages.size();
     // Require three frames, because two late duplicates can be consecutive by chance. Even a single
-    // message yields three frames, because its sender follows it with two that carry only the
-    // count.
+    // message yields three: its sender follows it with two empty frames that report how many
+    // messages it has sent.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 

@@ -243,8 +243,8 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     if (acquainted) admit_waiting();
 }
 
-/// Records a loss that must be reported after the sender's queued frames. An empty frame marks its
-/// position.
+/// Records `lost` missing messages, to be reported after the sender's frames in `waiting_` are
+/// delivered. An element with `is_marker` set keeps the report's position in that queue.
 void Messages::add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost) {
     const auto last = std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const Waiting& each) {
         return each.header.sender == from.sender;
@@ -306,8 +306,9 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // While this member is not joined, it reports losses only if the entry lists it as a receiver.
-    // That includes an evicted member, and excludes a new member that replays an old entry.
+    // While this member is not joined, it reports losses only if the Leave entry lists it as a
+    // receiver. So an evicted member reports them, but a new member replaying an old entry does
+    // not.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };
@@ -385,7 +386,7 @@ void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::ui
     const bool stale =
         context_.options.member.drop_stale_leader_messages && is_from_replaced_leader(messages);
     for (const wire::AppMessage& message : messages.messages) {
-        // Deliver an answer even from a replaced leader, because this member asked that sender.
+        // Drop a replaced leader's message, unless it answers a question that this member sent.
         if (stale && message.address != wire::AppMessage::Address::answer) {
             ++context_.drops.stale_leader;
         } else {

@@ -49,7 +49,8 @@ public:
     SentMessages::Receiver sent_to(MemberId id) const { return sent_.peek(id); }
     /// Returns the recent receivers that were evicted for their silence, and so may return.
     std::vector<MemberId> evicted_receivers() const;
-    /// Returns the message counts for this member's Leave entry.
+    /// Returns how many messages this member has sent to each receiver. Its Leave entry carries
+    /// these counts, so that the receivers can detect lost messages.
     std::vector<consensus::SentCount> sent_counts() const;
 
     // ---- receiving ----
@@ -130,8 +131,8 @@ private:
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
     MemberId last_direct_from_;
-    /// The highest term of a leader's message. Such a message can arrive before Raft learns of the
-    /// term.
+    /// The highest term in any message received from a leader. It can exceed Raft's current term,
+    /// because these messages bypass Raft.
     raft::Term newest_leader_term_ = 0;
 };
 

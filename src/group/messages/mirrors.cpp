@@ -57,17 +57,17 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // Discard blocks of another incarnation that would outrank this incarnation's blocks. A
-            // new mirror (`before` is 0) has only blocks of this incarnation, so keep them up to
-            // the current epoch, which may have been raised since the founding.
+            // Discard blocks from another incarnation with a higher epoch, which would seem newer
+            // than this incarnation's. A new mirror (`before` is 0) has only this incarnation's
+            // blocks, so its limit is the current epoch, which may exceed the founding epoch.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
             mirror.subscribers.clear();
         }
         if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
-            // Query the members again: the oversized block disappears once all members that have it
-            // have restarted with a smaller mirror.
+            // The newest block exceeded this mirror's capacity. Query the members again, because
+            // that block disappears once all its holders have restarted with a smaller mirror.
             mirror.rejected = {};
             mirror.was_complete = false;
             mirror.checking_since = base::never;
@@ -98,12 +98,14 @@ void Mirrors::stop() {
 void Mirrors::update_current(OpenMirror& mirror) {
     if (!mirror.is_complete && leader_) {
         const auto is_open = [&](const MemberRecord& member) { return must_check(mirror, member); };
-        // A block of this term outranks all that the other members can have from earlier terms.
+        // A block of the current term is newer than any from earlier terms, so a member that has
+        // one need not query the others.
         const bool has_newest =
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
         mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
-            // Clear only the error of a received block. That of an oversized publish() must stay.
+            // `rejected_bytes` reports an oversized block. Clear it if that block came from a peer,
+            // but not if it came from this member's publish().
             std::size_t received = std::exchange(mirror.rejected_size, 0);
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
@@ -196,8 +198,8 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     OpenMirror* const mirror = find(request.name);
     if (!group_.has(from)) return;
     if (mirror != nullptr) serve(*mirror, from, request);
-    // Respond to a query only after reaching its term. Until then, this member may still publish or
-    // receive blocks of an earlier term, which the response would omit.
+    // Respond only once this member's term has reached `query_term`. Before that, it may still
+    // publish or receive blocks of an earlier term, which the response would omit.
     if (request.query_term == 0 || request.query_term > group_.term()) return;
     wire::MirrorBlock response;
     response.name = request.name;

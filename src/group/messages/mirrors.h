@@ -26,7 +26,7 @@ public:
     /// it before handling the component's requests, so that a leader's last block precedes its
     /// hand-over.
     void on_turn();
-    /// Marks all mirrors as not current. Call it when the member stops.
+    /// Marks all mirrors as possibly out of date. Call it when the member stops.
     void stop();
     void handle(MemberId from, const wire::MirrorRequest& request);
     void handle(MemberId from, const wire::MirrorBlock& block);
@@ -71,9 +71,10 @@ private:
     base::BlockVersion newest_seen(const OpenMirror& mirror) const;
     void subscribe(OpenMirror& mirror);
     void update_current(OpenMirror& mirror);
-    /// Returns whether the newest block that was offered exceeds the capacity.
+    /// Returns whether the newest block that a peer has offered exceeds `mirror`'s capacity.
     bool is_too_small(const OpenMirror& mirror) const;
-    /// Returns whether `member` may have a newer block, and is worth waiting for.
+    /// Returns whether `mirror` must learn the version of `member`'s newest block before it counts
+    /// as up to date.
     bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
     /// Adds `member` to `mirror.checked`, unless it has a newer block than this mirror has seen.
     /// `version` is the version of that member's newest block.

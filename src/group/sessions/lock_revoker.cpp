@@ -14,8 +14,8 @@ constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 LockRevoker::LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox,
                          Propose propose)
     : context_(context), group_(group), mailbox_(mailbox), propose_(std::move(propose)) {
-    // Reset the bound on revoked tokens, because this incarnation's lock tokens may be lower than
-    // the previous incarnation's.
+    // Lock tokens up to the published value count as revoked. Reset it, because this incarnation's
+    // tokens may be lower than the previous incarnation's.
     mailbox_.publish_revoked_locks(0);
 }
 

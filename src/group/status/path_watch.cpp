@@ -36,8 +36,8 @@ void PathWatch::on_heartbeat() {
     metrics.datagram_send_errors = transport_.datagram_send_errors();
 }
 
-/// Lists at least one path to each measured peer. Overwrites the entries in place, so that their
-/// strings reuse their memory.
+/// Fills `paths` with at least one path to each peer for which `is_measured_` returns true.
+/// Overwrites the entries in place, so that their strings reuse their memory.
 void PathWatch::list_paths(std::vector<PathStatus>& paths) const {
     std::size_t count = 0;
     for (const MemberRecord& member : group_.roster()) {

@@ -52,8 +52,9 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.clock_offset.reset();
     status.clock_offset_error = {};
     if (deviation) {
-        // With absent voters or an even number of them, the median is a range. Report the offset
-        // from its far end, which decides whether this member may perform timed actions.
+        // With absent voters or an even number of them, the majority time is a range. Report this
+        // clock's largest offset from any point in the range, because that offset decides whether
+        // this member may perform timed actions.
         const Nanos spread = context_.wall_clocks.majority_time.median.spread;
         status.clock_offset = deviation->offset + (deviation->offset < Nanos{} ? -spread : spread);
         status.clock_offset_error = deviation->error - spread;

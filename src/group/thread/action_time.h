@@ -68,7 +68,7 @@ public:
         return *error + std::max(stood_still, base::Nanos{0}) + strayed;
     }
 
-    /// The worker stores each new estimate here.
+    /// The latest estimate of the majority time. The worker writes it.
     MultiReaderValue<base::MajorityTime> majority_time;
 
 private:
@@ -76,8 +76,9 @@ private:
 
     MultiReaderValue<base::GroupTime> newest_;
     mutable std::atomic<std::int64_t> shown_{0};  ///< the highest result of read()
-    // The component's last reading is `read_at_` + `read_offset_`. The offset from Moment::elapsed
-    // hardly changes, so the sum is valid even if the two values come from different threads.
+    // The last result of read_for_component() is `read_at_` + `read_offset_`. The offset (group
+    // time minus Moment::elapsed) hardly changes, so the sum is valid even if two concurrent calls
+    // each stored one of the values.
     mutable std::atomic<std::int64_t> read_offset_{0};
     mutable std::atomic<std::int64_t> read_at_{base::long_ago.count()};
 };
@@ -120,9 +121,9 @@ public:
         if (clock_ != ActionClock::group) return {read()};
         return sources_.group_time.last_reading(sources_.host.now());
     }
-    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. Prefers
-    /// the configured or the kernel's bound, which refers to the true time of day, to the distance
-    /// from the majority time.
+    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. A wall
+    /// clock uses the configured or the kernel's bound, because those refer to the true time of
+    /// day. Without either, it uses its distance from the majority time.
     std::optional<base::Nanos> error() const {
         if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
         const std::optional<base::Nanos> reported = wall().reported_error();

@@ -44,8 +44,8 @@ public:
     virtual std::int64_t process_id() const = 0;
     /// Returns the seed from which a member generates its ids and timeouts.
     virtual Result<std::uint64_t> random_seed() = 0;
-    /// Lowers the default bounds in `options` to fit the host's memory, or returns an error if
-    /// there is too little. Precedes start(). A simulated host always has enough.
+    /// Lowers the default log and queue limits in `options` to fit the available memory, or returns
+    /// an error if there is too little. Call it before start(). A simulated host always has enough.
     virtual Result<> fit_memory(LoopOptions& /*options*/, std::size_t /*bytes_per_request*/) {
         return Done{};
     }

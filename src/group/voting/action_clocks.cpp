@@ -150,8 +150,8 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
 }
 
 /// Returns the action's terms, normally on this member's configured clock. An action requested with
-/// a delay uses the group clock instead if the wall clocks miss its tolerance. The wall clock is
-/// preferred because it survives a restart of all members.
+/// a delay uses the group clock instead if the wall clocks' error exceeds the action's tolerance.
+/// The wall clock is preferred because it survives a restart of all members.
 consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
                                                   bool may_be_relative) const {
     const MemberOptions& member = context_.options.member;

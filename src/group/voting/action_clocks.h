@@ -28,7 +28,8 @@ public:
     /// Returns true while this member uses a wall clock and waits for the first majority time from
     /// the current or next leader. The wait times out if a leader sends none.
     bool is_comparison_pending() const;
-    /// Returns false if the requester has configured another clock than this member.
+    /// Returns false if the action's requester and this member are configured with different
+    /// clocks.
     bool uses_clock_of(const consensus::ActionTerms& terms) const;
     /// Returns true if this member uses the action's clock, and that clock's error bound is known
     /// and within the action's tolerance.

@@ -10,7 +10,7 @@
 
 namespace quorate::group {
 
-/// Returns true if the action had its outcome, or was about to be performed, in an earlier run.
+/// Returns true if the action was missed, performed or about to be performed before a restart.
 bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
     if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
     // Version 0.1.0 stored only the time of its last action. That time proves nothing about other
@@ -19,11 +19,10 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if this action may have run before the restart, because it is scheduled at or
-/// before `acted_before_`, the stored time of the last performed action. A clock other than the
-/// monotonic one may have been far ahead when that time was stored. So on such a clock, if a list
-/// of settled actions was stored too, the action must also be within its tolerance of
-/// `acted_before_`.
+/// Returns true if the action may have run before the restart: it is scheduled at or before
+/// `acted_before_`, the stored time of the last performed action. If settled actions were stored
+/// too and the clock is not the monotonic one, the action must also be within its tolerance of
+/// `acted_before_`. Otherwise a time stored while the clock was far ahead would block new actions.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
@@ -73,7 +72,8 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
         armed_.emplace(action.poll, Armed{action, true});
         return;
     }
-    // The alarm checks the clock again, so a measurement that is still pending does no harm.
+    // Arm the action even if the clock's error is still being measured, because the alarm checks
+    // the error again when the action is due.
     if (!may_recover && !clocks_.good_enough_for(terms) && !clocks_.waits_for_measurement(terms))
         return miss(action, clocks_.explain_unsuitable_clock(terms));
     if (clocks_.read_for(terms) >= terms.at || may_have_run(terms)) {

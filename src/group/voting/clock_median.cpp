@@ -6,7 +6,7 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns the key that has the index `rank` in ascending order.
+/// Returns the `rank`-th smallest value of `key(sample)`, counting from 0. Reorders `samples`.
 template <class Key>
 base::Nanos key_of_rank(std::span<wire::WallSample> samples, std::size_t rank, const Key& key) {
     std::nth_element(samples.begin(), samples.begin() + static_cast<std::ptrdiff_t>(rank),
@@ -15,9 +15,9 @@ base::Nanos key_of_rank(std::span<wire::WallSample> samples, std::size_t rank, c
     return key(samples[rank]);
 }
 
-/// Returns the offset and error of the clock at index `rank` in ascending order. Sorting the
-/// samples' lower and upper bounds separately brackets that clock, and keeps one imprecise sample
-/// from widening the result much.
+/// Returns the `rank`-th smallest clock offset, counting from 0, and its error. That offset lies
+/// between the samples' `rank`-th smallest lower bound and `rank`-th smallest upper bound. Ranking
+/// the bounds separately keeps one imprecise sample from widening the result much.
 base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t rank) {
     const base::Nanos low =
         key_of_rank(samples, rank, [](const auto& each) { return each.offset - each.error; });
@@ -27,7 +27,8 @@ base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t
     return {middle, high - middle};
 }
 
-/// Returns the median of `counted`, a subset of `samples`. Its `scatter` covers all `samples`.
+/// Returns the median of `counted`, a subset of `samples`. The result's `scatter` (the clocks'
+/// typical distance from the median) is computed from all `samples`.
 base::ClockMedian median_of_part(std::span<wire::WallSample> counted,
                                  std::span<wire::WallSample> samples, std::size_t missing,
                                  const std::optional<base::ClockMedian>& previous) {

@@ -96,8 +96,8 @@ void GroupClock::consider(const wire::ClockReport& report, Nanos asked_at, raft:
                     .drift_ppm = drift_ppm_,
                     .strayed = report.strayed};
     if (is_ahead_of(offer.offset, now)) return;
-    // Trust the voter's error bound only if it dates from `last_term` or later. A leader that the
-    // voter has missed may have shifted the clock.
+    // Trust the voter's error bound only if it dates from `last_term` or later. Otherwise a later
+    // leader, which the voter never heard from, may have shifted the clock.
     const bool is_current = report.term > 0 && report.term >= last_term;
     if (is_current && asked_at >= awake_since_ + time_.slept && asked_at <= now.elapsed) {
         const Nanos round_trip = now.elapsed - asked_at;

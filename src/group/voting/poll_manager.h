@@ -43,8 +43,8 @@ public:
     /// member's vote still counts.
     void append_votes();
     void on_turn();
-    /// Returns true if the open polls, `queued` more, and the unapplied OpenPoll entries together
-    /// reach MemberOptions::open_polls.
+    /// Returns true if no further poll fits within MemberOptions::open_polls. Counts the open
+    /// polls, the unapplied OpenPoll entries, and `queued` additional polls.
     bool is_full(std::size_t queued = 0) const;
     void will_open() { ++polls_to_open_; }
     Nanos next_deadline(bool leads) const;
