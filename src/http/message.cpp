@@ -51,7 +51,8 @@ std::string percent_decoded(std::string_view text) {
     return decoded;
 }
 
-/// Collapses repeated slashes, because a proxy produces them when it removes a prefix.
+/// Returns the Request::path for a request target. Repeated slashes are collapsed, because a
+/// reverse proxy can produce them when it strips a path prefix.
 std::string path_of(std::string_view target) {
     std::string decoded = percent_decoded(take_until(target, '?'));
     if (!decoded.starts_with('/')) return decoded;

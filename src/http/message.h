@@ -12,7 +12,8 @@ struct Request {
     std::string method;
     /// Percent-decoded, and without the query, repeated slashes or dot segments
     std::string path;
-    /// By lower-case name. The values of a repeated field are joined with commas.
+    /// The header fields, by lower-case name. The values of a repeated field are joined with
+    /// commas.
     std::map<std::string, std::string> fields;
     /// False if the client wants to close the connection, or announces a body. The server reads no
     /// body, so it cannot find the request that follows one.
@@ -20,7 +21,7 @@ struct Request {
 
     /// Returns the field with the lower-case `name`, or an empty string if it is absent.
     std::string field(const std::string& name) const;
-    /// Returns true if the field `name` lists `token`, unless it has a weight of zero ("gzip;q=0").
+    /// Returns true if the header field `name` lists `token` without a zero weight ("gzip;q=0").
     bool lists(const std::string& name, std::string_view token) const;
 };
 
@@ -31,10 +32,10 @@ struct Response {
     std::string headers = {};  ///< further header lines, each ending in CRLF
 };
 
-/// Returns the size of the head at the start of `input`, including its empty line, or npos if it is
-/// incomplete. Lines may end in a bare LF. A byte that no head may contain also ends the head, so
-/// that a client of another protocol, such as TLS, is rejected at once. `searched` is the length of
-/// a prefix for which an earlier call returned npos.
+/// Returns the size of the request head (request line, headers and empty line) at the start of
+/// `input`, or npos if the head is incomplete. Lines may end in a bare LF. An illegal byte also
+/// ends the head, so that a client of another protocol, such as TLS, is rejected at once.
+/// `searched` is the length of a prefix for which an earlier call returned npos.
 std::size_t head_size(std::string_view input, std::size_t searched);
 /// Returns the request in a head that head_size() has delimited, or nullopt if it is malformed.
 std::optional<Request> parse_request(std::string_view head);

@@ -29,7 +29,8 @@ using Clock = std::chrono::steady_clock;
 constexpr auto idle_limit = 60s;
 /// Leaves room for the cookies of other applications behind the same proxy.
 constexpr std::size_t max_header_bytes = 32 * 1024;
-/// Accepting in small batches lets a new connection be served before later ones can displace it.
+/// At the connection limit, each accepted connection closes an older one. Small batches let a new
+/// connection be served before it is closed in this way.
 constexpr int accept_batch = 16;
 
 std::size_t max_connections(const ServerOptions& options) {

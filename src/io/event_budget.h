@@ -47,7 +47,7 @@ class EventBudget {
 public:
     explicit EventBudget(const EventLimits& limits) : limits_(limits) {}
 
-    /// Returns the number of waiting events, except those that must_arrive().
+    /// Returns the number of queued events, excluding those for which must_arrive() is true.
     std::size_t waiting() const { return counts_[message] + counts_[decision] + counts_[notice]; }
 
     /// Returns whether `event` fits. An EventsLost fits unless one is already waiting or the queue
@@ -65,8 +65,8 @@ public:
         return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
     }
 
-    /// Counts `event`, or returns false if it does not fit. An EventsLost is always accepted, so
-    /// the caller must first check has_room_for() on it or on the event that follows it.
+    /// Charges `event` to the budget, or returns false if it does not fit. An EventsLost is charged
+    /// unchecked, so first call has_room_for() on the EventsLost or on the event to be queued next.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;
@@ -77,7 +77,8 @@ public:
         return true;
     }
 
-    /// Counts `count` decisions with `bytes` of data, or returns false if they may not all fit.
+    /// Charges `count` decisions with `bytes` of data in total to the budget. Returns false, and
+    /// charges none, if they might not all fit.
     bool try_add_decisions(std::size_t count, std::size_t bytes) {
         if (counts_[decision] + count > limits_.events) return false;
         if (limits_.bytes > 0) {

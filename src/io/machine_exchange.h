@@ -48,18 +48,18 @@ struct FailedCommand {
 /// Evidence that this replica's state is wrong: at a checkpoint, its replies to another member's
 /// commands differed from that member's claim (group/machines/checkpoint_rules.h).
 struct Dispute {
-    MemberId claimant;        ///< the other replica's member
-    std::size_t reports = 0;  ///< the number of replicas that reported at that checkpoint
+    MemberId claimant;        ///< the member that made the claim
+    std::size_t reports = 0;  ///< how many replicas sent a SnapshotReport for the checkpoint
 };
 
-/// How the result of snapshot() compared with the snapshot that a replica has just restored. With
-/// any value but `exact`, the replica is *unverified* until its checksum equals a stored one
-/// (docs/internals/replicas.md, Unverified replicas).
+/// The result of checking a restore: the replica calls snapshot(), and compares the output with the
+/// bytes that it restored. With any value but `exact`, the replica is *unverified* until its
+/// checksum equals that of a stored snapshot (docs/internals/replicas.md, Unverified replicas).
 enum class RoundTrip : std::uint8_t {
-    exact,      ///< equal bytes, or no comparison was due
+    exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
     longer,     ///< more bytes, as after a change of format
-    altered,    ///< equally long but different, or the initial state: data may be missing
+    altered,    ///< other bytes of equal length, or the machine's initial state: possible data loss
     shorter,    ///< fewer bytes: data is probably missing
 };
 
@@ -78,7 +78,8 @@ struct LocalSnapshot {
     /// True if every snapshot() so far has equalled the initial state. The machine may then be a
     /// stub, which keeps no state and exists only to submit commands.
     bool inert = false;
-    /// True if the state may lack data that a newer version has put into the stored snapshot.
+    /// True if a newer version of the state machine wrote the stored snapshot, so that this
+    /// replica's state may lack some of the snapshot's data.
     bool downgraded = false;
     /// True if, at the last checkpoint, this replica's replies differed from those that their
     /// submitter had received (consensus::ReplyClaim).
@@ -91,8 +92,8 @@ struct LocalSnapshot {
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
     /// The digest of the replies to this member's commands since the snapshot with the id
-    /// `claim_snapshot`, which the worker proposes as a consensus::ReplyClaim. It is 0 if there is
-    /// nothing to propose, and while `claim_snapshot` is being updated.
+    /// `claim_snapshot`. The worker proposes the digest as a consensus::ReplyClaim. The value is 0
+    /// if there is nothing to propose, and while `claim_snapshot` is being updated.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
     /// A destroyed replica may leave some of this member's commands unapplied. The first thread to
@@ -119,21 +120,22 @@ struct LocalReplica {
     std::uint32_t version = 0;
     bool required_for_lease = false;
     std::shared_ptr<ReplicaSignals> signals = {};  ///< never null; also identifies the replica
-    /// True while restore() is due or running, unless it has failed before.
+    /// True while a call of restore() is pending or running, except for a retry after a failure.
     bool restoring = false;
-    /// True if the replica has been current, and has had no fault or restore since.
+    /// True if is_current() has been true at some time since the replica's last fault or restore.
     bool ready = false;
     std::uint64_t current_in = 0;  ///< MachineView::synced while the replica is current, or 0
-    std::string problem = {};      ///< empty if there is none
+    std::string problem = {};      ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;      ///< the number of problems so far
     std::optional<Error> last_error = {};
     /// The log indexes, ascending, of this member's *waived* commands: those whose success it will
     /// never report to the application, so that a snapshot may lack their effects.
     std::vector<std::uint64_t> waived = {};
-    /// The last command of `member` that this process has applied or waived. Set only if `closed`.
+    /// The log index of the last command from `member` that this process has applied or waived. Set
+    /// only if `closed`.
     std::uint64_t last_own = 0;
-    /// True if the replica has ended. It stays listed so that the worker can still propose `waived`
-    /// and ReplicaSignals::claim.
+    /// True if the replica has ended. The component still publishes this record, so that the worker
+    /// can propose `waived` and ReplicaSignals::claim.
     bool closed = false;
     RoundTrip round_trip = RoundTrip::exact;
 

@@ -24,8 +24,8 @@ struct BlockHeader {
     base::BlockVersion version;
     base::Nanos published{};  ///< Moment::elapsed
     std::uint64_t size = 0;
-    /// True if the block exceeded the capacity. Only its header is stored, so that readers do not
-    /// mistake an older block for the newest.
+    /// True if the block exceeded MirrorChannel::capacity. The header is stored without the data,
+    /// so that readers do not mistake an older block for the newest.
     bool is_tombstone = false;
 };
 

@@ -17,7 +17,7 @@ public:
         recent_[added_++ % recent_.size()] = term;
         value_ += term;
     }
-    /// Removes the replies that an earlier value() covered.
+    /// Removes the oldest replies: those that the digest held when value() returned `earlier`.
     void drop_prefix(std::uint64_t earlier) { value_ -= earlier; }
     /// Returns how many more replies this digest covers than `other`, another replica's value().
     /// The result wraps around if that replica is ahead.

@@ -85,7 +85,8 @@ private:
     Mapping stack_;  ///< null if glibc owns the stack
 };
 
-/// The name of the thread that logs to standard error. It never starts another thread.
+/// The name of the thread that logs to standard error. This thread starts no others, so
+/// is_only_application_thread() can ignore it.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

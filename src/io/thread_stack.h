@@ -58,7 +58,8 @@ inline std::size_t thread_local_bytes() {
     return bytes;
 }
 
-/// Returns the size of a stack. All sizes grow if the default stack exceeds the usual 8 MiB.
+/// Returns the size for the given kind of stack. Stack::small and Stack::lookup scale with the
+/// process's default stack size once the default exceeds the usual 8 MiB.
 inline std::size_t stack_bytes(Stack stack) {
     const ThreadAttributes defaults;
     std::size_t full = 0;
@@ -69,7 +70,7 @@ inline std::size_t stack_bytes(Stack stack) {
     return ((stack == Stack::full ? std::max(full, least) : least) + page - 1) / page * page;
 }
 
-/// Returns how much of a full stack is locked in a process that locks its memory.
+/// Returns how many bytes of a Stack::full are locked in a process that locks its memory.
 inline std::size_t locked_stack_bytes() {
     return std::min(stack_bytes(Stack::full), stack_bytes(Stack::small) + (128 << 10));
 }
@@ -103,8 +104,8 @@ inline bool limits_mapped_memory() {
            (getrlimit(RLIMIT_DATA, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY);
 }
 
-/// The size of the inaccessible region below a stack. It is the largest size that a compiler's
-/// stack-clash protection assumes (on aarch64).
+/// The size of the inaccessible guard region below a stack. Compilers' stack-clash protection
+/// assumes a guard of up to 64 KiB (on aarch64).
 inline constexpr std::size_t stack_guard_bytes = 64 << 10;
 
 /// Maps a Stack::full, and makes `attributes` use it. Under mlockall(MCL_FUTURE), only the top

@@ -23,9 +23,9 @@ public:
 
     bool is_durable() const { return context_.run != 0; }
     /// Returns how long before its scheduled time an action must be marked as settled. The interval
-    /// must be short, because after a crash within it, the action is neither performed nor
-    /// reported. It covers two disk syncs at the 99th percentile: one for this write, and one for a
-    /// write that may be ahead of it.
+    /// must be short: if the member crashes between the marking and the scheduled time, the action
+    /// is neither performed nor reported. The interval covers two disk syncs at the 99th
+    /// percentile: one to store the mark, and one for an earlier write that may be in progress.
     Nanos write_ahead() const {
         const DurationHistogram& syncs = context_.measurements.values().disk_syncs;
         const auto& bounds = DurationHistogram::bounds_ns;
@@ -36,7 +36,7 @@ public:
         return std::clamp<Nanos>(2 * Nanos(bounds[range]), std::chrono::milliseconds(10),
                                  std::chrono::seconds(1));
     }
-    /// Requests a write of the list.
+    /// Requests that the list of settled actions be written to disk.
     void changed() { needs_write_ = is_durable(); }
     bool needs_write() const { return needs_write_; }
     /// Posts `outcome` when the next write has completed, or at once on a volatile member.

@@ -4,8 +4,8 @@ namespace quorate::group {
 
 namespace {
 constexpr Nanos shortest_tick_interval = std::chrono::milliseconds(20);
-/// After this many replies, a follower has measured the group clock and reported its wall clock.
-/// Until then, each reply makes the next tick due.
+/// A follower needs this many AppendReplies to estimate the group time and report its wall clock.
+/// To speed that up, the leader adds a tick to its next Append after each of these replies.
 constexpr std::uint64_t replies_to_measure = 3;
 }  // namespace
 

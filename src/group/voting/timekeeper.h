@@ -23,8 +23,8 @@ public:
           mailbox_(mailbox),
           news_(std::move(news)) {}
 
-    /// Makes this member the time source exactly while it leads. Call after every Raft step that
-    /// changes state.
+    /// Makes this member the source of the group time if it leads, and ends that role otherwise.
+    /// Call after every Raft step that changes state.
     void on_raft_step();
     void on_heartbeat();
     /// Returns the timestamps for an Append to `follower`, or nullopt if none are due.

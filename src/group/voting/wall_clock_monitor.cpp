@@ -6,14 +6,15 @@
 namespace quorate::group {
 
 namespace {
-/// Returns the time within which every responsive follower has reported to a new leader. The first
-/// measurements take one heartbeat each.
+/// Returns the time within which every responsive follower reports its wall clock to a new leader.
+/// A follower must first estimate the group time, which takes one heartbeat per exchange.
 Nanos first_report_time(const Timing& timing) {
     return 2 * timing.heartbeat + timing.election_min;
 }
 
-/// Returns how long a follower's report stays current. The 100 ms floor is for short heartbeat
-/// intervals, at which followers do not report on every heartbeat after their first measurements.
+/// Returns how long the leader uses a follower's wall clock report. The 100 ms floor is needed
+/// because, with a short heartbeat interval, only a follower's first reports come on every
+/// heartbeat.
 Nanos report_lifetime(const Timing& timing) {
     return 2 * timing.heartbeat +
            std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));
@@ -54,8 +55,9 @@ bool WallClockMonitor::trusts_own_clock() {
     return is_synchronised_;
 }
 
-/// Discards the majority time. Call it if the leader or too many voters lack the protocol level to
-/// update it. Against a stale value, a later correction of all wall clocks would look like a fault.
+/// Discards the majority time. Call this if the leader or too many voters have a protocol level too
+/// old to measure wall clocks. Otherwise the stored value would go stale, and a later correction of
+/// all wall clocks would look like a fault of this member's clock.
 void WallClockMonitor::forget_median() {
     mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
 }
@@ -82,7 +84,8 @@ void WallClockMonitor::record(MemberId follower, const wire::WallSample& sample)
         update_median();
 }
 
-/// Fills samples_ with the current samples of the voters. Returns false if they are no quorum.
+/// Fills samples_ with the voters' unexpired wall clock samples. Returns false if this member has
+/// no sample, or the sampled voters do not form a quorum.
 bool WallClockMonitor::collect_samples() {
     const std::optional<wire::WallSample> own = sample();
     if (!own) return false;
@@ -143,7 +146,7 @@ void WallClockMonitor::learn(const wire::Tick& tick) {
     adopt(median);
 }
 
-/// Publishes `median`, which is relative to the group clock.
+/// Stores and publishes `median`, an offset from the group clock, as the majority time.
 void WallClockMonitor::adopt(base::ClockMedian median) {
     median.offset += clock_.known().offset;
     const WallReading own = context_.wall_clock().read();

@@ -25,8 +25,8 @@ public:
     /// Restarts the measurement if the leader or term has changed. Call it after each Raft step,
     /// following GroupClock::lead() or rest().
     void on_raft_step();
-    /// Returns this member's sample, or nullopt if it is an observer, uses no wall clock or lacks
-    /// the group time.
+    /// Returns the offset of this member's wall clock from the group clock, or nullopt if the
+    /// member is an observer, uses no wall clock or does not know the group time.
     std::optional<wire::WallSample> sample();
 
     // ---- leader ----
@@ -59,7 +59,7 @@ private:
     io::Mailbox& mailbox_;
     std::pair<MemberId, raft::Term> leader_;
     Nanos led_since_{};
-    bool is_synchronised_ = false;  ///< false while unknown
+    bool is_synchronised_ = false;  ///< the kernel's wall clock status; false while unknown
     Nanos queried_kernel_at_ = base::long_ago;
     /// The group clock's accumulated error (GroupTime::strayed) when this leader last computed the
     /// median, or 0 if the last attempt failed. median() returns nullopt once that error changes.

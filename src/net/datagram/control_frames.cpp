@@ -13,8 +13,8 @@ namespace quorate::net {
 
 namespace {
 
-// A control frame is a prefix, the group and a newline, and then its fields. No frame of the
-// members' protocol starts with these prefixes (wire/prefix.h).
+// A control frame consists of a prefix, the group's name, a newline and the frame's fields. No
+// other frame between members starts with these prefixes (wire/prefix.h).
 constexpr std::string_view offer_prefix = "QRO ";
 constexpr std::string_view marker_prefix = "QRM ";
 constexpr std::size_t longest_offered_endpoint = 300;
@@ -63,7 +63,7 @@ std::optional<channel::Position> decode_marker(std::string_view frame) {
     if (!take_until(frame, '\n').starts_with(marker_prefix) || frame.size() != 8)
         return std::nullopt;
     const channel::Position position = base::load_le64(frame.data());
-    // The limit keeps later positions from overflowing.
+    // Reject positions of 2^62 or more, so that adding the sizes of later frames cannot overflow.
     return position >> 62 == 0 ? std::optional(position) : std::nullopt;
 }
 

@@ -18,11 +18,11 @@ namespace quorate::net {
 using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
-/// Associates the TCP connection on which it arrives with the sender's channel, and supplies the
-/// key for datagrams to the sender.
+/// Informs the receiver that the TCP connection carrying this offer belongs to the sender's
+/// channel, and supplies the key for datagrams to the sender.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's first endpoint
-    std::string to = {};    ///< the endpoint that the sender dialled; empty to pass on only `book`
+    std::string to = {};    ///< the endpoint that the sender dialled; empty if only `book` matters
     DatagramKey key = {};
     std::uint64_t peer_channel = 0;  ///< the receiver's channel id as the sender knows it, or 0
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the

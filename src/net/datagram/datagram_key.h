@@ -26,10 +26,10 @@ constexpr std::uint64_t channel_of(std::uint64_t key_id) {
 /// The key for one direction of a channel. The receiver of the datagrams generates it, and sends it
 /// in a single ChannelOffer.
 struct DatagramKey {
-    /// From the lowest byte: the index of the receiver's socket on a shared port, a count of the
-    /// channel's keys, and the receiver's random 48-bit channel id.
+    /// Bits 0-7 hold the index of the receiver's socket on a shared port, bits 8-15 the key's
+    /// sequence number within the channel, and bits 16-63 the receiver's random channel id.
     std::uint64_t id = 0;
-    std::optional<std::array<unsigned char, 32>> secret;  ///< none if members have no keys
+    std::optional<std::array<unsigned char, 32>> secret;  ///< nullopt if traffic is unencrypted
 
     DatagramKey() = default;
     DatagramKey(const DatagramKey&) = default;

@@ -12,10 +12,11 @@ namespace {
 
 constexpr std::size_t max_receive_keys = 4;
 constexpr std::size_t max_offered_peers = 64;
-/// No offer is renewed while more frames than this are queued. Offers trigger offers in reply, so a
-/// peer that never reads could otherwise grow the queue without limit.
+/// renew_offer() does nothing while more frames than this are queued. A peer's offer can trigger an
+/// offer in reply, so a peer that never reads could otherwise grow the queue without limit.
 constexpr std::size_t max_frames_before_offer = 1 << 15;
-/// Without datagrams, an idle link carries a marker this often, to show that TCP still works.
+/// While datagrams do not work, an idle link sends a marker frame (control_frames.h) at this
+/// interval, to show the peer that TCP still works.
 constexpr base::Nanos stream_keepalive = std::chrono::seconds(1);
 constexpr base::Nanos least_outage_for_redial = std::chrono::milliseconds(100);
 
@@ -64,7 +65,7 @@ void PeerChannel::attach(OutgoingStream& stream, const base::PublicKey& key) {
 
 void PeerChannel::detach() {
     channel_.suspend(host_.now);
-    host_.socket.flush(host_.now);  // the last datagrams must precede the connection's end
+    host_.socket.flush(host_.now);  // send the last datagrams before the TCP connection closes
     stream_ = nullptr;
 }
 
@@ -109,7 +110,7 @@ void PeerChannel::accept(const ChannelOffer& offer, const io::FrameArrived& fram
     const bool is_new = channel_of(offer.key.id) != peer_id_ || frame.key != peer_key_;
     connection_ = frame.connection;
     if (is_new) {
-        // start() resets the replay window, so revoke the old keys to keep old packets invalid.
+        // start() forgets which packets have arrived, so revoke the old keys to prevent a replay.
         revoke();
         peer_id_ = channel_of(offer.key.id);
         peer_key_ = frame.key;

@@ -24,8 +24,8 @@ struct ChannelHost {
     std::vector<std::string> further_endpoints;
     bool has_keys = false;
     AddressBook book = {};
-    base::Nanos now{};                                  ///< read once for each batch of calls
-    std::vector<io::TransportEvent>* events = nullptr;  ///< set while input is processed
+    base::Nanos now{};                                  ///< the current time, cached
+    std::vector<io::TransportEvent>* events = nullptr;  ///< the output of PeerChannels::collect()
 
     /// Returns an offer without a key. It lists this member's endpoints and, if `with_book` is set,
     /// those of some peers in `book`.
@@ -71,11 +71,13 @@ public:
     /// offer, or if its sender's public key differs from that of the open link's peer.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the end of an incoming connection that carried an offer. If another offer was
-    /// rejected meanwhile, restarts the exchange of offers.
+    /// Handles the end of an incoming connection that carried an offer. If may_accept() rejected
+    /// another offer while the connection was open, sends a new offer to restart the channel's
+    /// setup.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
-    /// Returns false if the datagram names a current key but is forged or invalid.
+    /// Processes a datagram. Returns false if `key_id` is in receive_keys_ but the datagram is
+    /// forged or invalid.
     bool receive(std::uint64_t key_id, std::span<char> datagram);
     /// Discards the peer's offer and all keys.
     void revoke();

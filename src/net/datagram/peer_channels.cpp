@@ -9,7 +9,7 @@
 namespace quorate::net {
 
 namespace {
-/// The read budget of one loop iteration. It keeps a flood from delaying timers.
+/// Limits the batches of datagrams read per loop iteration, so that a flood cannot delay timers.
 constexpr std::size_t batches_per_turn = 4;
 constexpr std::size_t batches_before_close = 64;
 }  // namespace
@@ -126,7 +126,8 @@ void PeerChannels::read_datagrams(std::size_t batches) {
     }
 }
 
-/// Returns false if the frame belongs to no channel, and so goes to the member unchanged.
+/// Passes a TCP frame to its channel. Returns false if the frame belongs to no channel, in which
+/// case the caller must deliver it unchanged.
 bool PeerChannels::consume(io::FrameArrived& frame) {
     const std::string_view bytes = frame.bytes.view();
     const bool is_control = is_control_frame(bytes);
@@ -155,13 +156,14 @@ bool PeerChannels::consume(io::FrameArrived& frame) {
 
 void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived& frame) {
     bindings_.erase(frame.connection);
-    // The key may have been revoked since the inbox checked it.
+    // The peer's public key may have been revoked since the frame was received.
     if (curve_ != nullptr && !curve_->ring().keys()->contains(frame.key)) return;
     if (offer.from == host_.endpoint) return;
     PeerChannel& peer = channel_for(offer.from);
     if (!peer.may_accept(frame)) return;
     learn(offer);
-    // Create no binding if the peer dialled an alias of this member, such as a seed address.
+    // Use the connection for the channel only if the peer dialled this member's first endpoint, and
+    // not an alias such as a seed address.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
         offer.key.secret.has_value() != host_.has_keys) {
         return;

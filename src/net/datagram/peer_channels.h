@@ -19,7 +19,7 @@ public:
         std::vector<std::string> further_endpoints;
         std::uint8_t dscp = 0;
     };
-    /// `curve` is null for plaintext, and otherwise must outlive this object.
+    /// `curve` holds the member's keys and must outlive this object. It is null for plaintext.
     PeerChannels(Options options, DatagramPort::Slot slot, const Curve* curve);
 
     int fd() const { return host_.socket.fd(); }
@@ -29,8 +29,8 @@ public:
     /// Announces that this member's first endpoint has changed.
     void move_to(const std::string& endpoint);
 
-    /// Returns the channel for `endpoint`. It lives while a link is attached or an incoming
-    /// connection is bound to it.
+    /// Returns the channel for `endpoint`, creating it if needed. The channel exists as long as an
+    /// outgoing link or an incoming connection uses it.
     PeerChannel& channel_for(const std::string& endpoint);
     /// Returns a frame that announces this member's further endpoints, or nullopt if it has none.
     std::optional<Payload> address_frame() const;
@@ -38,10 +38,10 @@ public:
     /// Returns whether any peer's further endpoints have changed since the last call.
     bool take_book_change() { return std::exchange(book_has_changed_, false); }
 
-    /// Sends what is due on all channels. Returns when it must be called again.
+    /// Sends the packets that are due on all channels. Returns the deadline for the next call.
     base::Nanos transmit(base::Nanos now);
-    /// Reads the socket if `is_readable`, and passes the inbox's events, `from_streams`, through
-    /// the channels. Appends the resulting events to `out`.
+    /// Reads the UDP socket if `is_readable`, and lets the channels process `from_streams`, the
+    /// events of incoming TCP connections. Appends the resulting events to `out`.
     void collect(bool is_readable, std::span<io::TransportEvent> from_streams,
                  std::vector<io::TransportEvent>& out);
     /// Returns the number of forged or invalid datagrams and control frames.
