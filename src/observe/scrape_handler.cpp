@@ -12,7 +12,7 @@ namespace quorate::observe {
 
 namespace {
 
-/// The latency quantiles cover only recent scrapes. These constants limit their age and number.
+/// Limits on the age and number of the scrapes from which the latency quantiles are computed.
 constexpr std::chrono::seconds quantile_window{60};
 constexpr std::size_t max_recent_scrapes = 256;
 

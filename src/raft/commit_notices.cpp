@@ -10,16 +10,16 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// A proposal that arrives max_delay or more after a commit suggests that its proposer was waiting
-/// for a follower to apply the entry, and so was stalled by the postponed notice. After two such
-/// proposals within this period, the leader stops postponing notices for the same period. Such a
-/// proposer thus loses at most a tenth of its time.
+/// A proposal that arrives max_delay or more after a commit suggests that postponing the commit
+/// notice stalled the proposer, which was waiting for a follower to apply the entry. After two such
+/// proposals within pause_after_run, the leader sends notices immediately for pause_after_run. This
+/// limits the stalls to a tenth of the proposer's time.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// While notices are postponed, Appends with entries advance the commit index at this interval, so
 /// that a follower applies several entries at once.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
-/// This many unreported commits end notice_interval early, because applying a larger batch would
-/// delay the follower's next acknowledgement.
+/// Once this many committed entries are unreported, the leader does not wait for notice_interval.
+/// Applying a larger batch would delay the follower's next acknowledgement.
 constexpr Index entries_per_notice = 100;
 
 /// Returns how soon after the commit of `entries` entries a proposal must arrive to count as

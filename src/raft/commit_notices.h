@@ -23,8 +23,8 @@ public:
     /// waiting for that entry.
     void interrupt(Index awaited);
 
-    /// Advances index() to `commit`, unless that can wait. `has_new_entries` is true if Appends
-    /// are about to be sent anyway.
+    /// Advances index() to `commit`, unless the notice can be postponed. `has_new_entries` is true
+    /// if Appends with entries are about to be sent, and could carry the notice.
     void update(Nanos now, Index commit, bool has_new_entries);
     /// Advances index() to `commit` unconditionally.
     void release(Nanos now, Index commit);

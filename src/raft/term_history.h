@@ -25,7 +25,9 @@ struct TermHistory {
     struct Span {
         Term term = 0;
         Index first = 0;
-        std::uint32_t token = 0;  ///< 0 if unknown: the group is volatile, or has an older member
+        /// The leader's start token, or 0 if it is unknown because the group is volatile or a
+        /// member runs an older version of Quorate.
+        std::uint32_t token = 0;
         bool operator==(const Span&) const = default;
     };
     /// Invariant: `term` and `first` increase strictly.
@@ -37,7 +39,7 @@ struct TermHistory {
     }
     /// Returns the term of the entry at `index`, or nullopt if that precedes all spans.
     std::optional<Term> term_at(Index index) const;
-    /// Returns 0 if the token is unknown.
+    /// Returns the start token of the leader of `term`, or 0 if it is unknown.
     std::uint32_t token_of(Term term) const;
     /// Returns true if this history proves that a process with another token led `term`.
     bool has_other_leader(Term term, std::uint32_t token) const;
@@ -47,14 +49,15 @@ struct TermHistory {
     /// Returns the last max_terms spans of the entries up to `index`.
     TermHistory up_to(Index index) const;
     bool has_tokens() const;
-    /// Returns whether the invariant holds. Input from a peer may violate it.
+    /// Returns whether `term` and `first` increase strictly in `spans`. Use it to validate a
+    /// history received from a peer.
     bool is_ordered() const;
     bool operator==(const TermHistory&) const = default;
 };
 
 /// Returns the data of the no-op with which a leader begins its term; empty if `token` is 0.
 Payload noop_data(std::uint32_t token);
-/// Returns the token in the result of noop_data().
+/// Decodes the start token from `data`, which noop_data() produced.
 std::uint32_t token_in_noop(const Payload& data);
 
 }  // namespace quorate::raft

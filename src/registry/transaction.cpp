@@ -92,7 +92,8 @@ std::uint64_t find_free_number(const Children& children, std::string_view name,
 }  // namespace
 
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending) {
-    // The highest children_ever that a SetStat in `parts` has set so far.
+    // An earlier SetStat in `parts` can raise children_ever, the counter that numbers sequential
+    // nodes. This is the highest value set so far.
     std::uint64_t raised_to = 0;
     for (Part& part : parts) {
         if (const auto* stat = std::get_if<SetStat>(&part); stat && stat->children_ever > 0)

@@ -64,7 +64,7 @@ bool is_gone(const Folder& folder, const std::string& name);
 /// is either the complete file or unchanged.
 Result<> sync_and_name(Folder& folder, File& file, const std::string& from, const std::string& to);
 
-/// Creates or replaces the small file `name` by way of sync_and_name().
+/// Creates or replaces the small file `name` atomically and durably, using sync_and_name().
 Result<> replace_file(Folder& folder, const std::string& name, const std::string& text);
 
 }  // namespace quorate::storage

@@ -46,7 +46,8 @@ struct LogState {
     Manifest manifest = {};
     /// The log's term history. It covers at least the last applied entry and all later ones.
     raft::TermHistory terms = {};
-    /// True if the directory must not be modified, because it is damaged or has an io::Refusal.
+    /// True if the directory must not be modified, because it is damaged or has been marked as
+    /// unusable (io::Refusal).
     bool is_frozen = false;
 };
 

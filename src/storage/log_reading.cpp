@@ -286,17 +286,18 @@ bool LogReading::take_entries(EntryReader entries) {
     return true;
 }
 
-/// Discards a trailing member id and hard state whose snapshot is missing. A member writes these
-/// three in order to enter an incarnation. With only the first two, it would restart in its former
-/// incarnation under an id that has no seat there. Journal::begin() later removes the discarded
-/// blocks. Blocks up to `last_synced_block` stay, because the manifest requires them.
+/// Discards a member id and hard state at the end of the log if no snapshot follows them. To enter
+/// an incarnation, a member writes its id, its hard state and a snapshot, in that order. Without
+/// the snapshot, it would restart in its former incarnation, where the new id has no seat.
+/// Journal::begin() later removes the discarded blocks. Blocks up to `last_synced_block` stay,
+/// because the manifest records them as synced.
 void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
     if (!before_identity_ || before_identity_->last_block < last_synced_block) return;
     LogState& log_state = found_.log_state;
     log_state.last_block = before_identity_->last_block;
     log_state.end.self = before_identity_->self;
     log_state.end.hard_state = before_identity_->hard_state;
-    // Replay accepts a lower term only after an empty hard state.
+    // Clear the hard state first, because `replay_` otherwise rejects a decrease of the term.
     (void)replay_->take(raft::HardState{});
     (void)replay_->take(log_state.end.hard_state);
 }

@@ -20,7 +20,7 @@ public:
     /// Moves the member's files out of the folder, and returns the directory's new id.
     using SetAside = std::function<Result<MemberId>()>;
 
-    /// `set_aside` is needed only for io::LogStore::Write::sets_aside.
+    /// `set_aside` may be empty if no write has the flag io::LogStore::Write::sets_aside.
     LogWriter(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
               const JournalLimits& limits = {}, SetAside set_aside = {})
         : folder_(folder),

@@ -43,9 +43,9 @@ Result<bool> only_joins_groups(Folder& folder, bool has_data) {
     return false;
 }
 
-/// Returns load_remains() if find_owner() has failed with `problem` because the metadata file is
-/// damaged. Otherwise returns `problem`: a directory of another group, of a newer format or in
-/// mid-recovery needs an operator.
+/// Handles the error `problem` from find_owner(). If the metadata file is damaged, loads what is
+/// still readable for an automatic repair. Otherwise returns `problem`: an operator must handle a
+/// directory that belongs to another group, has a newer format or holds an unfinished recovery.
 Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
                                         const Error& problem) {
     const auto found = find_metadata(folder, path);

@@ -34,9 +34,9 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.all_vote = false;
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
-    // The group may have failed because a timing change made its timeouts too short to elect a
-    // leader. So if the timing was ever changed at run time, and election_min is now below its
-    // default, restore the default timing, unless refound_after is too short for it.
+    // The group may have failed because its timeouts were made too short to elect a leader. So
+    // restore the default timing if the timing was changed at run time and election_min is below
+    // its default. Skip this if the group's refound_after would be invalid (too short) as a result.
     GroupSpec with_default = founding.spec;
     with_default.timing = {};
     if (founding.retimings > 0 && !find_problem(with_default) &&

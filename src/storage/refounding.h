@@ -1,4 +1,4 @@
-// Builds the incarnation with which `quorate recover` continues from one member's data.
+// Builds a new incarnation of a group from one member's data, for `quorate recover`.
 #pragma once
 
 #include "base/random.h"
@@ -12,8 +12,9 @@ namespace quorate::storage {
 /// does not know which of its last entries were committed.
 std::optional<consensus::StateMachine> apply_all(const io::LogStore::Stored& stored);
 
-/// Returns the first write of the recovered directory, or an error if `found` is not the readable
-/// data of a full member. `realtime` determines the epoch, and error messages name `path`.
+/// Returns the log write that initializes the recovered data directory, or an error if `found` is
+/// not the readable data of a full member. `realtime` determines the new epoch. `path` is used in
+/// error messages.
 Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string& path,
                                           base::Nanos realtime, base::Random& random);
 

@@ -77,8 +77,8 @@ void judge_subnet(const std::string& endpoint, std::vector<Finding>& findings) {
          "Give each network its own subnet, or bond the interfaces."});
 }
 
-/// Returns whether the member's version lacks datagrams. Newer versions report a path to each live
-/// peer.
+/// Returns whether the responding member runs a Quorate version without UDP support. Such a member
+/// reports no network paths, whereas newer versions report one to each live peer.
 bool predates_datagrams(const wire::Inspection& response) {
     const auto& members = std::get<GroupStatus>(response.answer).members;
     return response.paths.empty() && std::ranges::count(members, true, &MemberInfo::alive) > 1;

@@ -28,7 +28,7 @@ UdpCheck::UdpCheck(const MemberOptions& member, const std::string& endpoint) {
         problem_ = std::generic_category().message(errno);
 }
 
-/// A datagram consists of its sender's advertised endpoint.
+/// Each test datagram contains only its sender's advertised endpoint, which identifies the sender.
 void UdpCheck::advance(const TcpChecks& checks, base::Nanos now) {
     if (!problem_.empty()) return;
     std::array<char, 512> buffer;

@@ -1,6 +1,6 @@
 // Checks a member's UDP port for `quorate doctor`: whether it can be bound, and whether datagrams
-// from other doctor runs arrive there. Members cannot be tested this way, because they never reply
-// to a stranger's datagram.
+// from other doctor processes arrive there. Running members cannot take part in this test, because
+// they never reply to a datagram from an unknown sender.
 //
 // Not thread-safe. The constructor may block on DNS.
 #pragma once
@@ -18,7 +18,7 @@ public:
     /// empty, uses the port of `endpoint`, the advertised endpoint.
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
-    /// Reads the datagrams that have arrived, and periodically sends one to each other doctor run.
+    /// Reads incoming datagrams, and periodically sends one to every other doctor process.
     void advance(const TcpChecks& checks, base::Nanos now);
 
     std::uint16_t port() const { return port_; }

@@ -70,7 +70,7 @@ private:
     std::size_t tag_at_ = 0;
     /// The end of the processed bytes. When decrypting, it is 0 between frames.
     std::size_t done_ = 0;
-    bool failed_ = false;  ///< OpenSSL has rejected a step
+    bool failed_ = false;  ///< true if an OpenSSL call has failed
 };
 
 }  // namespace quorate::net

@@ -25,9 +25,9 @@ constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
-/// After this many failed passes over a link's addresses, its channel stops sending frames as
-/// datagrams. A leader needs TCP to replicate long entries. If its heartbeats still arrived as
-/// datagrams, the followers would never replace it.
+/// Once dialling has failed this many times on each of a link's addresses, its channel stops
+/// sending frames as datagrams. A leader without TCP cannot replicate long entries, but the
+/// followers would never replace it while its heartbeats still arrived as datagrams.
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;

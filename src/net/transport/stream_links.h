@@ -106,7 +106,8 @@ public:
     // ---- channels and paths ----
     /// Enables channels. Call it before the first frame. `channels` must outlive all later calls.
     void use_channels(PeerChannels& channels) { channels_ = &channels; }
-    /// Updates the links' addresses after PeerChannels::take_book_change().
+    /// Updates the links' addresses. Call it when a peer's further endpoints have changed, as
+    /// reported by PeerChannels::take_book_change().
     void update_further_endpoints(base::Nanos now);
     /// Implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);

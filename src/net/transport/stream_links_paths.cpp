@@ -27,8 +27,8 @@ void StreamLinks::attach_channel(Link& link) {
     }
     detach_channel(link);
     std::vector<io::OutgoingFrame> frames = take_data_frames(link.stream);
-    // On a temporary link of knock(), send this member's other endpoints first. The peer may need
-    // them to reply if the first network is down.
+    // If this is a one-shot link that knock() opened, send this member's further endpoints first.
+    // The peer needs them to reply if this member's first endpoint is unreachable.
     if (link.only_key && link.stream.peer_has_channels()) {
         if (auto addresses = channels_->address_frame()) link.stream.push(std::move(*addresses));
     }
@@ -39,7 +39,8 @@ void StreamLinks::detach_channel(Link& link) {
     if (link.peer != nullptr) std::exchange(link.peer, nullptr)->detach();
 }
 
-/// Gives the channel one address for each path: the one in use, or else the first.
+/// Sets the channel's destination address for each path. If an endpoint resolves to several
+/// addresses, picks the one that the TCP connection uses, or else the first.
 void StreamLinks::share_addresses(const Link& link) {
     if (link.peer == nullptr) return;
     for (std::size_t i = link.addresses.size(); i-- > 0;)
@@ -115,7 +116,8 @@ std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint
         link.peer != nullptr ? link.peer->channel().paths() : std::span<const channel::Path>();
     const bool has_datagrams = link.peer != nullptr && link.peer->channel().is_up();
     const bool is_open = link.stream.is_open();
-    // Datagrams start a few round trips after TCP connects, so a new link cannot be judged yet.
+    // Datagrams start a few round trips after TCP connects, so their absence on a new link does not
+    // show that UDP is blocked.
     const bool is_starting =
         is_open ? link.peer != nullptr && channels_->now() < link.open_since + time_to_measure
                 : !link.heard && link.rounds == 0;

@@ -26,10 +26,10 @@ public:
     /// Simulates the kernel's cleanup of the sockets when this process ends. If `silently`, the
     /// peer is not notified.
     void vanish(bool silently);
-    /// Makes the host of `receiver` reset the connection, if it leads to that process.
+    /// If this link is connected to the process `receiver`, makes its host send a TCP reset.
     void reset_by(Life receiver);
     bool is_open() const { return is_open_; }
-    /// Sends what is due, and returns when it must be called again.
+    /// Dials if necessary, and transmits pending data. Returns the time at which to call it again.
     Nanos serve();
     std::span<const io::MeasuredPath> paths() const;
 
@@ -85,7 +85,7 @@ private:
     std::size_t lan_ = 0;
     std::size_t failed_dials_ = 0;
     std::size_t refusals_ = 0;
-    Nanos dial_at_{};  ///< the time of the current dial, or else of the next one
+    Nanos dial_at_{};  ///< when the pending dial began; if none, when the next may begin
     Nanos open_since_{};
     Nanos check_at_{};
     std::optional<Nanos> opened_in_;

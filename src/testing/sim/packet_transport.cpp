@@ -82,8 +82,8 @@ void PacketTransport::receive(Life sender, Input input) {
         return;
     }
     input(link(network().endpoint_of(sender)));
-    // Delay sending until the member's loop has run, so that its response can carry the
-    // acknowledgement.
+    // Delay sending until the member has processed the input, so that the channel's acknowledgement
+    // can share a packet with the member's response.
     wake(std::chrono::microseconds(51));
 }
 

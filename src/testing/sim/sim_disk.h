@@ -46,7 +46,7 @@ public:
     void fail_next_sync() { fails_ = true; }
     /// Stalls the disk: no sync completes until `time` has passed.
     void hold_for(Nanos time) { held_until_ = scheduler_.now() + time; }
-    /// Adds `time` to every further sync.
+    /// Makes every subsequent sync take `time` longer than normal.
     void set_sync_time(Nanos time) { sync_time_ = time; }
     /// Undoes fill(), fail_next_sync() and hold_for(). A disk that has already failed stays failed.
     void mend();

@@ -91,7 +91,8 @@ TcpConnection::Segment& TcpConnection::next_segment() {
     return segments_.emplace_back(Segment{.begin = begin, .end = sent_});
 }
 
-/// Fills a retransmission with the unacknowledged segments that follow (tcp_retrans_collapse).
+/// Merges the following unacknowledged segments into `lost` while they fit into one packet, as
+/// Linux does when it retransmits (tcp_retrans_collapse).
 TcpConnection::Segment& TcpConnection::merge_with_next(std::deque<Segment>::iterator lost) {
     auto next = std::next(lost);
     for (; next != segments_.end(); ++next) {
@@ -206,8 +207,9 @@ void TcpConnection::adapt_window(std::int64_t delivered, bool may_grow) {
 
 // ---- the timer ----
 
-/// Returns the round trip that an ACK measures, if any. Linux prefers the oldest segment of a
-/// cumulative ACK without retransmissions, then a selective ACK, and then the echoed timestamp.
+/// Returns the round-trip time sample from an ACK, if any. Like Linux, times the oldest
+/// cumulatively acknowledged segment if none of those was retransmitted. Falls back to a
+/// selectively acknowledged segment, and lastly to the timestamp that the receiver echoed.
 std::optional<Nanos> TcpConnection::sample_round_trip(std::uint64_t arrivals, Nanos echo) const {
     const auto is_covered = [&](const Segment& each) {
         return each.arrived_as != 0 && each.arrived_as <= arrivals;

@@ -51,9 +51,10 @@ public:
     Life receiver() const { return receiver_; }
     Nanos written_at() const { return written_at_; }
     bool is_retransmitting() const { return timeouts_ > 0; }
-    /// Applies the criterion of net::is_dead_connection().
+    /// Returns whether retransmissions have gone unanswered for so long that
+    /// net::is_dead_connection() would return true.
     bool is_dead() const;
-    /// Returns the number of writes that a real socket would not have accepted yet.
+    /// Returns the number of queued writes that would not fit into a real socket's send buffer.
     std::size_t backlog() const;
 
 private:
@@ -103,7 +104,7 @@ private:
     std::size_t segment_bytes_ = 0;  ///< the most data in one segment
 
     std::deque<Write> writes_;      ///< not yet delivered
-    std::deque<Segment> segments_;  ///< from the first unacknowledged one
+    std::deque<Segment> segments_;  ///< sent segments, from the oldest unacknowledged one on
     std::uint64_t written_ = 0;
     std::uint64_t sent_ = 0;
     std::uint64_t transmissions_ = 0;
@@ -111,10 +112,10 @@ private:
     std::uint64_t received_ = 0;  ///< the end of the data that has arrived without a gap
     Nanos echo_{};  ///< the timestamp that the receiver echoes (TS.Recent in RFC 7323)
 
-    // Windows count segments.
+    // The congestion window and the slow-start threshold, both in segments.
     std::int64_t window_ = 10;
     std::int64_t threshold_ = 1000;
-    std::int64_t growth_ = 0;  ///< acknowledgements towards the next increase
+    std::int64_t growth_ = 0;  ///< segments acknowledged towards the next increase of window_
     std::int64_t used_ = 0;    ///< the most segments in flight since the connection was idle
     std::int64_t credit_ = 0;  ///< segments delivered minus segments sent in this recovery
     Nanos grows_at_{};

@@ -1,7 +1,7 @@
 // Simulates the clock error that common time daemons report to the kernel, and derives an error
-// bound from it with the library's group::KeptBound. At each poll, chrony sets adjtimex's
-// `maxerror` to its estimate, and systemd-timesyncd and phc2sys set it to 0. The kernel adds 500 us
-// per second.
+// bound from it with the library's group::KeptBound. Whenever it polls its time source, chrony sets
+// adjtimex's `maxerror` to its error estimate, whereas systemd-timesyncd and phc2sys set it to 0.
+// In between, the kernel increases `maxerror` by 500 us per second.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ namespace quorate::sim {
 struct ServiceReports {
     bool estimates_error = false;  ///< true for chrony
     Nanos poll_interval{};
-    Nanos since_poll{};  ///< the time since the last poll, at the moment of installation
+    Nanos since_poll{};  ///< the age of the daemon's last poll when install_time_service() runs
 };
 
 /// Makes `clock` report the error bound that `service` would cause, whatever its true error.
