@@ -15,7 +15,7 @@ public:
     /// The longest round trip that counts as a LAN's.
     static constexpr Nanos lan_round_trip = std::chrono::milliseconds(2);
 
-    /// Returns whether the path's latest round trips indicate a queue.
+    /// Returns whether the path's latest round trips indicate that packets queue in the network.
     static bool has_queue(const Path& path) {
         return std::min(path.latest_round_trip, path.round_trip) >
                2 * path.least_round_trip + std::chrono::milliseconds(25);
@@ -23,9 +23,9 @@ public:
     /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
     void measure(const Path& path, Nanos now) {
         using namespace std::chrono_literals;
-        // A shaper passes the first packet of each burst at once, so one fast sample must not
-        // reset slow_. It must not activate slow_ either, because a stalled process may have
-        // raised the smoothed round trip.
+        // Skip the update if the latest sample is fast but the smoothed round trip is slow. Either
+        // may mislead: a traffic shaper does not delay the first packet of a burst, and a stalled
+        // process raises the smoothed round trip.
         const bool exceeds_lan = path.round_trip > lan_round_trip;
         if (!exceeds_lan || path.latest_round_trip > lan_round_trip) slow_.update(exceeds_lan, now);
         // If a queue is building, switch to TCP at once: more datagrams would lengthen it.
@@ -33,7 +33,7 @@ public:
             slow_.activate(now);
         congested_.update(has_queue(path), now);
     }
-    /// Returns whether the link has recently been slower than a LAN, or has had a queue.
+    /// Returns whether the link has recently been slower than a LAN, or has shown queueing delay.
     bool is_slow(Nanos now) const { return now < slow_.until; }
     /// Returns whether the link has a standing queue, so that losses indicate overload.
     bool is_congested(Nanos now) const { return now < congested_.until; }

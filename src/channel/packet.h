@@ -24,7 +24,8 @@ inline constexpr std::size_t nonce_bytes = 8;
 inline constexpr std::size_t max_repaired_frame = 16 << 10;
 /// The size of the length prefix before each frame. Positions count these bytes too.
 inline constexpr std::size_t length_bytes = 2;
-/// Packets carry only data within this many bytes after the receiver's last complete frame.
+/// A sender puts data into packets only up to this many bytes past the last frame that the receiver
+/// has acknowledged. This bounds the receiver's reassembly buffer.
 inline constexpr std::size_t receive_window = 64 << 10;
 
 /// The receiver's measurements of one of the sender's paths.

@@ -24,7 +24,7 @@ public:
     std::size_t data_bytes(base::Nanos now) const {
         return has_black_hole(now) ? base_data : full_data_;
     }
-    /// Returns whether packets of the full size seem to vanish.
+    /// Returns whether the path seems to drop full-size packets silently (an MTU black hole).
     bool has_black_hole(base::Nanos now) const {
         return now < reduced_until_ && full_data_ > base_data;
     }

@@ -9,7 +9,8 @@ namespace {
 
 /// Allows for the time that the peer's worker needs to wake up and respond.
 constexpr Nanos least_timeout_margin = std::chrono::milliseconds(1);
-/// A path is down once this many packets are unconfirmed, and have been for `least_outage`.
+/// A path is down once this many packets are unconfirmed (not covered by a PathReport), and at
+/// least `least_outage` has passed since their number reached Paths::doubtful_after.
 constexpr std::uint32_t down_after = 2 * Paths::doubtful_after;
 constexpr Nanos least_outage = std::chrono::milliseconds(100);
 constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
@@ -19,7 +20,7 @@ constexpr double total_loss = 65535;
 /// The bytes that a packet adds to its data: Ethernet, IP and UDP headers (42), datagram_overhead,
 /// and a Packet header with one PathReport (61).
 constexpr std::size_t wire_overhead = 42 + datagram_overhead + 61;
-/// A path may send this multiple of what it delivers, which allows for the repair of heavy loss.
+/// Each acknowledged byte lets a path send this many more, enough to retransmit under heavy loss.
 constexpr double tokens_per_delivered_byte = 3;
 constexpr double least_bytes_per_second = 2000;
 /// The bytes that Path::reserve gains per heartbeat interval: enough for a heartbeat, its
@@ -46,7 +47,7 @@ void apply_report(Path& path, const PathReport& report, Nanos now) {
         path.least_round_trip = path.round_trip;
         return;
     }
-    // A stalled process causes one huge sample, which must not delay the next repairs.
+    // Cap the sample, or one stall of a process would inflate the retransmission timeout.
     sample = std::min(sample, 2 * path.timeout());
     path.variation += (std::chrono::abs(sample - path.round_trip) - path.variation) / 4;
     path.round_trip += (sample - path.round_trip) / 8;
@@ -184,7 +185,7 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
 bool Paths::receive(const Packet& packet, Nanos now) {
     Arrivals& from = incoming_[packet.path];
     if (packet.number <= from.number) {
-        // A packet that was overtaken is not lost after all.
+        // If this late packet was counted as lost, remove it from the loss count.
         const std::uint32_t age = from.sequence - packet.sequence;
         if (age >= 64 || (from.missing >> age & 1) == 0) return false;
         from.missing ^= std::uint64_t{1} << age;

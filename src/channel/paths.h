@@ -1,7 +1,8 @@
 // Measures the state, round-trip time and loss of each network path between two members.
 //
-// A path leads to one endpoint of the peer. The peer reports what arrived on each path in all of
-// its own packets, so the two members need not have the same networks or list them in one order.
+// A path leads to one endpoint of the peer. Every packet from the peer carries a report
+// (PathReport) on each path over which the peer has received packets. The two members therefore
+// need not have the same networks, or list them in the same order.
 #pragma once
 
 #include <array>
@@ -45,12 +46,13 @@ public:
 
     std::span<const Path> all() const { return std::span(outgoing_).first(count_); }
     bool any_is_up() const;
-    /// Returns whether several paths are up, and one of them loses no packets.
+    /// Returns whether several paths are up, and one of them loses under 0.5% of its packets.
     bool has_lossless_alternative() const;
     void set_stream_path(std::size_t path) { stream_path_ = path; }
     /// Returns the path of the TCP connection, or fastest() if that path is not up.
     const Path& of_stream() const;
-    /// Returns whether a path that is not known to be down has unconfirmed packets.
+    /// Returns whether a path that is not known to be down has sent more than one packet after
+    /// Path::confirmed.
     bool any_is_unconfirmed() const;
     /// Returns the timeout of the fastest path, preferring paths that are up.
     Nanos timeout() const;

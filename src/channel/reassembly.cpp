@@ -7,7 +7,8 @@
 namespace quorate::channel {
 
 namespace {
-/// Bounds the memory for a peer that sends tiny or overlapping pieces.
+/// Limits the out-of-order packets that are buffered, so that a peer cannot exhaust memory with
+/// tiny or overlapping ones.
 constexpr std::size_t max_early_pieces = 512;
 }  // namespace
 

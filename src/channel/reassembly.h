@@ -6,14 +6,15 @@
 
 namespace quorate::channel {
 
-/// Returns a copy of `bytes` in recycled memory.
+/// Returns a copy of `bytes`, allocated from the memory pool (base/recycling.h).
 Payload copy_of(std::string_view bytes);
 
 class Reassembly {
 public:
     Position delivered() const { return delivered_; }
 
-    /// Adds the data of a packet. Returns false, and stores nothing, if it exceeds the window.
+    /// Adds the data of a packet. Returns false, and stores nothing, if the data starts beyond
+    /// receive_window, or if it is out of order and the buffer for such data is full.
     bool add_bytes(Position position, std::string_view bytes, Carrier& carrier);
     /// Delivers a frame from TCP at once, unless it is a duplicate. No earlier frame needs to be
     /// awaited, because the sender passes all unacknowledged frames to TCP in order.

@@ -5,8 +5,8 @@
 namespace quorate::channel {
 
 namespace {
-/// The minimum time before a connection returns to a preferred path, or leaves a lossy path again.
-/// It limits the redials that a flapping network causes.
+/// The minimum age of a connection before it moves back to a preferred (lower-numbered) path, and
+/// the minimum time between two moves off lossy paths. Limits redials on a flapping network.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
 
 bool is_much_worse(const Path& path, const Path& other) {
@@ -55,8 +55,8 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // Leave a path that is down. If datagrams have never worked on it, wait first: TCP may have
-    // connected here because a firewall blocks it on the better path.
+    // Leave a path that is down. If datagrams have never worked on this path, first wait for
+    // least_time_on_spare: the link may be using it because a firewall blocks TCP on `best_path`.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

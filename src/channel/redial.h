@@ -12,13 +12,14 @@ class Channel;
 
 /// The state that a link keeps between calls of decide_redial().
 struct DialHistory {
-    /// The acknowledged position when an outage or loss last caused a redial
+    /// The value of Channel::acknowledged() at the last redial caused by an outage or packet loss
     std::optional<Position> redialled_at_position;
     /// True if datagrams have worked on the connection's path. The link clears it when it dials.
     bool path_was_up = false;
     Nanos left_lossy_path_at = base::long_ago;
-    /// The maximum segment size of all further connections, once one has stalled at an MTU hole.
-    /// It is never cleared, because datagrams cannot find the hole again behind a long frame.
+    /// The TCP maximum segment size for later connections. It is set when a connection stalls
+    /// because the path drops long packets. It is never cleared, because datagrams could not detect
+    /// the fault again while the channel waits for a frame that is too long for them to carry.
     std::optional<std::size_t> segment_limit;
 };
 
@@ -28,7 +29,8 @@ struct ConnectionState {
     bool is_open = false;       ///< ZMTP's handshake is complete too
     Nanos open_since{};
     bool is_restored = false;  ///< an outage that makes TCP back off has just ended
-    /// TCP has timed out. Read only if `is_restored` or Channel::loses_only_long_packets() holds.
+    /// True if TCP's retransmission timer has expired. The caller needs to set this field only if
+    /// `is_restored` or Channel::loses_only_long_packets() is true.
     bool is_retransmitting = false;
 };
 

@@ -1,8 +1,8 @@
 // Keeps a channel's ordered frames until the peer has acknowledged them, and tracks which of them
 // were passed to TCP.
 //
-// Invariant: TCP skips only frames that are acknowledged or no longer kept. The receiver therefore
-// never holds back a frame from TCP to wait for a datagram.
+// Invariant: frames are passed to TCP in order, omitting only those that are acknowledged or no
+// longer kept. The receiver therefore never holds back a frame from TCP to wait for a datagram.
 #pragma once
 
 #include <span>
@@ -23,7 +23,8 @@ public:
     bool is_all_streamed() const { return streamed_frames_ == frames_.size(); }
     /// Returns when the first kept frame was passed to TCP, or base::never if it was not.
     Nanos streaming_since() const;
-    /// Returns the end of the frames, from acknowledged() on, that datagrams can carry now.
+    /// Returns the position up to which datagrams may carry the unacknowledged frames: the start of
+    /// the first one that was discarded, or exceeds max_repaired_frame or receive_window; or end().
     Position repairable_end() const;
     /// Copies kept bytes, from `position` on, until `into` is full.
     void read(Position position, std::span<char> into) const;
@@ -32,12 +33,15 @@ public:
     void acknowledge(Position position);
     /// Passes to TCP each kept frame that has not been passed yet.
     void stream_all(Carrier& carrier, Nanos now);
-    /// Stops keeping the frames. The caller must have called stream_all().
+    /// Drops all frames, although they are unacknowledged. The caller must have called
+    /// stream_all().
     void discard();
-    /// Returns the position of the next frame for TCP. The caller must send it as a marker.
+    /// Returns the position of the next frame for TCP. The caller must send this position to the
+    /// peer with Carrier::stream_marker().
     Position take_marker();
     /// Prepares to pass all kept frames to a new connection. `unsent` lists the last frames that
-    /// were passed to TCP but never written. They are kept again, unless they are acknowledged.
+    /// were passed to the old connection but never written to its socket. They return to this
+    /// queue, unless they are acknowledged.
     void rewind(std::span<base::OutgoingFrame> unsent);
 
 private:

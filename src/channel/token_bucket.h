@@ -20,7 +20,7 @@ public:
     }
     void add(double bytes) { tokens_ = std::min(tokens_ + bytes, depth_); }
     bool has_tokens() const { return tokens_ > 0; }
-    /// Charges a packet, or returns false if the bucket is empty. The last packet may overdraw it.
+    /// Removes `bytes` tokens, or returns false if the bucket is empty. The count may go negative.
     bool take(std::size_t bytes) {
         if (!has_tokens()) return false;
         tokens_ -= static_cast<double>(bytes);

@@ -30,7 +30,7 @@ void write_configuration(capn::Configuration::Builder builder,
 bool read_configuration(capn::Configuration::Reader reader, std::size_t members,
                         raft::Configuration& configuration);
 
-/// `builder` must have one element for each span.
+/// Encodes `terms` into `builder`, which must have one element for each TermSpan in `terms`.
 void write_terms(capnp::List<capn::TermSpan>::Builder builder, const raft::TermHistory& terms);
 bool read_terms(capnp::List<capn::TermSpan>::Reader reader, raft::TermHistory& terms);
 

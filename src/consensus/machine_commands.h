@@ -77,7 +77,8 @@ struct CommandRecord {
 /// Describes the snapshot that one replica took for a checkpoint.
 struct SnapshotReport {
     MemberId replica;
-    /// False if snapshot() failed, or if the replica abstains because its state may lack commands.
+    /// False if snapshot() failed, or if the replica offers no snapshot because its state may lack
+    /// the effects of some commands.
     bool has_snapshot = false;
     bool leads = false;  ///< the replica's member is the leader, which breaks a tie
     /// True if apply() threw, and the replica has not yet applied the commands again to rule out a
@@ -104,7 +105,8 @@ struct ReplicaNote {
     std::uint32_t version = 0;
     bool current = false;
     bool restoring = false;  ///< true if the replica needs the stored commands to catch up
-    /// The offset of the replica's next command. Nullopt while the replica keeps up.
+    /// The offset in UserMachine::commands of the next command that the replica will apply. Nullopt
+    /// unless the replica lags.
     std::optional<std::uint64_t> cursor = {};
     std::string problem = {};  ///< printable UTF-8
     /// True if the replica could not reproduce the bytes of the snapshot that it restored.
@@ -158,13 +160,14 @@ struct ControlMachine {
     std::uint64_t waived_from = 0;
     std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
     std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
-    /// If set, the group stops expecting replicas that will not return: it truncates
+    /// If set, the group stops waiting for some missing replicas: it truncates
     /// UserMachine::Control::absent to this size, and zeroes Control::unseen.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
     /// Returns whether this entry creates the machine if it is missing. From protocol level 5, no
-    /// other entry does, so entries that are in flight during a removal do not undo it.
+    /// other entry does, so other entries that are still in flight cannot recreate a removed
+    /// machine.
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }

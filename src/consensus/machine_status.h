@@ -9,9 +9,9 @@
 
 namespace quorate::consensus {
 
-/// Overwrites `machines` in place, so that repeated calls do not allocate. The state holds only the
-/// last report of each replica, so a replica counts as current only if `is_connected` is true for
-/// its member.
+/// Writes the status of each user state machine into `machines`, reusing the elements so that
+/// repeated calls do not allocate. A disconnected replica's ReplicaNote in `state` may be stale, so
+/// a replica counts as current only if `is_connected` is true for its member.
 void describe_machines(const StateMachine& state, std::vector<MachineStatus>& machines,
                        const std::function<bool(MemberId)>& is_connected);
 

@@ -77,7 +77,8 @@ public:
     bool add(MemberId member, OfMember session);
 
 private:
-    /// Forgets the requests below `below`, and those outside the window that ends at `serial`.
+    /// Forgets the requests whose serial numbers are less than `below`, or are `window` or more
+    /// behind `serial`.
     static void settle(OfMember& session, std::uint64_t below, std::uint64_t serial);
 
     std::map<MemberId, OfMember> members_;

@@ -25,9 +25,9 @@ CommandVersions highest_of(CommandVersions a, CommandVersions b) {
     return {std::max(a.submitter, b.submitter), std::max(a.common, b.common)};
 }
 
-/// Returns the report with the highest version and then the fewest exceptions. Among those, the
-/// most common checksum wins, then the leader's, then the earliest. Returns nullopt if none
-/// qualifies.
+/// Returns the report with the highest version. Ties go to the fewest exceptions from apply(), then
+/// the most common checksum, then the leader's report, then the earliest. Skips reports that lack a
+/// snapshot or a required confirmation (needs_confirmation), and returns nullopt if none remains.
 std::optional<SnapshotReport> choose_snapshot(const std::vector<SnapshotReport>& reports) {
     std::map<std::uint64_t, std::size_t> votes;
     for (const SnapshotReport& report : reports) {
@@ -59,8 +59,8 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
-    // Stop waiting for absent replicas of older versions: the snapshot that was kept for them has
-    // just been replaced.
+    // Stop waiting for absent replicas whose version is below the new snapshot's. The previous
+    // snapshot, which was kept so that they could restore it, has just been replaced.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -116,8 +116,8 @@ void erase_note(UserMachine::Control& control, MemberId member) {
     std::erase_if(control.notes, [member](const auto& note) { return note.replica == member; });
 }
 
-/// Deletes the note of `member`, if it has one, and adds the replica's version to Control::absent,
-/// because the replica may return. Observers are not added.
+/// Deletes the ReplicaNote of `member`, if it has one, and adds the replica's version to
+/// Control::absent, because the replica may return. Observers are not added.
 void record_departure(UserMachine::Control& control, MemberId member) {
     const ReplicaNote* const note = control.note_of(member);
     if (note != nullptr && !note->observer && control.absent.size() < GroupSpec::max_size) {
@@ -147,8 +147,8 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
     control.notes.insert(
         std::ranges::lower_bound(control.notes, note.replica, {}, &ReplicaNote::replica), note);
     if (!is_first || note.version == 0) return;
-    // A new replica's commands can reach the log before its first note, which states its version.
-    // Record that version for the commands that are already stored.
+    // A new replica's commands can reach the log before its first ReplicaNote, which states its
+    // version. Record that version for the replica's commands that are already stored.
     for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
         const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
         CommandVersions& versions =
@@ -383,7 +383,8 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
                            std::uint32_t full_members) {
     const bool is_new = find(command.machine) == nullptr;
     if (level < level_of_machine_versions) {
-        // Members of level 4 ignore versions, and all members must choose the same snapshot.
+        // Members of protocol level 4 ignore machine versions. Ignore them here too, because all
+        // members must choose the same snapshot.
         command.report.version = 0;
     } else if (!command.creates_machine() && is_new) {
         return;

@@ -71,7 +71,8 @@ struct UserMachine {
         /// The sorted indexes of the stored commands that their submitters will never report as
         /// successful (ControlMachine::waived).
         std::vector<std::uint64_t> waived = {};
-        /// Distinguishes this machine from a removed one of the same name. 0 below level 5.
+        /// Distinguishes this machine from a removed one of the same name. It is 0 if the machine
+        /// was created below protocol level 5.
         std::uint64_t created_at = 0;
         CommandVersions before_checkpoint = {};
         CommandVersions after_checkpoint = {};
@@ -79,8 +80,8 @@ struct UserMachine {
         /// leaves, and dropped when the next snapshot is stored.
         std::vector<ReplyClaim> claims = {};
         /// The versions of the replicas that have stopped and may return, in ascending order.
-        /// Observers do not count. A restarted member may have a new id, so each new replica is
-        /// taken for a returning one, and removes one element.
+        /// Observers do not count. A restarted member may have a new id, so the group assumes that
+        /// each new replica is a returning one, and removes one version from this list.
         std::vector<std::uint32_t> absent = {};
         /// The number of full members that are expected to run a replica, but have not announced
         /// one since the machine was created.
@@ -129,8 +130,8 @@ public:
     /// changes nothing, if the name is invalid, the machine is missing or a limit is reached.
     std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
                                      std::int64_t timestamp_ns, const AddressedCommand& command);
-    /// Applies a checkpoint step or an annotation. If `command` creates the machine,
-    /// Control::unseen starts at `full_members`.
+    /// Applies `command`, which advances a checkpoint or carries information about replicas. If
+    /// `command` creates the machine, Control::unseen starts at `full_members`.
     void control(std::uint64_t index, std::uint16_t level, ControlMachine command,
                  std::uint32_t full_members = 0);
     /// Deletes the machine if it exists.

@@ -62,7 +62,8 @@ private:
     group::AppendOnlyList<std::unique_ptr<Group>> groups_;
     io::Mutex add_mutex_;   ///< serializes additions to groups_
     io::Mutex join_mutex_;  ///< serializes joins, which share the platform's ports and beacons
-    /// The index in groups_ at which the next dispatch with an event limit starts
+    /// The index in groups_ at which the next dispatch() with `max_events` starts. It rotates, so
+    /// that a busy group cannot starve the others.
     std::size_t first_group_ = 0;
     std::map<const Group*, std::unique_ptr<group::ServerInterface>> served_;
     std::atomic<bool> dispatching_{false};

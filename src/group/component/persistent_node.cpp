@@ -100,8 +100,9 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // Create no lock node while the component counts as hung, because LockRevoker would remove it
-    // at once. A component that only pulls events can reach this code while it counts as hung.
+    // Create no lock node while component_timeout has expired, because LockRevoker would remove the
+    // node at once. Only dispatch() resets that timeout, so a component that calls only
+    // next_event() can still reach this code.
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.
