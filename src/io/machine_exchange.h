@@ -78,7 +78,7 @@ struct LocalSnapshot {
     /// True if every snapshot() so far has equalled the initial state. The machine may then be a
     /// stub, which keeps no state and exists only to submit commands.
     bool inert = false;
-    /// True if a newer version of the state machine wrote the stored snapshot, so that this
+    /// True if a newer version of the state machine wrote the stored snapshot, and this
     /// replica's state may lack some of the snapshot's data.
     bool downgraded = false;
     /// True if, at the last checkpoint, this replica's replies differed from those that their
