@@ -64,14 +64,14 @@ struct Context {
     bool was_joined = false;  ///< True if this member has ever posted the Joined event.
     bool leaving = false;     ///< True once the component has requested to leave the group.
     /// True if this member may join an incarnation but must not take part in founding one, because
-    /// of MemberOptions::join_only or because `quorate repair` has set its data aside.
+    /// of MemberOptions::join_only, or because `quorate repair` or auto_repair set its data aside.
     bool only_joins = false;
     /// True if GroupSpec::max_voters was left at its default, so that every member may get a seat.
-    /// options.spec.max_voters then holds the value that is sent to peers instead (base/voters.h).
+    /// In options.spec, the default is then replaced by the value sent to peers (base/voters.h).
     bool all_vote = false;
     /// True while this member has been without a quorum for longer than refound_after.
     bool has_waited_long = false;
-    std::string join_problem;  ///< GroupStatus::join_problem
+    std::string join_problem;  ///< why this member cannot found or join the group, or empty
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;

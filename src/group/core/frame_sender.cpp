@@ -6,8 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// The number of queued bytes from which has_bulk_for() can be true. A shorter queue delays the
-/// next frame by at most 0.13 s, even at 1 Mbit/s.
+/// has_bulk_for() ignores less bulk data (see note_bulk()) than this, which delays the next frame
+/// by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
 /// An Append bypasses the send queue only if at least this much bulk data is queued. Otherwise the
 /// backlog may consist of earlier Appends: the follower would reject the Append that overtook them,

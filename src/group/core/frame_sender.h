@@ -39,7 +39,8 @@ public:
     /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
     /// lost or arrive twice.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Works like send_ahead(), but over TCP, so that such frames rarely overtake each other.
+    /// Works like send_ahead(), but uses TCP, so frames sent by this function usually stay in
+    /// order.
     bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
         return note(transport_.stream_ahead(endpoint, std::move(frame)));
     }

@@ -45,8 +45,8 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long a user state machine defers compacting the commands of a member that disappeared
-    /// before the replies to those commands were verified (machines/compaction_pin.h).
+    /// How long a user state machine defers compaction if a submitter disappears before its replies
+    /// were compared with those of the other replicas (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 
@@ -64,8 +64,8 @@ inline CompactionLimits compaction_for(const MemberOptions& member) {
     return limits;
 }
 
-/// The settings that a component makes through requests, and that survive leaving and rejoining.
-/// The successive loops of one Group share them. Only the running loop accesses them.
+/// The settings that a component changes at run time, and that survive leaving and rejoining. Each
+/// GroupLoop of a Group inherits them from the previous one. Only the running loop accesses them.
 struct RetainedSettings {
     std::set<std::string, std::less<>> topics;  ///< The subscribed topic prefixes.
     std::vector<Property> properties;           ///< Sorted by name.
@@ -109,7 +109,7 @@ struct LoopOptions {
     /// How long a leaving member waits for its last messages to be read (messages/message_drain.h).
     base::Nanos drain_timeout = std::chrono::seconds(1);
     std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
-    bool keys_omitted = false;                        ///< GroupStatus::keys_omitted
+    bool keys_omitted = false;                        ///< See GroupStatus::keys_omitted.
 };
 
 /// The number of dropped frames, by cause. A dropped batch of application messages may count once

@@ -1,6 +1,6 @@
-// Reads a host's wall clock, and bounds its error by the kernel's report,
-// MemberOptions::clock_error and the majority time. The worker and the action thread share these
-// rules. No call blocks.
+// Reads a host's wall clock and computes its error bound from the kernel's estimate,
+// MemberOptions::clock_error and the majority time. Both the worker and the action thread use
+// WallClock. No call blocks.
 //
 //   const WallClock wall{host, ActionClock::realtime, options.clock_error, majority_time};
 //   if (const auto error = wall.error(false); error && *error <= tolerance) act();
@@ -17,7 +17,7 @@ namespace quorate::group {
 struct WallReading {
     base::Moment now;
     base::Nanos offset{};  ///< the wall clock minus Moment::raw
-    base::Nanos error{};   ///< large if the thread was preempted between the readings
+    base::Nanos error{};   ///< the error bound of `offset`; large if read() was preempted
 };
 
 /// A comparison of a wall clock with the majority time.
@@ -25,7 +25,7 @@ struct Deviation {
     base::Nanos majority_time{};
     base::Nanos offset{};  ///< the wall clock minus `majority_time`
     base::Nanos error{};   ///< the error bound of `majority_time` and of `offset`
-    base::Nanos proven{};  ///< the clock is at least this far off
+    base::Nanos proven{};  ///< a lower bound on the wall clock's error
 
     base::Nanos bound() const { return std::chrono::abs(offset) + error; }
 };
@@ -43,11 +43,12 @@ struct WallClock {
     /// the majority time while the clock is provably off by more than `tolerance`. A clock step
     /// that is corrected before the action is due therefore has no effect.
     base::Nanos time_for(base::Nanos tolerance) const;
-    /// Returns `stated_error` if set, or else the kernel's error bound, or nullopt if it has none.
+    /// Returns `stated_error` (MemberOptions::clock_error) if set, or else the kernel's error
+    /// bound. Returns nullopt if neither is available.
     std::optional<base::Nanos> reported_error() const;
-    /// Returns whether Deviation::bound() may serve as the clock's error bound. That requires a
-    /// synchronised clock, unless the action was requested by a delay (`is_relative`). Returns
-    /// false if `stated_error` is set.
+    /// Returns whether Deviation::bound() may serve as the clock's error bound. The clock must be
+    /// synchronised, unless the timed action was scheduled as a delay from now (`is_relative`).
+    /// Returns false if `stated_error` is set.
     bool may_use_agreement(bool is_relative) const;
     /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
     /// least Deviation::proven.

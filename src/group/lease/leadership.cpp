@@ -13,9 +13,10 @@ Nanos Leadership::hung_at() const {
 }
 
 /// A replica is *ready* if it has been current, and has had no fault or restore since. This member
-/// declines leadership while a required replica is not ready. A ready replica that awaits a sync
-/// with the leader only delays the lease. Declining in that case would delay the election after a
-/// lost quorum, when every member's replica awaits a sync.
+/// declines leadership while a replica with `required_for_lease` is not ready. If the replica is
+/// ready but must still sync with the leader, this member may be elected, and only its lease waits.
+/// Otherwise the election after a lost quorum would be delayed, because all replicas must then
+/// sync.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

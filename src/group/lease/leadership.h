@@ -58,7 +58,8 @@ private:
     // whether all of them are current.
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
-    bool declines_ = false;  ///< True if the component is hung, has resigned or lacks a replica.
+    /// True if the component is hung or has resigned, or if `replicas_ready_` is false.
+    bool declines_ = false;
     /// When the pause that was passed to resign() ends (CLOCK_MONOTONIC).
     Nanos resigned_until_ = base::long_ago;
     Nanos shown_until_ = base::long_ago;  ///< The end of the published lease (Moment::elapsed).

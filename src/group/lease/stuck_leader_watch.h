@@ -52,7 +52,8 @@ public:
 private:
     std::pair<raft::Term, raft::Index> progress_;
     Nanos progressed_at_ = base::never;  ///< when an entry last committed, or none was uncommitted
-    /// The times of the first and last call to on_leaderless_voter() since the last long gap.
+    /// The times of the first and last call in the current series of on_leaderless_voter() calls. A
+    /// pause of more than 4 * election_max + peer_timeout starts a new series.
     Nanos first_reported_at_{};
     Nanos reported_at_ = base::long_ago;
     Nanos ignores_until_ = base::long_ago;

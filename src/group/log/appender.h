@@ -70,7 +70,7 @@ private:
     /// Commands that open or cancel an action, and that wait for their timestamp until this leader
     /// has checked its wall clock against the majority time. Other commands overtake them.
     std::vector<consensus::Command> unstamped_;
-    raft::Term early_in_ = 0;   ///< The term in which both queues were filled.
+    raft::Term early_in_ = 0;   ///< The term in which `early_` and `unstamped_` were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
     std::uint16_t raised_to_ = 0;
 };

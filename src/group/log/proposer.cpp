@@ -49,9 +49,9 @@ std::optional<Error> Proposer::check_can_commit() const {
             "too few members are reachable for a quorum: wait for the quorum_regained event"};
     }
     if (!group_.leader()) return no_leader();
-    // A restarted durable member must wait until its Join commits. Request numbers contain the run
-    // number, which a copy of the data directory could also use until then. A leaving member is
-    // exempt, because it requests no Join.
+    // A restarted durable member must wait until its Join commits. Until then, a clone could have
+    // the same run number, and so generate the same request numbers. A leaving member is exempt,
+    // because it requests no Join.
     if (context_.run > 0 && !context_.admitted && !context_.leaving) {
         return Error{ErrorCode::no_leader,
                      "the leader has not yet admitted this restarted member: retry shortly"};
@@ -75,7 +75,8 @@ std::size_t Proposer::send_run(std::span<io::Command> commands) {
         check_can_commit() ||
         (leads && (!inside_.appender->is_open() || inside_.appender->is_deferring())))
         return 0;
-    // Keep the buffer small, because a component that retains one message keeps all of it alive.
+    // The messages share one buffer. Keep it small, because the whole buffer stays allocated while
+    // the component retains any one message.
     const std::size_t max_bytes = std::min<std::size_t>(32'000, context_.options.copied_a_turn);
     std::size_t count = 0;
     std::size_t bytes = 0;

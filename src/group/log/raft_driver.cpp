@@ -84,7 +84,8 @@ void RaftDriver::carry_out(raft::Output& output) {
     if (output.committed.empty()) return;
     std::size_t bytes = 0;
     for (const raft::Entry& entry : output.committed) {
-        __builtin_prefetch(entry.data.view().data());  // overlaps the cache misses of apply()
+        // Prefetch now, so that apply() does not wait for one cache miss after another.
+        __builtin_prefetch(entry.data.view().data());
         bytes += entry.data.size();
     }
     applied_at_ = context_.now();
@@ -93,7 +94,8 @@ void RaftDriver::carry_out(raft::Output& output) {
     compact_log(output.committed.back().index);
 }
 
-/// Applies ordered messages in runs where possible, and all other entries one by one.
+/// Applies consecutive ordered messages as a batch (consensus::OrderedRun) where possible, and all
+/// other entries one by one.
 void RaftDriver::apply_all(const raft::Entries& entries) {
     const bool uses_runs = entries.size() > 1 && context_.options.member.role != Role::witness;
     for (auto next = entries.begin(); next != entries.end();) {
@@ -185,14 +187,15 @@ void RaftDriver::compact_log(raft::Index applied) {
 void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     if (compacted_.empty()) return;
     raft::Entries& oldest = compacted_.front();
-    // Bound the time spent here: freeing `bytes` takes many entries if the applied entries are
-    // large and the compacted ones small.
+    // Limit the number of entries freed per call. `bytes` is the size of the newly applied entries,
+    // which may equal that of very many small compacted entries.
     constexpr std::size_t most_extra = 4096;
     const std::size_t most = std::min(count + most_extra, oldest.size());
     std::size_t freed = 0;
     for (auto entry = oldest.end(); freed < most && (freed < count || bytes > 0); ++freed) {
         const Payload& data = (--entry)->data;
-        __builtin_prefetch(data.owner().get());  // its reference count left the cache long ago
+        // Freeing the entry updates its payload's reference count, which is probably not cached.
+        __builtin_prefetch(data.owner().get());
         bytes -= std::min(bytes, data.size());
     }
     oldest.shorten_to(oldest.size() - freed);

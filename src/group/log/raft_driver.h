@@ -172,7 +172,7 @@ private:
     const Steps steps_;
     Writes writes_;
     consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.
-    bool was_in_run_ = false;    ///< Whether the last entry was applied in a run.
+    bool was_in_run_ = false;    ///< Whether the last entry was applied in an OrderedRun.
     raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
     /// The bytes that this loop iteration may still apply, weighted by `cost_outside_runs`.
     std::size_t may_apply_ = 0;

@@ -281,7 +281,8 @@ struct GroupLoop::Impl::Commands {
         loop.inside_->replica_reporter.on_leave(
             loop.mailbox_.replicas(),
             loop.machine_publisher_.restarted_at(loop.inside_->driver.applied_index()));
-        // Send those proposals now, because a durable follower stops within this iteration.
+        // Send what on_leave() has proposed now, because a leaving durable follower stops within
+        // this loop iteration.
         loop.inside_->forwarder.flush();
     }
 
@@ -379,7 +380,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     }
     if (std::holds_alternative<io::RequestAction>(command)) context_.wall_clocks.note_action(now());
     const bool waits = !early_requests_.empty() || must_queue(command);
-    // A vote or cancellation concerns an earlier poll, and must not wait for a new action.
+    // A vote or cancellation refers to an existing poll, so it bypasses the queue, where a new
+    // timed action may be waiting for the majority time to be measured.
     const bool overtakes = came_in_ && (std::holds_alternative<io::SendVote>(command) ||
                                         std::holds_alternative<io::CallOffAction>(command));
     if (waits && !overtakes && waits_for_join(command)) {

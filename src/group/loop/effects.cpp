@@ -126,7 +126,7 @@ struct GroupLoop::Impl::Effects {
     void operator()(const consensus::PollOpened& effect) const {
         loop.inside_->polls.applied_open_poll();
         if (effect.closed) {
-            // The outcome was certain from the start, so the component is not asked to vote.
+            // The poll was decided as soon as it opened, so the component is not asked to vote.
             loop.poll_recorder_.opened(*effect.closed);
             return loop.proposer_.settled(effect.closed->requester, effect.request, effect.poll);
         }

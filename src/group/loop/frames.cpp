@@ -125,7 +125,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
             loop.discovery_.greeted(from, m);
-            // A witness never requests votes, so its Hellos must reveal that it has no leader.
+            // A witness never requests votes, so only its Hellos show that it has no leader.
             if (!m.standing.leader) loop.note_leaderless(from);
             loop.founding_.note_data(from, m.self, m.standing);
             if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))
@@ -319,9 +319,10 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
-/// Returns whether Appends to `follower` should overtake the queued unreplicated messages. That
-/// requires few bytes in flight, because Raft resends Appends that arrive out of order. Returns
-/// false while this leader is leaving, because its Leave entry must arrive after its messages.
+/// Returns whether Appends to `follower` should overtake the queued unreplicated messages. They may
+/// do so only while few bytes of entries are unacknowledged, because Raft resends Appends that
+/// arrive out of order. Returns false while this leader is leaving, because its Leave entry must
+/// arrive after its messages.
 bool GroupLoop::Impl::overtakes_bulk(MemberId follower, const raft::Append& append) {
     constexpr std::size_t short_pipeline = 128 << 10;
     return sender_.weigh_against_bulk(follower, append) && !context_.leaving &&

@@ -303,8 +303,8 @@ void GroupLoop::Impl::notice_leader() {
     if (const MemberId leader = watch_.report_leader()) {
         inside_->own_votes.send_all_again();
         inside_->leadership_transfer.follows(leader);
-        // Request admission from the new leader at once, because the component's requests depend on
-        // it.
+        // Request admission from the new leader at once, because a restarted member cannot propose
+        // the component's requests until it is admitted.
         if (!context_.admitted) context_.wake_at(now());
     }
 }
@@ -417,8 +417,8 @@ void GroupLoop::Impl::rejoin_if_needed() {
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
         // Contact the whole roster to learn whether this data directory is a copy. The seeds are
-        // not enough: the only seed may be the original member, and a clone ignores the original's
-        // objection unless the clone is the sole voter.
+        // not enough: the only seed may be the member that was copied. It has the same id as this
+        // member, and only a sole voter acts on a HelloReply from its own id.
         watch_.greet_members();
     }
 }

@@ -237,9 +237,10 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // If this member stored no application data, it derives its new id from the former one, which
-    // proves that fact to peers (derive_id()). A clone must not do so, because the original may
-    // have stored data since. Nor must a witness, whose log omits application data.
+    // If this member stored no application data, it derives its new id from the former one
+    // (derive_id()), so peers can verify that no data was lost with the former id. A clone must not
+    // do so, because the original may have stored data after the copy was made. Nor must a witness,
+    // whose log omits application data.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;

@@ -146,7 +146,8 @@ private:
     bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
     /// Calls accept_start() unless a later run of member `id` is known.
     void notice_start(MemberId id, base::Start start);
-    /// Resets the state that is kept about member `id`, if `start` differs from its accepted start.
+    /// Makes `start` the only start of member `id` whose frames are handled (restarts.cpp). If it
+    /// replaces another start, resets the state that is kept about the member.
     void accept_start(MemberId id, base::Start start);
     bool is_outdated_copy(const wire::Header& from) const;
     void handle_outdated_reply(const wire::Header& from, const wire::HelloReply& reply);

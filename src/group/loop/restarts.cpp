@@ -19,14 +19,15 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether `copy` was taken from the directory of `original` while that start was running.
+/// Returns whether the data directory with the lineage `copy` was copied from the directory of
+/// `original` while `original` was running.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
 
-/// Returns whether this sole voter prevails over the sender of `reply`, which has the same id. The
-/// two processes never both stop, because they use the same ranking and a process's rank never
-/// falls.
+/// Returns whether this sole voter should keep running instead of the sender of `reply`, which has
+/// the same id. The two processes never both stop: both compare the same properties, and these
+/// change only in their owner's favour.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -102,8 +103,9 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
-    // Outside an incarnation, this member could not verify the start that it accepted. Prefer the
-    // sender's start if the group has admitted it and it has replied to a later Hello.
+    // Outside an incarnation, this member could not verify the accepted start. Switch to the
+    // sender's start if the group has admitted it, and the reply answers a Hello that was sent
+    // after the accepted start became known.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
@@ -166,7 +168,8 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
     // If this member was admitted or has committed conflicting entries, its directory may hold
-    // acknowledged writes. It then yields only to a peer that reports a leader lease.
+    // acknowledged writes. So ignore the peer's objection (that the directory is a copy) unless the
+    // peer reports a leader lease.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);
@@ -198,7 +201,8 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // `confirmed` reports that other voters share this start's history.
+        // Reply that the sender may be a clone. Send `confirmed` if other voters share this
+        // process's history, so that outranks() on the sender prefers this process once admitted.
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -212,7 +216,8 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     const wire::Provenance& theirs = reply->provenance;
     const std::string problem =
         "a copy of this data directory is in use at " + reply->self.endpoint;
-    // Until the other start leads, it may still fail, so keep this directory usable.
+    // The other process may still fail before it is admitted and reports a lease. Until then, do
+    // not mark this directory as a copy.
     if (!reply->standing.lease || !theirs.admitted) {
         if (!reply->standing.leader_endpoint.empty())
             peers_.greet(reply->standing.leader_endpoint, now());
@@ -220,7 +225,9 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
         return raft.withhold(context_.time.raw + 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);
-    is_copy_ = true;  // A Farewell under the shared id would make observers drop the survivor.
+    // Suppress the Farewell (leave message): observers would drop the other process, which has the
+    // same id.
+    is_copy_ = true;
     // A sole voter may have acknowledged its whole log, whatever commit index it has stored.
     const raft::Index last = raft.log().last_index();
     const bool is_covered =

@@ -150,8 +150,8 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // A submitter of protocol level 4 never adds to `waived`. If it reports the same checksum,
-        // though, `own` lacks nothing that this submitter has acknowledged.
+        // A submitter of protocol level 4 cannot send waivers. But if its snapshot has the same
+        // checksum as `own`, then `own` includes every command that it has reported as successful.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -201,8 +201,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
         // replicas must not make the group reject commands.
         const Nanos timeout =
             std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
-        // An unverified replica (io::RoundTrip) waits for the whole timeout even if the checkpoint
-        // is urgent, so that a verified replica can supply the snapshot.
+        // If this replica's snapshot() did not reproduce the bytes that it restored
+        // (io::RoundTrip), wait for the whole timeout even if is_urgent(), so that a replica
+        // without this problem can supply the snapshot.
         if (replica.is_unverified() && waited < timeout) return std::nullopt;
         return is_urgent(machine) ||
                        (waited >= timeout &&

@@ -28,7 +28,7 @@ inline bool supports_machines(const GroupState& group, const Peers& peers) {
     return supports_level(group, peers, consensus::level_of_machines);
 }
 
-/// Returns whether the group can use versions of state machines, and remove them.
+/// Returns whether the group supports versioned state machines and the removal of state machines.
 inline bool supports_machine_versions(const GroupState& group, const Peers& peers) {
     return supports_level(group, peers, consensus::level_of_machine_versions);
 }
@@ -47,8 +47,8 @@ public:
     /// machine, records `request` for on_removal().
     void before_command(RequestId request, std::string_view data,
                         std::span<const io::LocalReplica> replicas);
-    /// Call it when `request` has been applied. If that request removed a machine, marks the
-    /// replica that made it as removed.
+    /// Call it when `request` has been applied. If the request removed a machine, marks the
+    /// requesting replica as removed.
     void on_removal(RequestId request);
     /// Returns whether a checkpoint has advanced since the last on_turn().
     bool has_work() const {

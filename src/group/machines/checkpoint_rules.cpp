@@ -45,7 +45,8 @@ std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitt
     return count;
 }
 
-/// Returns whether `member` has a verified replica that has offered a snapshot, or still may.
+/// Returns whether `member` has a verified replica (see io::RoundTrip) that has offered a snapshot
+/// for the latest checkpoint, or may still offer one.
 bool is_verified_replica(const consensus::UserMachine& machine, MemberId member) {
     const consensus::UserMachine::Control& control = *machine.control;
     const consensus::ReplicaNote* const note = control.note_of(member);
@@ -128,9 +129,9 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine) {
-    // A replica with a version needs no check, because is_outdated() already keeps older replicas
-    // from compacting the commands. If apply() threw (all_replies is 0), compaction must not wait,
-    // because the replicas need a snapshot to become current.
+    // A replica with a nonzero version needs no check, because is_outdated() already keeps replicas
+    // of older versions from compacting the commands. If apply() threw (all_replies is 0),
+    // compaction must not wait, because the replicas need a snapshot to become current.
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     const consensus::UserMachine::Control& control = *machine.control;
     std::vector<MemberId> submitters;
@@ -167,9 +168,9 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // Keep the stored snapshot if restoring it may have lost data (RoundTrip::altered), or while a
-    // replica of an older version needs it because it may be unable to read `own`. Upload anyway if
-    // apply() threw, or once the stored commands exceed half of their limit.
+    // Keep the stored snapshot if restoring it may have lost data (RoundTrip::altered), or if a
+    // replica of an older version can use the stored snapshot but perhaps not `own`. Upload anyway
+    // if apply() threw, or once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
         // A replica on Quorate 0.2.0 (`awaits_absent` is false) may refuse the stored commands

@@ -18,12 +18,13 @@ namespace quorate::group {
 /// Returns whether the stored commands are so close to their limit that a checkpoint must not wait.
 bool is_urgent(const consensus::UserMachine& machine);
 
-/// Returns whether `own` would replace commands or a snapshot that only a newer version may
-/// replace.
+/// Returns whether `own` comes from a state machine version that is too old to replace the stored
+/// commands or the stored snapshot.
 bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control);
 
-/// Returns whether `own` must not become the stored snapshot because its replica is unverified
-/// (io::RoundTrip), and either its state has shrunk or a verified replica can supply a snapshot.
+/// Returns whether `own` must not become the stored snapshot because it may lack data. This applies
+/// if, after a restore, its replica's snapshot() returned fewer bytes than were restored, or
+/// returned different bytes while a verified replica (io::RoundTrip) can supply a snapshot instead.
 /// `self` is the member that took `own`.
 bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::UserMachine& machine);
 

@@ -10,9 +10,10 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether `member` still responds, so that its replica is merely stalled. Its worker has
-/// then proposed a reply digest (consensus::ReplyClaim) for its applied commands. Returns false for
-/// a member that has restarted, because a worker proposes no digest for an earlier process.
+/// Returns whether `member` still responds, so that its replica is merely stalled. Compaction need
+/// not wait for such a member, because its worker has proposed a reply digest
+/// (consensus::ReplyClaim) for its applied commands. Returns false for a member that has restarted,
+/// because no digest is proposed for commands from before the restart.
 bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
                         const consensus::UserMachine::Control& control, MemberId member) {
     const MemberRecord* const record = group.find(member);
@@ -57,11 +58,12 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // all_members_have_reported() ignores observers. In case the submitter was one, also require as
-    // many reports as there have been replicas.
+    // The missing submitter may be an observer, which all_members_have_reported() ignores. So also
+    // require as many reports as the peak number of replicas.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
-    // A replica whose exception has recurred in a replay is not current until it gets a snapshot.
+    // If apply() threw again when a replica replayed the commands, that replica needs a new
+    // snapshot to become current.
     const bool needs_snapshot = std::ranges::any_of(checkpoint.reports, [](const auto& report) {
         return report.failures > 0 && !report.needs_confirmation;
     });

@@ -23,8 +23,8 @@ public:
     /// The size of the stored commands beyond which a pin ends.
     static constexpr std::uint64_t max_bytes = consensus::UserMachines::min_command_limit / 2;
 
-    /// Evaluates each checkpoint once, when it has chosen a snapshot. Call it in every iteration,
-    /// with this replica's latest snapshot.
+    /// Updates is_active(), once per checkpoint, after the checkpoint's snapshot has been chosen.
+    /// Call it in every loop iteration, with this replica's latest snapshot.
     void update(const Context& context, const GroupState& group, const Peers& peers,
                 const io::LocalSnapshot& own, const consensus::UserMachine& machine);
     /// Returns whether the last evaluated checkpoint must keep the stored commands.

@@ -30,7 +30,8 @@ public:
     /// Records that this member's command with the number `request` was stored at log index
     /// `index`.
     void on_own_command(std::uint64_t request, std::uint64_t index);
-    /// Returns MachineView::restarted_at for the applied log index `applied`.
+    /// Returns the log index up to which this member's commands may predate its restart
+    /// (MachineView::restarted_at). `applied` is the last applied log index.
     std::uint64_t restarted_at(std::uint64_t applied) const;
 
 private:
