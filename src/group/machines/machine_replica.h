@@ -57,8 +57,8 @@ public:
     void reject(Error error);
     /// Returns the status to publish to the worker after this replica has been destroyed.
     io::LocalReplica closed_status() const;
-    /// Takes over from this member's previous replica of the machine. Call it before
-    /// inspect_view().
+    /// Copies the waivers and `last_own_` from this member's destroyed replica of the same machine.
+    /// Call it before inspect_view().
     void succeed(io::LocalReplica previous);
 
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
@@ -159,10 +159,12 @@ private:
     /// an earlier one in this process. It refers to the member id `submitter_`.
     std::uint64_t last_own_ = 0;
     MemberId submitter_;
-    std::optional<std::uint64_t> created_at_;  ///< of the machine, once a view has contained it
+    /// Control::created_at when this replica first saw the machine. Used to detect its removal.
+    std::optional<std::uint64_t> created_at_;
 
     // ---- verification ----
-    std::vector<io::FailedCommand> failed_;  ///< not yet verified by a checkpoint
+    /// The commands for which apply() threw, until a checkpoint verifies the resulting state.
+    std::vector<io::FailedCommand> failed_;
     ReplyDigests digests_;
     std::optional<io::Dispute> dispute_;
     /// True if `dispute_` is set and was already set at the checkpoint before.
@@ -191,7 +193,8 @@ private:
     base::Nanos replay_pause_{};
     /// A replay has retried every command up to this index for which apply() threw.
     std::uint64_t replayed_through_ = 0;
-    bool has_replayed_ = false;    ///< true from such a replay until the next comparison
+    /// True from a replay that retries `failed_` until the next compare_with().
+    bool has_replayed_ = false;
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
     /// The checkpoint whose snapshot will replace a state that was found to be wrong.
     std::uint64_t awaited_snapshot_ = 0;

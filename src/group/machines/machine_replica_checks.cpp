@@ -25,8 +25,8 @@ std::string_view stored_state(const consensus::UserMachine::Control& control) {
         0, static_cast<std::size_t>(control.snapshot_report.state_bytes));
 }
 
-/// Returns false if the reporting replica does not compare snapshots. Such a replica puts its
-/// number of exceptions into `checksum`.
+/// Returns false if `report` comes from a replica with compare_snapshots off. Such a replica sets
+/// `checksum` to the number of commands for which apply() threw.
 bool has_checksum(const consensus::SnapshotReport& report) {
     return report.checksum != report.failures;
 }
@@ -48,8 +48,8 @@ io::RoundTrip classify_round_trip(std::string_view source, std::string_view stat
 
 }  // namespace
 
-/// A slow replica can reach a checkpoint that has already finished. It then compares its state with
-/// the stored snapshot.
+/// Takes a snapshot if the replica has reached a checkpoint, and compares it with the one that the
+/// group chooses. If the checkpoint has already finished, compares it with the stored snapshot.
 void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
@@ -76,8 +76,9 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     }
 }
 
-/// Forces a restore of the stored snapshot, unless this replica compares checksums or is known to
-/// have had that state. Without checksums, different initial states would go unnoticed.
+/// Forces a restore of the stored snapshot if compare_snapshots is off, because replicas with
+/// different initial states would otherwise diverge unnoticed. Skips the restore if this replica is
+/// known to have had the snapshot's state.
 void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     // Compare checksums, not member ids: an earlier replica of this member may have uploaded the
@@ -177,7 +178,7 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
         snapshot.state = Payload(std::move(state));
         snapshot.replies = Payload(std::move(replies));
         snapshot.report.has_snapshot = true;
-        // Without checksums, replicas still agree or disagree on their number of exceptions.
+        // With compare_snapshots off, replicas compare only how often apply() threw.
         snapshot.report.checksum =
             compares_snapshots_ ? keyed_checksum(snapshot.state.view()) : failed_.size();
         if (!compares_snapshots_ && !has_common_origin_)
@@ -193,8 +194,8 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     status_changed_ = true;
 }
 
-/// Compares the last snapshot once the group has chosen one, and frees it unless it is being
-/// uploaded.
+/// Compares this replica's last snapshot with the one that the group chooses, once the choice is
+/// known. Then frees this replica's snapshot, unless it is being uploaded.
 void MachineReplica::check_verdict(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
@@ -300,9 +301,9 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Clears `failed_` if apply() threw again for each of those commands in a replay, and their
-/// submitters have waived them all. Applies only to a replica with RoundTrip::shorter: it offers no
-/// snapshot, so a checkpoint may never choose one against which to verify its state.
+/// Clears `failed_` if each command in it threw again in a replay and was waived by its submitter.
+/// Applies only if the restored state was smaller than its snapshot (RoundTrip::shorter). Such a
+/// replica uploads no snapshot, so there may never be a checkpoint that clears `failed_`.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

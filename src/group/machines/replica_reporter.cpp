@@ -144,8 +144,8 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     }
 }
 
-/// Proposes the indexes of LocalReplica::waived that the group lacks. Each proposal starts at the
-/// first missing index, so if the group has the last index, it has all of them.
+/// Proposes the waivers in LocalReplica::waived that are not yet in the replicated state. Each
+/// proposal starts at the first missing waiver, so if the last one is present, all are.
 void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
                                       const consensus::UserMachine::Control& control,
                                       Tracked& tracked) {
@@ -188,9 +188,9 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// Proposes to limit the machine's list of absent replicas to the number of members that are
-/// missing from the roster. A running member that announces no replica within `time_to_announce` is
-/// assumed to have none.
+/// Proposes that the group stop expecting replicas that do not exist, by limiting Control::absent
+/// to the number of members missing from the roster. A running member that announces no replica
+/// within `time_to_announce` is assumed to have none.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

@@ -41,7 +41,9 @@ private:
         Nanos note_due = base::long_ago;
         std::uint64_t last_waived = 0;  ///< the last index in the last proposal of waivers
         Nanos waivers_due = base::long_ago;
-        std::uint64_t restored_at = 0;  ///< the end of the commands when restore() returned
+        /// The end offset of the stored commands when restore() returned. The note reports
+        /// `restoring` until the replica reaches this offset.
+        std::uint64_t restored_at = 0;
         /// The replica lags if it has not reached the offset `target` at the time `target_due`.
         std::uint64_t target = 0;
         Nanos target_due = base::long_ago;
@@ -66,7 +68,8 @@ private:
     void limit_absent(const consensus::UserMachine& machine, Tracked& tracked);
     void withdraw_notes(std::span<const io::LocalReplica> replicas);
     consensus::ControlMachine annotation(std::string_view machine) const;
-    /// Returns whether the time `due` has come, and if so, sets it to that of the next attempt.
+    /// Rate-limits retries. If the time `due` has come, advances `due` to the next retry and
+    /// returns true.
     bool take_attempt(Nanos& due) const;
 
     Context& context_;
@@ -74,7 +77,9 @@ private:
     const Peers& peers_;
     const CheckpointDriver::Propose propose_;
     std::map<std::string, Tracked> tracked_;
-    Nanos withdrawal_due_ = base::never;  ///< never until this member has had a replica
+    /// When to check next for notes of destroyed replicas, and withdraw them. It is `never` until
+    /// this member has had a replica.
+    Nanos withdrawal_due_ = base::never;
 };
 
 }  // namespace quorate::group

@@ -57,8 +57,8 @@ private:
     /// the next replica can complete them. If the worker has already waived them, adds the machine
     /// to `waived_on_leave_` instead.
     void take_rest(const io::LocalReplica& closed);
-    /// Waives the command that `tagged` completes. Called if the replica that would have supplied
-    /// the reply has been destroyed.
+    /// Waives the command whose completion `tagged` reports. Called if the replica that would have
+    /// supplied the command's reply has been destroyed.
     void waive(const RequestDone& tagged);
 
     const ReplicaBackend backend_;

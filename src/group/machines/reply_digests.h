@@ -25,17 +25,18 @@ public:
     void add(const consensus::CommandRecord& command, std::string_view reply, bool threw);
     /// Records that the replica is at `checkpoint`, and returns the digests.
     const Sums& mark(std::uint64_t checkpoint);
-    /// Removes the replies before the last mark() if that checkpoint has produced `snapshot`.
+    /// Makes the digests start at the stored `snapshot`, by subtracting the earlier replies. Does
+    /// nothing unless `snapshot` is the checkpoint of the last mark().
     void rebase(std::uint64_t snapshot);
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
     /// Returns the digest of the replies to this member's commands, or 0 if there are none. Also
-    /// returns 0 if applying the commands again gave other replies: a claim makes the group keep
-    /// the commands, which is useless if they do not reproduce the replies that the user received.
+    /// returns 0 if applying the commands again gave different replies. A claim can delay the
+    /// compaction of the commands, which is useless if they cannot reproduce the user's replies.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;
-    /// Returns false if apply() threw for one of the commands.
+    /// Returns false if apply() threw for a command since the stored snapshot.
     bool is_complete() const { return last_failure_ == 0 || last_failure_ < snapshot_; }
     std::uint64_t snapshot() const { return snapshot_; }
 

@@ -18,7 +18,8 @@ class AutoRepair {
 public:
     explicit AutoRepair(Context& context) : context_(context) {}
 
-    /// Begins the wait. The member must have stopped using its old id.
+    /// Begins waiting for a leader that renews its lease without this member. This member must have
+    /// stopped using its old id.
     void begin(io::Remains remains);
     bool is_waiting() const { return remains_.has_value(); }
     /// Handles the reply to a Hello that was sent at `asked_at`. Returns true if it ends the wait.

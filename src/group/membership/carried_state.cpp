@@ -19,7 +19,8 @@ wire::LogEnd log_end_of(const GroupState& group) {
 bool holds_state(const GroupState& group) {
     const consensus::StateMachine& machine = *group.machine;
     if (machine.registry_changed_at() != 0 || !machine.user_machines().all().empty()) return true;
-    // The leader may have acknowledged the first write without notifying this member of the commit.
+    // Check unapplied entries too: the leader may have acknowledged the registry's first write
+    // without notifying this member of the commit.
     const raft::Log& log = group.raft->log();
     const raft::Index first = std::max(group.raft->handed_out() + 1, log.first_index());
     for (raft::Index index = first; index <= log.last_index(); ++index) {

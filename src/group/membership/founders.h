@@ -10,7 +10,8 @@ namespace quorate::group {
 
 struct Founders {
     /// True if the potential founders (this member and its leaderless peers) are enough for a
-    /// founding, and there is evidence that a process has ended or started. Silence is no evidence.
+    /// founding, and there is evidence that a member has died or started. A peer's silence is not
+    /// evidence, because a partition could cause it.
     bool suffice = false;
     /// True if the potential founders make up the whole group, so that no absent voter can return.
     bool are_all = false;
@@ -25,7 +26,8 @@ struct Founders {
     MemberId newest = {};  ///< The peer that started at `latest_start`, if any.
 };
 
-/// Evaluates the peers' latest replies. This member must be in an incarnation.
+/// Determines from the latest HelloReplies which peers could found a new incarnation with this
+/// member. This member must be in an incarnation.
 Founders find_founders(const Context& context, const GroupState& group, const Peers& peers,
                        Nanos leader_heard_at);
 

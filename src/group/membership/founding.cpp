@@ -13,8 +13,8 @@ namespace quorate::group {
 
 namespace {
 /// Returns the median of the founders' wall clocks. With an even count, returns the middle value
-/// nearer to `own`. The epoch derives from this time, so relying on one clock that is far ahead
-/// would make it exceed the epochs of later foundings.
+/// nearer to `own`. The epoch derives from the result. Using the median keeps one clock that is far
+/// ahead from producing an epoch above those of later foundings.
 Nanos median_time(Nanos own, const std::map<MemberId, Nanos>& others) {
     std::vector<Nanos> all{own};
     for (const auto& [id, time] : others) all.push_back(time);
@@ -117,7 +117,8 @@ void Founding::begin_if_possible() {
     if (waits_for_better_claim()) return restart_wait();
     if (present < spec.founders()) {
         // With many peers, one late reply often leaves too few founders for a moment. Restart the
-        // wait only if the shortfall lasts, or is so large that the network may have failed.
+        // delay before proposing a founding only if the shortfall lasts, or is so large that the
+        // network may have failed.
         const bool is_short = context_.now() < majority_last_seen_at_ + fresh_for(context_, peers_);
         if (!is_short || 2 * present <= spec.founders() + 1) restart_wait();
         return;

@@ -11,7 +11,8 @@ namespace {
 constexpr std::size_t hubs_in_discovery = 2;
 
 /// Returns a key that ranks a peer by how harmful it would be to found the group without knowing of
-/// it. A lease ranks highest, then a quorum, carried-over state, data, and any incarnation.
+/// that peer. From highest to lowest: it has a lease, has a quorum, has state to carry over, stores
+/// data, or is merely in an incarnation.
 auto importance_of(const wire::Standing& standing, Role role) {
     const bool has_data =
         standing.incarnation && !standing.unused && !standing.empty && role != Role::observer;
@@ -35,9 +36,9 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
 void prolong_use_of_hubs(Context& context, bool has_committed) {
     const GroupSpec& spec = context.options.spec;
     const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
-    // Stop using the hubs before refound_after, because members must know all their peers to found
-    // the group again. Allow longer before the first commit: a delay is then probably due to
-    // overload, which connecting all members to each other would worsen.
+    // Fall back to contacting all members before refound_after expires, because members must know
+    // all their peers to found the group again. Fall back later if nothing has committed yet: the
+    // probable cause is overload, which more connections would worsen.
     const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
     context.uses_hubs_until =
         context.now() + std::min(usual, limit) * (has_committed ? 1 : 1 + spec.size / 64);

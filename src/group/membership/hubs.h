@@ -16,7 +16,7 @@
 
 namespace quorate::group {
 
-/// Ids in ascending order, followed by empty ids.
+/// The hubs' ids in ascending order. Unused elements at the end hold the empty id.
 using Hubs = std::array<MemberId, raft::first_successors + 1>;
 
 Hubs hubs_of(const std::vector<MemberRecord>& roster);
@@ -39,8 +39,9 @@ int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 /// smallest ids, and the peer that ranks highest by holding a lease, a quorum or data.
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
-/// Returns whether to dial the sender of a beacon: it would be the hub with the smallest id, or it
-/// outranks the responsive peers of its incarnation by holding a lease, a quorum or data.
+/// Returns whether to dial `id`, the sender of `beacon`. True if it would be the hub with the
+/// smallest id, or if it outranks the responsive peers of its incarnation by holding a lease, a
+/// quorum or data.
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 

@@ -24,8 +24,9 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
-    /// Makes a stopping member propose its own eviction instead of leaving that to the leader. Only
-    /// then does the Leave entry carry Leave::sent, from which receivers detect lost messages.
+    /// Makes a stopping member propose its own eviction instead of waiting for the leader to do so.
+    /// Only the member's own proposal carries Leave::sent, from which receivers detect lost
+    /// messages.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has

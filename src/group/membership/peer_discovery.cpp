@@ -18,8 +18,8 @@ constexpr Nanos resting_interval = std::chrono::seconds(1);
 /// eventually.
 constexpr std::size_t contacts_among_members = 2;
 
-/// Returns whether to send only a few contacts per frame. The traffic of full contact lists grows
-/// with the cube of the number of members.
+/// Returns whether to list only a few contacts (addresses of other peers) per frame. With full
+/// lists, the traffic grows with the cube of the number of members.
 bool sends_few_contacts(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd / 2 || is_congested(context);
 }

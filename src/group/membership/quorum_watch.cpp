@@ -21,9 +21,9 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether enough founders became available at `since` because a member started, and that
-/// member reaches no voter that this one cannot reach. If so, presumably no network outage has just
-/// ended, and the caller need not wait for links to reconnect.
+/// Returns whether a peer's startup, rather than the end of a network outage, seems to have made
+/// enough founders available at `since`. If so, the caller need not wait for links to reconnect.
+/// Returns false if that peer reaches a voter that this member cannot reach.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // Subtract a heartbeat, because the reply's latency makes `latest_start` too late.
@@ -33,8 +33,9 @@ bool follows_start(const Timing& timing, const Founders& founders, Nanos since) 
 }
 
 /// Returns whether the last reply of the newly started `peer` is recent enough to show which voters
-/// it reaches. Its reply at `since` is not, because the peer had yet to contact them. Also requests
-/// the next reply, because periodic Hellos are too rare in a large group or with slow heartbeats.
+/// the peer reaches. A reply from the time `since` is too early: the peer had yet to contact the
+/// voters. Also sends another Hello, because periodic ones are too rare in a large group or with
+/// slow heartbeats.
 bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos since) {
     // Keep one Hello in flight at a time.
     const HelloTarget* const last = peers.find_greeting(peer.intro.endpoint);
@@ -140,7 +141,8 @@ void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
     if (std::holds_alternative<raft::Append>(message) ||
         std::holds_alternative<raft::InstallSnapshot>(message)) {
         // A leader that cannot hear this member evicts it, but still sends it an occasional frame
-        // (Links::reaches()). So require two frames within election_max as evidence of a leader.
+        // (Links::reaches()). So one frame does not show that this member has a leader: require two
+        // within election_max.
         if (now <= seen_.leader_frame_at + context_.timing().election_max)
             seen_.steadily_led_at = now;
         seen_.leader_frame_at = now;

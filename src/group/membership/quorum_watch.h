@@ -73,8 +73,8 @@ public:
     /// Returns whether the incarnation has a quorum, as far as this member hears. The rules for
     /// abandoning an incarnation use this, so a member that is merely cut off keeps its state.
     bool has_quorum() const { return seen_.has_quorum; }
-    /// Returns whether this member can also use that quorum, which is what the component and the
-    /// status report. It cannot if the other voters follow a leader from which it is cut off.
+    /// Returns whether has_quorum() is true and this member is not cut off from a leader that the
+    /// other voters follow. The component's events and the status report this value.
     bool has_usable_quorum() const { return seen_.has_quorum && !seen_.is_cut_off; }
     /// Like has_usable_quorum(), but returns false while a restarted durable member only assumes a
     /// quorum, because it has neither heard a leader nor timed out waiting for one.
@@ -140,16 +140,18 @@ private:
         bool has_quorum = false;
         Nanos quorum_at{};  ///< The last time that this member had or reached a quorum.
         Nanos founders_since = base::never;  ///< The time since which Founders::suffice has held.
-        Nanos founders_at{};                 ///< The last time that it held.
+        /// The last time that Founders::suffice held.
+        Nanos founders_at{};
         bool logged_wait = false;
         bool has_joined = false;  ///< Stays true after an eviction.
         bool is_cut_off = false;
-        Nanos listening_since{};  ///< When this member entered, or resumed after a stall.
+        /// When this member entered the incarnation, or resumed after a stall.
+        Nanos listening_since{};
         Nanos leader_frame_at = base::long_ago;
         /// The last time that this member led, or received a leader's frame within election_max of
         /// the previous one.
         Nanos steadily_led_at = base::long_ago;
-        /// For each voter, the last time that it showed that it has no leader either.
+        /// For each voter, when its vote request or response last showed that it has no leader.
         std::map<MemberId, Nanos> leaderless_at;
     } seen_;
     bool reported_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.

@@ -8,10 +8,11 @@ namespace quorate::group {
 
 namespace {
 
-/// The limit on the frames that are buffered for one contender. Further frames are dropped.
+/// The most bytes of frames to buffer for one contender (restart_guard.h). Further frames are
+/// dropped.
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
-/// The longest time that the accepted start, if it still runs, needs to reconnect and reply,
+/// The longest time that a peer's known process, if it still runs, needs to reconnect and reply,
 /// whatever the group's timing is. If this host has just booted, the peer's SYN may have been lost,
 /// which delays its dial by 1 s. The peer then pauses for up to 250 ms.
 constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
@@ -58,7 +59,7 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const base::Start accepted = peers_.start_of(from.sender);
     Contender* contender = find(from.sender, from.start());
     if (contender == nullptr && from.start() != accepted) {
-        // Without a token to compare with, only the run number can reveal a copy.
+        // Without a known start token, only the run number can reveal a copied data directory.
         const base::Start logged = logged_start(from.sender);
         if (accepted.token == 0 && (logged.token == 0 || from.run < accepted.run))
             return wire::Objection::none;
@@ -106,9 +107,9 @@ bool RestartGuard::note_reply(const wire::Header& from, const wire::HelloReply& 
     return true;
 }
 
-/// Returns whether the contender's directory is a suspected or confirmed copy. A confirmed copy
-/// must stop, so only the committed log or the lease holder can confirm one. Otherwise two
-/// followers that have accepted different copies could stop both.
+/// Returns whether the contender's data directory is a suspected or confirmed copy. A process on a
+/// confirmed copy must stop, so only the committed log or the lease holder can confirm a copy.
+/// Otherwise two followers that have accepted different processes could stop both processes.
 wire::Objection RestartGuard::objection_to(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
@@ -124,8 +125,8 @@ wire::Objection RestartGuard::objection_to(const Contender& contender) const {
                                                               : wire::Objection::suspected;
 }
 
-/// Returns whether a contender without an objection may replace the accepted start now. If their
-/// endpoints differ, the accepted start first gets time to show that it is still running.
+/// Returns whether `contender`, which has passed objection_to(), may replace the accepted start
+/// now. If their endpoints differ, the accepted start first gets time to show that it still runs.
 bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);

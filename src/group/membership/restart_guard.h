@@ -24,7 +24,7 @@ class RestartGuard {
 public:
     using Accept = std::function<void(MemberId, base::Start)>;
 
-    /// `accept` must make its argument the accepted start.
+    /// The callback `accept` must record the given start as the given member's accepted start.
     RestartGuard(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
                  std::function<wire::Hello()> make_hello, Accept accept)
         : context_(context),
@@ -38,8 +38,8 @@ public:
     /// caller must drop it. Returns nullopt if the guard has taken the frame, to decide later.
     std::optional<wire::Objection> screen(const io::FrameArrived& arrived,
                                           const wire::Frame& frame);
-    /// Examines the contenders. Returns the held frames of those that it has decided on, in order
-    /// of arrival. The caller passes them to screen() again.
+    /// Accepts or rejects the contenders that can be decided now, and returns their buffered frames
+    /// in order of arrival. The caller passes the frames to screen() again.
     std::vector<io::FrameArrived> on_turn();
 
 private:
@@ -53,7 +53,7 @@ private:
         Nanos asked_at = base::long_ago;
         std::optional<wire::Introduction> introduction = {};
         bool has_replied = false;
-        /// Set to the accepted start if that replied after the contender had appeared, which proves
+        /// The accepted start, if it replied after the contender had appeared. Such a reply proves
         /// that two processes are running with this id.
         std::optional<base::Start> twin = {};
         std::vector<io::FrameArrived> held = {};
