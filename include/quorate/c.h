@@ -347,9 +347,9 @@ typedef struct quorate_poll_options {
     int64_t margin_ns;     ///< how long before its scheduled time an action must be decided; the default is one heartbeat
 } quorate_poll_options;
 
-/// Asks all members to vote on a copy of `topic`. Completes when the poll is open, with its id in `id`. `options` and
-/// `on_result` are optional. `on_result` runs once after `done`, with a QUORATE_EVENT_VOTE_RESULT and the same
-/// `context`, even if `done` reports an error. Any thread; real-time.
+/// Asks all members to vote on `topic`, which is copied. When the poll is open, `done` receives its id in
+/// quorate_event.id. `options` and `on_result` are optional. `on_result` runs once after `done`, with a
+/// QUORATE_EVENT_VOTE_RESULT and the same `context`, even if `done` reports an error. Any thread; real-time.
 int quorate_request_vote(quorate_group* group, const void* topic, size_t size, const quorate_poll_options* options,
                          quorate_callback done, quorate_callback on_result, void* context);
 /// Casts this member's vote on a QUORATE_EVENT_VOTE_REQUEST. Any thread; real-time.

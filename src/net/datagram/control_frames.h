@@ -22,7 +22,9 @@ inline constexpr std::size_t max_address_book = 1024;
 /// channel, and supplies the key for datagrams to the sender.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's first endpoint
-    std::string to = {};    ///< the endpoint that the sender dialled; empty if only `book` matters
+    /// The endpoint that the sender dialled. Empty if the offer only announces the endpoints in
+    /// `book`, and sets up no channel.
+    std::string to = {};
     DatagramKey key = {};
     std::uint64_t peer_channel = 0;  ///< the receiver's channel id as the sender knows it, or 0
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
