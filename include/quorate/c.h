@@ -390,7 +390,7 @@ int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size
 /// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
 /// Gets whether this member has the newest block, or knows that none exists. A leader change makes this false
-/// for a round trip. Call quorate_fencing_token() first: in the opposite order, the leader could change
+/// for at least a round trip. Call quorate_fencing_token() first: in the opposite order, the leader could change
 /// between the calls, and you would use a stale result with the new token. Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's

@@ -66,10 +66,10 @@ public:
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
     /// Returns true once this member has the newest block that a reachable member holds, or knows that none
-    /// exists. That takes a round trip after construction and after each leader change. Returns false without
-    /// a leader, and while the newest block exceeds the capacity. Call Group::fencing_token() first: in the
-    /// opposite order, the leader could change between the calls, and you would use a stale result with the
-    /// new token. Lock-free.
+    /// exists. That takes a round trip after construction and after each leader change (longer at a follower
+    /// among over 16 members). Returns false without a leader, and while the newest block exceeds the capacity.
+    /// Call Group::fencing_token() first: in the opposite order, the leader could change between the calls, and
+    /// you would use a stale result with the new token. Lock-free.
     bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in

@@ -102,5 +102,20 @@ TEST_F(MirrorCurrent, TheNewLeaderBecomesCurrentWithoutWaitingForTheIsolatedOldL
     EXPECT_LT(plant.cluster.now() - elected, 5ms);
 }
 
+TEST(MirrorAmongTwenty, GetsTheBlockOfASingleHolderEvenIfTheLeaderHasNoMirror) {
+    TableGroup plant{20};
+    plant.start_all();
+    plant.cluster.run_for(2s);
+    plant.cluster.elect(plant.host(0));
+    Mirror holder(plant.group(0), "pid", 16);
+    ASSERT_TRUE(holder.publish(std::array<std::byte, 16>{}));
+    plant.cluster.elect(plant.host(1));
+    for (const std::size_t member : {2U, 1U}) {
+        const Mirror late(plant.group(member), "pid", 16);
+        ASSERT_TRUE(plant.await([&] { return late.is_current(); }));
+        EXPECT_TRUE(late.info()) << "member " << member;
+    }
+}
+
 }  // namespace
 }  // namespace quorate::testing

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "base/shared_array.h"
@@ -19,6 +20,34 @@ constexpr std::uint16_t level_of_mirror_queries = 5;
 std::size_t block_window(std::uint64_t bytes) {
     return static_cast<std::size_t>(
         std::clamp<std::uint64_t>((64 << 10) / std::max<std::uint64_t>(bytes, 1), 2, 16));
+}
+
+/// The number of voters that supply blocks to members that rely on the leader, if it sends none.
+constexpr std::size_t backup_senders = 3;
+
+/// Returns whether this member is a follower that does not subscribe to all voters. Those requests
+/// would grow with the square of the group's size, and arrive in bursts. They remain necessary
+/// while a member ignores queries.
+bool relies_on_leader(const Context& context, const GroupState& group) {
+    return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
+           std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
+               return member.level >= level_of_mirror_queries;
+           });
+}
+
+/// Returns how long a mirror waits for a block from the leader before it queries the voters. In a
+/// large group, that query would open a connection between each pair of members. A mirror that has
+/// never been up to date waits only briefly, because it could not take over quickly meanwhile.
+Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
+    if (group.roster().size() <= context.options.crowd || !relies_on_leader(context, group))
+        return {};
+    return was_complete ? 2 * context.timing().election_max : context.timing().election_min;
+}
+
+/// Returns whether the newest block of `channel` is so recent that its publisher seems active.
+bool has_fresh_block(const Context& context, const io::MirrorChannel& channel) {
+    const std::optional<io::BlockHeader> newest = channel.newest();
+    return newest && context.time.elapsed - newest->published < context.timing().peer_timeout / 2;
 }
 
 }  // namespace
@@ -73,9 +102,10 @@ void Mirrors::on_turn() {
             mirror.checking_since = base::never;
         }
         if (leader_changed || mirror.checking_since == base::never) {
-            mirror.ask_voters_at = mirror.query_at = base::long_ago;
+            mirror.checking_since = mirror.query_at =
+                context_.now() + query_delay(context_, group_, mirror.was_complete);
+            mirror.ask_voters_at = base::long_ago;
             mirror.checked.clear();
-            mirror.checking_since = context_.now();
             mirror.is_complete = false;
         }
         update_current(mirror);
@@ -153,14 +183,19 @@ void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
 }
 
 /// Subscribes to the other voters as well as to the leader. One of them may have a newer block than
-/// a new leader, and any of them may publish next.
+/// a new leader, and any of them may publish next. See relies_on_leader() for the exception.
 void Mirrors::subscribe(OpenMirror& mirror) {
     const Nanos now = context_.now();
     const Timing& timing = context_.timing();
     if (now >= mirror.ask_voters_at) {
         mirror.ask_voters_at = now + timing.peer_timeout / 2;
         mirror.ask_leader_at = now;
-        for (const MemberId id : group_.raft->configuration().voters) {
+        const auto& voters = group_.raft->configuration().voters;
+        std::size_t count = voters.size();
+        if (relies_on_leader(context_, group_))
+            count =
+                has_fresh_block(context_, *mirror.channel) ? 0 : std::min(count, backup_senders);
+        for (const MemberId id : std::span(voters).first(count)) {
             if (id != leader_) request(mirror, id);
         }
         std::erase_if(mirror.subscribers, [&](const auto& entry) {
@@ -226,12 +261,9 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
     // A follower sends no block to a member that the leader is already supplying, because the
     // duplicates would halve a slow link's rate.
-    if (leader_ && !group_.leads() && request.query_term == 0) {
-        const io::BlockHeader newest = mirror.channel->newest().value_or(io::BlockHeader{});
-        const bool is_fresh =
-            context_.time.elapsed - newest.published < context_.timing().peer_timeout / 2;
-        if (request.newest.token == token_ && (is_fresh || from == leader_)) return;
-    }
+    if (leader_ && !group_.leads() && request.query_term == 0 && request.newest.token == token_ &&
+        (from == leader_ || has_fresh_block(context_, *mirror.channel)))
+        return;
     std::optional<Block> copy;
     offer(mirror, from, subscriber, copy);
 }

@@ -54,7 +54,7 @@ private:
         Nanos ask_voters_at = base::long_ago;
         /// The members that are known to have no newer block in this term.
         base::RecyclingVector<MemberId> checked = {};
-        Nanos checking_since = base::never;
+        Nanos checking_since = base::never;  ///< when the query starts; may lie in the future
         Nanos query_at = base::long_ago;
         bool is_complete = false;  ///< true if no member remains to be checked in this term
         /// True if `is_complete` has been true in any term. Cleared by stop(), and when the mirror

@@ -1,0 +1,61 @@
+// A mirror in a large group: the followers get the blocks without connecting to each other.
+#include <gtest/gtest.h>
+
+#include "tests/sim/small_world.h"
+#include "tests/sim/world/mirror_hosts.h"
+
+namespace quorate::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+class LargeMirror : public testing::Test, protected SmallWorld {
+protected:
+    static constexpr Node members = 40;
+
+    LargeMirror() : SmallWorld(group_of(members)) {
+        for (Node node = 0; node < members; ++node) {
+            world_.start(node);
+            mirrors_.open(*world_.process(node));
+        }
+        world_.network().tap = [this](Life from, const std::string& to, const Payload&) {
+            links_.emplace(from, to);
+        };
+        publish_for(6s);
+        links_.clear();
+    }
+    void publish_for(Nanos time) {
+        for (; time > 0s; time -= 50ms) {
+            for (Process* process : world_.processes()) mirrors_.publish(*process, 64);
+            run_for(50ms);
+        }
+    }
+    void expect_fresh_blocks() {
+        for (const Process* process : world_.processes())
+            EXPECT_LT(mirrors_.age(*process).value_or(1h), 100ms) << process->label();
+    }
+
+    MirrorHosts mirrors_{world_};
+    std::set<std::pair<Life, std::string>> links_;  ///< those that have carried a frame
+};
+
+TEST_F(LargeMirror, UsesOnlyTheLeadersLinksWhileItPublishes) {
+    publish_for(2s);
+    expect_fresh_blocks();
+    EXPECT_EQ(links_.size(), 2 * (members - 1));
+}
+
+TEST_F(LargeMirror, NeedsFewLinksWhileTheLeaderPublishesNothing) {
+    run_for(5s);
+    EXPECT_LT(links_.size(), 8 * members);
+}
+
+TEST_F(LargeMirror, NeedsFewLinksInAFailover) {
+    world_.kill(world_.leader().value());
+    publish_for(2s);
+    expect_fresh_blocks();
+    EXPECT_LT(links_.size(), members * members / 3);
+}
+
+}  // namespace
+}  // namespace quorate::sim
