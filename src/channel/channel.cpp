@@ -20,6 +20,8 @@ constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
+/// With several paths, a slow link sends an empty packet for about this many bytes of TCP frames.
+constexpr Position bytes_per_sample = 2 << 10;
 constexpr std::size_t max_sent_packets = 512;
 /// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
 /// frame after its datagrams have stalled.
@@ -37,6 +39,8 @@ constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment by three timeouts plus this margin. A longer delay counts as
 /// persistent congestion, much as in RFC 9002, section 7.6.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
+/// A heartbeat this long, as in the `wan` profile, suggests that capacity is scarcer than time.
+constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 constexpr Nanos keepalive_interval = std::chrono::seconds(1);
 
@@ -88,10 +92,17 @@ void Channel::monitor(Nanos now) {
 }
 
 void Channel::connected(std::span<base::OutgoingFrame> unsent, Nanos now) {
-    is_suspended_ = false;
+    is_suspended_ = is_redialling_ = false;
     queue_.rewind(unsent);
     mark();
     stream_all(now);
+}
+
+void Channel::redialled(Nanos now) {
+    if (!is_up() || speed_.is_congested(now)) return;
+    is_redialling_ = true;
+    routed_ = std::max(routed_, queue_.repairable_end());
+    deadline_ = now;
 }
 
 void Channel::suspend(Nanos now) {
@@ -138,7 +149,12 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
         is_up() && heartbeat_age > ack_delay_ && heartbeat_age < oldest_repeated_heartbeat) {
         send_segment(std::exchange(queued_heartbeat_, {}), now);
     }
+    const Position begin = queue_.end();
     queue_.push(std::move(frame));
+    // Only datagrams measure a path's loss, and TCP cannot leave a lossy path before they have.
+    if (begin / bytes_per_sample != queue_.end() / bytes_per_sample && paths().size() > 1 &&
+        is_up() && route(now) == Route::tcp_first)
+        ack_at_ = std::min(ack_at_, now + ack_delay_);
     ++queued_frames_;
     deadline_ = base::long_ago;
     if (!keeps_frames_ && !is_suspended_ && now >= sent_at_ + keepalive_interval) probe_at_ = now;
@@ -199,7 +215,7 @@ void Channel::choose_route(Nanos now) {
         const Position batch = queue_.end() - next_;
         const bool is_burst = batch > segments_per_batch * size_.data_bytes(now) ||
                               in_flight_bytes_ + batch > most_in_flight;
-        if (is_burst && !is_lossy(now) && !size_.has_black_hole(now)) return stream_all(now);
+        if (is_burst && !is_stream_impaired(now)) return stream_all(now);
         routed_ = queue_.end();
     }
     // Without recent loss, the datagrams are probably just queued in the network, and a copy over
@@ -216,7 +232,7 @@ void Channel::stream_all(Nanos now) {
 }
 
 void Channel::stop_keeping(Nanos now) {
-    keeps_frames_ = false;
+    keeps_frames_ = is_redialling_ = false;
     stream_all(now);
     stalled_since_ = base::never;
     next_ = routed_ = queue_.acknowledged();
@@ -231,16 +247,19 @@ void Channel::follow_breaker(Nanos now) {
 }
 
 bool Channel::may_send_data(Nanos now) const {
+    return in_flight_bytes_ < window(now) && paths_.has_tokens(&Path::bucket);
+}
+
+/// Returns the congestion window: a further packet may be sent while fewer bytes are in flight.
+std::size_t Channel::window(Nanos now) const {
+    const std::size_t usual = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
     // Send less under heavy loss: if a rate limiter drops the packets, resending a whole window
     // would raise the loss, for TCP as well. A LAN is exempt until a segment is lost repeatedly
     // (backs_off_until_), because a short burst of losses may be random.
-    const auto packets_under_loss =
+    if (!breaker_.has_heavy_loss() || is_hurried(now)) return usual;
+    const auto packets =
         static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
-    if (!is_hurried(now) && breaker_.has_heavy_loss() &&
-        in_flight_bytes_ > packets_under_loss * max_packet_bytes)
-        return false;
-    const std::size_t window = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
-    return in_flight_bytes_ < window && paths_.has_tokens(&Path::bucket);
+    return std::min(usual, packets * max_packet_bytes + 1);
 }
 
 bool Channel::is_lossy(Nanos now) const {
@@ -250,17 +269,22 @@ bool Channel::is_lossy(Nanos now) const {
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
 
+/// Returns whether TCP would probably deliver a frame much later than datagrams.
+bool Channel::is_stream_impaired(Nanos now) const {
+    return is_redialling_ || is_lossy(now) || size_.has_black_hole(now);
+}
+
 Route Channel::route(Nanos now) const {
     if (!breaker_.is_closed()) return Route::tcp_only;
-    return speed_.is_slow(now) && !is_lossy(now) && !size_.has_black_hole(now) ? Route::tcp_first
-                                                                               : Route::datagrams;
+    return speed_.is_slow(now) && !is_stream_impaired(now) ? Route::tcp_first : Route::datagrams;
 }
 
 /// Returns whether packets are acknowledged immediately, to detect losses sooner. The extra packets
-/// pay off only on a lossy LAN with little queueing delay, and not before backs_off_until_.
+/// pay off only on a lossy LAN with tight timing and little queueing delay, and not before
+/// backs_off_until_.
 bool Channel::is_hurried(Nanos now) const {
     const Path& path = paths_.fastest();
-    return is_lossy(now) && now >= backs_off_until_ &&
+    return is_lossy(now) && now >= backs_off_until_ && heartbeat_ < wan_heartbeat &&
            path.least_round_trip <= LinkSpeed::lan_round_trip && path.round_trip < 4 * ack_delay_;
 }
 
@@ -384,9 +408,9 @@ Nanos Channel::probe_interval(Nanos now) const {
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
-    if (now < backs_off_until_) return std::max({timeout, heartbeat_ / 5, silence / 64});
     // Without recent loss, the peer is more likely busy than unreachable.
-    const Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
+    Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
+    if (now < backs_off_until_) back_off = std::max(silence, 2 * timeout);
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
 }
 

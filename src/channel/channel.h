@@ -55,6 +55,9 @@ public:
     void connected(std::span<base::OutgoingFrame> unsent, Nanos now);
     /// Records which path the connection uses.
     void set_stream_path(std::size_t path) { paths_.set_stream_path(path); }
+    /// Reports that the link is replacing its connection. Datagrams carry the frames until
+    /// connected(), because the handshakes take several round trips.
+    void redialled(Nanos now);
     /// Stops sending frames as datagrams until the next connected(). Call it if the TCP link closes
     /// or cannot connect.
     void suspend(Nanos now);
@@ -150,12 +153,14 @@ private:
     void note_reordering(Nanos now);
     void follow_breaker(Nanos now);
     bool may_send_data(Nanos now) const;
+    std::size_t window(Nanos now) const;
     Nanos probe_interval(Nanos now) const;
     Nanos stall_time(Nanos now) const;
     Route route(Nanos now) const;
     Nanos ack_delay_for(Route route) const;
     bool is_hurried(Nanos now) const;
     bool is_lossy(Nanos now) const;
+    bool is_stream_impaired(Nanos now) const;
 
     Carrier& carrier_;
     Paths paths_;
@@ -174,6 +179,7 @@ private:
     SendQueue queue_;
     std::size_t queued_frames_ = 0;
     bool is_suspended_ = true;
+    bool is_redialling_ = false;
     bool keeps_frames_ = false;  ///< false while TCP alone is responsible for delivery
     Position next_ = 0;          ///< the bytes from next_ to routed_ wait for a datagram
     Position routed_ = 0;

@@ -10,7 +10,7 @@ namespace {
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
 
 bool is_much_worse(const Path& path, const Path& other) {
-    return path.loss > 3 * other.loss + 0.02;
+    return path.loss > 3 * other.loss + 0.01;
 }
 }  // namespace
 

@@ -9,6 +9,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
+void compare_seeds(const Profile& profile, std::uint64_t seeds) {
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+        try {
+            expect_no_worse(measure_links(profile, seed, true, Story(false)),
+                            measure_links(profile, seed, false, Story(false)),
+                            profile.links.bits_per_second > 0);
+        } catch (const RuleBroken& violation) {
+            ADD_FAILURE() << "seed " << seed << ": " << violation.rule << ": " << violation.details;
+        }
+    }
+}
+
 void expect_no_worse_than_tcp(const Timing& timing, Nanos delay, Nanos jitter,
                               const LinkConditions& links) {
     Profile profile;
@@ -17,15 +29,7 @@ void expect_no_worse_than_tcp(const Timing& timing, Nanos delay, Nanos jitter,
     profile.weather.delay_min = delay - jitter;
     profile.weather.delay_max = delay + jitter;
     profile.links = links;
-    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-        try {
-            expect_no_worse(measure_links(profile, seed, true, Story(false)),
-                            measure_links(profile, seed, false, Story(false)),
-                            links.bits_per_second > 0);
-        } catch (const RuleBroken& violation) {
-            ADD_FAILURE() << "seed " << seed << ": " << violation.rule << ": " << violation.details;
-        }
-    }
+    compare_seeds(profile, 3);
 }
 
 TEST(NoWorseThanTcp, OnANarrowLinkWithADeepQueue) {
@@ -51,6 +55,25 @@ TEST(NoWorseThanTcp, TwelveMembersKeepCommittingBehindASharedPolicer) {
     // TCP alone also fails one of the 150 requests in some runs.
     for (std::uint64_t seed = 1; seed <= 3; ++seed)
         EXPECT_LE(measure_links(profile, seed, true, Story(false)).failed, 1U) << "seed " << seed;
+}
+
+TEST(NoWorseThanTcp, FifteenMembersWithWanTimingShareAPolicedLan) {
+    Profile profile;
+    profile.lans = 1;
+    profile.spec.size = 15;
+    profile.spec.timing = Timing::wan();
+    profile.weather.delay_min = profile.weather.delay_max = 100us;
+    profile.links = {.bits_per_second = 32'000'000, .shared = true};
+    compare_seeds(profile, 1);
+}
+
+TEST(NoWorseThanTcp, WhileTcpLeavesALongLossyPath) {
+    Profile profile;
+    profile.lans = 2;
+    profile.spec.timing = Timing::wan();
+    profile.weather.delay_min = profile.weather.delay_max = 55ms;
+    profile.links = {.first_lan_loss_one_in = 20};
+    compare_seeds(profile, 20);
 }
 
 TEST(NoWorseThanTcp, IfOnlyUdpIsThrottled) {

@@ -186,7 +186,7 @@ private:
     static void detach_channel(Link& link);
     static void share_addresses(const Link& link);
     void follow_further_endpoints(Link& link, base::Nanos now);
-    static void choose_path(Link& link, base::Nanos now);
+    void choose_path(Link& link, base::Nanos now);
     // Defined in stream_links_keys.cpp:
     std::unique_ptr<zmtp::Mechanism> make_mechanism(Link& link, base::Nanos now);
     void disconnect_revoked(base::Nanos now);

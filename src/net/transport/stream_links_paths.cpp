@@ -97,6 +97,8 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
     link.search.start_again();
     link.ahead.reset();
     redial(link, now);
+    link.peer->channel().redialled(now);
+    deadline_ = std::min(deadline_, channel.deadline());
 }
 
 void StreamLinks::monitor(const std::string& endpoint) {

@@ -164,6 +164,7 @@ void PacketLink::choose_network() {
         .is_retransmitting = is_connected && connection_->is_retransmitting()};
     if (!channel::decide_redial(channel_, state, *best, history_, now())) return;
     hang_up();
+    channel_.redialled(now());
     lan_ = *best;
     dial_at_ = now();
 }
