@@ -39,8 +39,12 @@ constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment by three timeouts plus this margin. A longer delay counts as
 /// persistent congestion, much as in RFC 9002, section 7.6.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
-/// A heartbeat this long, as in the `wan` profile, suggests that capacity is scarcer than time.
+constexpr int persistent_losses = 3;  ///< that segment must also have been lost this often
+/// From this heartbeat interval on, as in the `wan` profile, acknowledgements stay delayed under
+/// loss. Such a group gains little from faster repairs, and its link may have little capacity.
 constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
+/// How long TCP carries the frames of a fast link whose datagrams are being lost.
+constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 constexpr Nanos keepalive_interval = std::chrono::seconds(1);
 
@@ -75,6 +79,7 @@ void Channel::start(std::size_t path_count, Nanos now) {
     stream_failures_ = 0;
     peer_route_ = Route::datagrams;
     speed_ = {};
+    prefers_stream_until_ = may_prefer_stream_at_ = base::long_ago;
     newest_ = received_ = 0;
     confirmed_ = sent_;
     silent_since_ = probe_at_ = ack_at_ = base::never;
@@ -134,7 +139,7 @@ bool Channel::is_held_up(Nanos now) const {
 }
 
 bool Channel::may_be_held_up(Nanos now) const {
-    const bool has_burst = route(now) == Route::datagrams || kept_bytes() > max_repaired_frame;
+    const bool has_burst = !streams_new_frames(now) || kept_bytes() > max_repaired_frame;
     return is_held_up(now) || (is_up() && waits_for_stream() && has_burst);
 }
 
@@ -151,15 +156,16 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
     }
     const Position begin = queue_.end();
     queue_.push(std::move(frame));
-    // Only datagrams measure a path's loss, and TCP cannot leave a lossy path before they have.
-    if (begin / bytes_per_sample != queue_.end() / bytes_per_sample && paths().size() > 1 &&
-        is_up() && route(now) == Route::tcp_first)
+    // decide_redial() needs each path's loss, which only datagrams measure.
+    if (begin / bytes_per_sample != queue_.end() / bytes_per_sample &&
+        std::ranges::count(paths(), PathState::up, &Path::state) > 1 && is_up() &&
+        route(now) == Route::tcp_first)
         ack_at_ = std::min(ack_at_, now + ack_delay_);
     ++queued_frames_;
     deadline_ = base::long_ago;
     if (!keeps_frames_ && !is_suspended_ && now >= sent_at_ + keepalive_interval) probe_at_ = now;
     if (is_bulk || waits_for_stream() || kept_bytes() > largest_backlog || !is_up() ||
-        route(now) != Route::datagrams)
+        streams_new_frames(now))
         stream_all(now);
 }
 
@@ -265,13 +271,19 @@ std::size_t Channel::window(Nanos now) const {
 bool Channel::is_lossy(Nanos now) const {
     // A slow link does not count as lossy if it has a lossless path. Moving TCP to that path, or
     // resending TCP's lost frames on it, takes less bandwidth than datagrams on all paths.
-    return now < lossy_until_ && !speed_.is_congested(now) &&
+    return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
 
 /// Returns whether TCP would probably deliver a frame much later than datagrams.
 bool Channel::is_stream_impaired(Nanos now) const {
     return is_redialling_ || is_lossy(now) || size_.has_black_hole(now);
+}
+
+/// Returns whether even a short frame travels over TCP first.
+bool Channel::streams_new_frames(Nanos now) const {
+    return route(now) != Route::datagrams ||
+           (now < prefers_stream_until_ && !is_stream_impaired(now));
 }
 
 Route Channel::route(Nanos now) const {
@@ -490,7 +502,7 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
 
 void Channel::note_reordering(Nanos now) {
     // The link reorders packets, so the gaps that marked it as lossy may not have been losses.
-    if (now >= reorders_until_) lossy_until_ = base::long_ago;
+    if (now >= reorders_until_) lossy_until_ = prefers_stream_until_ = base::long_ago;
     reorders_until_ = now + reordering_memory;
 }
 
@@ -533,6 +545,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     } else if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
         routed_ = std::max(routed_, queue_.repairable_end());
         if (next_ < routed_ && route(now) == Route::tcp_first) lossy_until_ = now + loss_memory;
+        if (is_overtaken && next_ == queue_.acknowledged() && next_ < routed_)
+            prefers_stream_until_ = base::long_ago;
     }
     if (breaker_.wants_trial(now) && confirmed_ >= awaited_) probe_at_ = now;
     if (was_silent) carrier_.restored(silence);
@@ -556,7 +570,7 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
         }
         paths_.credit(segment.size);
         if (sent.is_trial) breaker_.note_trial(true, now);
-        if (segment.size > 0 || route(now) == Route::tcp_first) breaker_.note_delivery();
+        if (segment.size > 0 || streams_new_frames(now)) breaker_.note_delivery();
         if (segment.size == 0) continue;
         size_.note_arrival(segment.size);
         in_flight_bytes_ -= max_header_bytes + std::exchange(sent.segment, {}).size;
@@ -571,6 +585,20 @@ bool Channel::may_be_queued(const Sent& sent) const {
     const Path& path = paths()[*sent.only_path];
     return path.state == PathState::up &&
            static_cast<std::int32_t>(sent.sequence - path.confirmed) > 0;
+}
+
+/// Handles the loss of the packet that carried `segment` at `sent_at`.
+void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
+    lossy_until_ = now + loss_memory;
+    // A stalled process also delays a segment, so require several losses. A back-off must not renew
+    // itself: it slows the repairs so much that random loss would then seem persistent.
+    if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
+        now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
+        backs_off_until_ = now + loss_memory;
+    // Delayed acknowledgements make repairs slow, so find out whether TCP loses packets too.
+    if (!is_hurried(now) && !speed_.is_slow(now) && sent_at >= outage_ended_at_ &&
+        now >= may_prefer_stream_at_)
+        prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
 }
 
 /// Declares a packet lost if a later one has arrived, and 9/8 of a round trip have passed (RFC
@@ -598,10 +626,7 @@ void Channel::detect_losses(Nanos now) {
         if (segment.size == 0) continue;
         in_flight_bytes_ -= max_header_bytes + segment.size;
         --in_flight_segments_;
-        lossy_until_ = now + loss_memory;
-        if (sent.at > segment.first_sent_at &&
-            now - segment.first_sent_at > 3 * path.timeout() + congestion_margin)
-            backs_off_until_ = now + loss_memory;
+        adapt_to_loss(segment, sent.at, now);
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
         // Losses during an outage or congestion are no evidence of an MTU black hole. A full queue
         // also drops long packets first.

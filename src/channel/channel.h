@@ -123,6 +123,7 @@ private:
         std::size_t size = 0;
         Payload ahead = {};
         Nanos first_sent_at = base::never;
+        int losses = 0;
     };
     /// The record of a sent packet, kept while an acknowledgement may still cover it.
     struct Sent {
@@ -149,6 +150,7 @@ private:
     void apply_acknowledgement(const Packet& packet, Nanos now);
     void settle_arrivals(const Packet& packet, Nanos now);
     void detect_losses(Nanos now);
+    void adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now);
     bool may_be_queued(const Sent& sent) const;
     void note_reordering(Nanos now);
     void follow_breaker(Nanos now);
@@ -161,6 +163,7 @@ private:
     bool is_hurried(Nanos now) const;
     bool is_lossy(Nanos now) const;
     bool is_stream_impaired(Nanos now) const;
+    bool streams_new_frames(Nanos now) const;
 
     Carrier& carrier_;
     Paths paths_;
@@ -175,6 +178,10 @@ private:
     /// cause is a rate limiter that drops packets without queueing them. Frequent probes and
     /// acknowledgements would use up the rate that it allows.
     Nanos backs_off_until_ = base::long_ago;
+    /// TCP carries new frames until this time, because the recent losses may affect only UDP. A
+    /// stall of TCP disproves that, and clears this field.
+    Nanos prefers_stream_until_ = base::long_ago;
+    Nanos may_prefer_stream_at_ = base::long_ago;  ///< the earliest time for another such attempt
 
     SendQueue queue_;
     std::size_t queued_frames_ = 0;

@@ -81,6 +81,18 @@ TEST(NoWorseThanTcp, IfOnlyUdpIsThrottled) {
                              {.bits_per_second = 160'000, .shared = true, .limits_udp_only = true});
 }
 
+TEST(NoWorseThanTcp, IfAPolicerDropsOnlyTheBurstsOfUdp) {
+    Profile profile;
+    profile.lans = 1;
+    profile.spec.size = 8;
+    profile.weather.delay_min = profile.weather.delay_max = 100us;
+    profile.links = {.bits_per_second = 5'000'000, .shared = true, .limits_udp_only = true};
+    for (const Timing& timing : {Timing{}, Timing::wan()}) {
+        profile.spec.timing = timing;
+        compare_seeds(profile, 1);
+    }
+}
+
 TEST(NoWorseThanTcp, WithJitter) {
     expect_no_worse_than_tcp(Timing::wan(), 40ms, 20ms, {});
 }
