@@ -20,6 +20,8 @@ constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
+/// More frequent acknowledgements would noticeably delay the frames on a narrow link.
+constexpr Nanos narrow_link_ack_interval = std::chrono::milliseconds(50);
 /// With several paths, a slow link sends an empty packet for about this many bytes of TCP frames.
 constexpr Position bytes_per_sample = 2 << 10;
 constexpr std::size_t max_sent_packets = 512;
@@ -51,6 +53,15 @@ constexpr Nanos keepalive_interval = std::chrono::seconds(1);
 /// Returns the time elapsed since `since`, or 0 if `since` is in the future or base::never.
 Nanos age_of(Nanos since, Nanos now) {
     return since < now ? now - since : Nanos{};
+}
+
+/// Returns whether the peer has confirmed packets on another path that are unconfirmed on TCP's.
+bool stream_path_lags(const Paths& paths) {
+    const Path& stream = paths.of_stream();
+    return std::ranges::any_of(paths.all(), [&](const Path& path) {
+        return path.state == PathState::up &&
+               path.sent - path.confirmed < stream.sent - stream.confirmed;
+    });
 }
 
 }  // namespace
@@ -302,7 +313,11 @@ bool Channel::is_hurried(Nanos now) const {
 
 /// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
 Nanos Channel::ack_delay_for(Route route) const {
-    return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
+    if (route != Route::tcp_first) return ack_delay_;
+    // With redundant networks, the sender must notice a failure while most of the lease remains.
+    const Nanos limit =
+        paths().size() > 1 ? std::max(heartbeat_ / 4, narrow_link_ack_interval) : heartbeat_;
+    return std::max(std::min(heartbeat_, limit), ack_delay_);
 }
 
 void Channel::send_segments(Nanos now) {
@@ -416,7 +431,10 @@ Nanos Channel::probe_interval(Nanos now) const {
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
-    const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
+    // If TCP's network has failed, waiting for a delayed acknowledgement in each direction in turn
+    // would outlast the lease.
+    const bool may_wait = silent_since_ == base::never && !stream_path_lags(paths_);
+    const Nanos delay = may_wait ? ack_delay_for(route(now)) : ack_delay_;
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);

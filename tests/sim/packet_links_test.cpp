@@ -70,6 +70,24 @@ TEST(PacketLinks, DeliverEveryFrameInOrderDespiteLossResetsAndShortOutages) {
     }
 }
 
+TEST(PacketLinks, CompleteARoundTripSoonAfterTheNetworkOfASlowLinksConnectionFails) {
+    LinkedPair pair(1, 2);
+    pair.network.weather = {.delay_min = 3ms, .delay_max = 3ms};
+    for (const auto& end : pair.ends) end->begin_turn(Timing::wan());
+    for (int round = 0; round < 30; ++round) {
+        if (round == 20) pair.network.cut_lan(0);
+        const Nanos deadline = pair.scheduler.now() + Timing::wan().heartbeat;
+        for (const Node from : {0U, 1U}) {
+            pair.send(from);
+            while (pair.received[1 - from] < pair.sent[from]) {
+                pair.run_for(1ms);
+                ASSERT_LT(pair.scheduler.now(), deadline) << "round " << round;
+            }
+        }
+        pair.scheduler.run_until(deadline);
+    }
+}
+
 TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     LinkedPair pair(1);
     pair.network.weather = {.delay_min = 40ms, .delay_max = 40ms};
