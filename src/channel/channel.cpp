@@ -432,8 +432,9 @@ Nanos Channel::probe_interval(Nanos now) const {
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
     // If TCP's network has failed, waiting for a delayed acknowledgement in each direction in turn
-    // would outlast the lease.
-    const bool may_wait = silent_since_ == base::never && !stream_path_lags(paths_);
+    // would outlast the lease. With shorter heartbeats, the early probes would slow a narrow link.
+    const bool may_wait =
+        silent_since_ == base::never && (heartbeat_ < wan_heartbeat || !stream_path_lags(paths_));
     const Nanos delay = may_wait ? ack_delay_for(route(now)) : ack_delay_;
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
