@@ -26,7 +26,8 @@ constexpr std::uint64_t one_mebibyte = 1 << 20;
 /// This much spare memory is enough for the default size limits of the log and the queues, and for
 /// a malloc arena for each thread.
 constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
-/// A process that maps this much has a sanitizer, which turns mlockall() into a no-op.
+/// A process that has mapped this many bytes is assumed to run under a sanitizer. RLIMIT_MEMLOCK is
+/// then ignored, because sanitizers turn mlockall() into a no-op.
 constexpr std::uint64_t shadow_memory = std::uint64_t{1} << 40;
 /// The minimum heap that a member needs, and the extra heap for each preallocated request.
 constexpr std::uint64_t least_heap = 11 * one_mebibyte / 4;
@@ -151,7 +152,8 @@ bool environment_limits_arenas() {
            (tunables != nullptr && std::strstr(tunables, "glibc.malloc.arena_max") != nullptr);
 }
 
-/// Returns true if it is too late for limit_malloc_arenas() to have an effect.
+/// Returns true if glibc already has so many arenas that it ignores M_ARENA_MAX. Each new thread
+/// may then reserve an arena, even after limit_malloc_arenas().
 bool new_threads_create_arenas() {
     if (sizeof(void*) < 8 || environment_limits_arenas()) return false;
     char* text = nullptr;
@@ -221,8 +223,9 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 void limit_malloc_arenas(const MemberOptions& member) {
     // An arena reserves 64 MiB, but only 1 MiB on a 32-bit system.
     if (sizeof(void*) < 8 || environment_limits_arenas()) return;
-    // An arena's lock has no priority inheritance, so real-time threads share an arena only if
-    // memory is tight.
+    // Make all threads share one arena if memory is tight, or if the member locks memory and has no
+    // real-time thread. Real-time threads should avoid sharing, because an arena's mutex has no
+    // priority inheritance.
     const bool is_free_to_share =
         member.real_time.lock_memory && !has_real_time_thread(member.real_time);
     if (is_free_to_share || spare_memory_for(member) < ample_memory) mallopt(M_ARENA_MAX, 1);

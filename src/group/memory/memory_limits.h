@@ -41,9 +41,10 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
 /// no memory limit is tight.
 bool locks_whole_stack(const ThreadOptions& action);
 
-/// While this object exists, libzmq's thread starts with a small stack, if the member must save
-/// memory. That requires changing the process's default thread attributes. So the object does
-/// nothing if the application has another thread, which could start a thread with them meanwhile.
+/// Lowers the process's default thread stack size while this object exists, so that libzmq's thread
+/// starts with a small stack. Does nothing unless the member must save memory. Also does nothing if
+/// the application has other threads, because a thread that they start meanwhile would get the
+/// small stack too.
 class SmallDefaultStack {
 public:
     explicit SmallDefaultStack(const MemberOptions& member);

@@ -28,7 +28,8 @@ bool MessageDrain::on_turn() {
         if (!nonce_) nonce_ = hello.nonce;
         hello.nonce = *nonce_;
         const wire::Frame frame = sender_.frame_to({}, std::move(hello));
-        // FrameSender::send() would let a Hello overtake the queued messages.
+        // Use send_bytes() to queue the Hello behind the messages. FrameSender::send() would let
+        // the Hello overtake them, so its reply would not prove that they have arrived.
         for (const MemberId id : pending_) {
             sender_.send_bytes(sender_.endpoint_of(id), wire::encode_for_sending(frame));
         }

@@ -142,8 +142,9 @@ void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
     if (count == 0) return;
     Sender& sender = sender_of(id);
     if (count <= sender.next) return;
-    // If this sender may have been dropped from a full `senders_`, its messages may already have
-    // been delivered, so do not count them as lost.
+    // Count the missing messages as lost, unless forget_one() may have erased this sender's earlier
+    // record. In that case `sender.next` has restarted at 0, and the messages that seem to be
+    // missing may already have been delivered.
     if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
     sender.next = count;
 }

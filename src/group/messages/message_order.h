@@ -64,8 +64,9 @@ public:
     /// Returns and resets the number of the sender's lost messages that have not been reported yet.
     std::uint64_t take_lost(MemberId sender);
 
-    /// Counts the messages before the sender's first held frame as lost. The caller then drains
-    /// next_held(). Returns false if no frame is held.
+    /// Stops waiting for the messages that are missing before the sender's first held (buffered,
+    /// out-of-order) frame, and counts them as lost. The caller then drains next_held(). Returns
+    /// false if no frame is held.
     bool skip_gap(MemberId sender);
     /// Counts as lost those of the sender's first `count` messages that have not arrived. No frame
     /// of the sender may be held.

@@ -218,8 +218,9 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         return;
     }
     if (!acquainted && context_.joined && order_.has_departed(from.sender)) {
-        // These messages arrived after the sender's Leave entry, whose message counts did not
-        // include them (it has none below protocol level 5). Report them as lost.
+        // The sender has already left, so drop these messages and report them as lost. They were
+        // not reported when its Leave entry was applied, because the entry's message counts did not
+        // include them. (Below protocol level 5, a Leave entry has no counts.)
         context_.drops.unknown_sender += messages.messages.size();
         deliver(from.sender, {}, lost + messages.messages.size());
         return;
@@ -314,8 +315,8 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     };
     const auto sent = std::ranges::find_if(left.sent, is_for_self);
     if (!context_.joined && sent == left.sent.end()) return;
-    // Deliver the held frames directly. take_held() would queue them, because their sender is no
-    // longer in the roster.
+    // Deliver the sender's buffered out-of-order frames, skipping the gaps between them. Do not use
+    // take_held(): it would move them to `waiting_`, because the sender is no longer in the roster.
     while (order_.skip_gap(id)) {
         while (const auto held = order_.next_held(id)) {
             if (context_.joined) {

@@ -22,12 +22,14 @@ std::size_t block_window(std::uint64_t bytes) {
         std::clamp<std::uint64_t>((64 << 10) / std::max<std::uint64_t>(bytes, 1), 2, 16));
 }
 
-/// The number of voters that supply blocks to members that rely on the leader, if it sends none.
+/// The number of voters that a follower subscribes to as a fallback, if relies_on_leader() is true
+/// but no recent block has arrived.
 constexpr std::size_t backup_senders = 3;
 
-/// Returns whether this member is a follower that does not subscribe to all voters. Those requests
-/// would grow with the square of the group's size, and arrive in bursts. They remain necessary
-/// while a member ignores queries.
+/// Returns whether this member is a follower that normally subscribes only to the leader's blocks.
+/// In a larger group, subscribing to all voters would cause bursts of requests that grow with the
+/// square of the group's size. Returns false if any member is too old to respond to version queries
+/// (MirrorRequest::query_term), because only a subscription reveals that member's newest block.
 bool relies_on_leader(const Context& context, const GroupState& group) {
     return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
            std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
@@ -35,9 +37,10 @@ bool relies_on_leader(const Context& context, const GroupState& group) {
            });
 }
 
-/// Returns how long a mirror waits for a block from the leader before it queries the voters. In a
-/// large group, that query would open a connection between each pair of members. A mirror that has
-/// never been up to date waits only briefly, because it could not take over quickly meanwhile.
+/// Returns how long a mirror waits for a block from the leader before it queries the voters for
+/// their newest versions. Only followers in a large group wait, because their queries would open a
+/// connection between each pair of members. The wait is shorter if the mirror has never been up to
+/// date (`was_complete` is false), because until it is, this member cannot take over quickly.
 Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
     if (group.roster().size() <= context.options.crowd || !relies_on_leader(context, group))
         return {};
@@ -86,17 +89,20 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // Discard blocks from another incarnation with a higher epoch, which would seem newer
-            // than this incarnation's. A new mirror (`before` is 0) has only this incarnation's
-            // blocks, so its limit is the current epoch, which may exceed the founding epoch.
+            // The incarnation has changed, or the mirror is new (`before` is 0). Discard blocks
+            // with an epoch above `founded`: they are left from another incarnation, but would seem
+            // newer than this one's. For a new mirror, use the current epoch as the limit instead.
+            // Its blocks all belong to this incarnation, whose epoch may have risen above
+            // `founded`.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
             mirror.subscribers.clear();
         }
         if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
-            // The newest block exceeded this mirror's capacity. Query the members again, because
-            // that block disappears once all its holders have restarted with a smaller mirror.
+            // The newest block was rejected as too large for this mirror. Forget the rejection and
+            // query the members again. The block may no longer exist, if every member that had it
+            // has restarted with a smaller mirror.
             mirror.rejected = {};
             mirror.was_complete = false;
             mirror.checking_since = base::never;
@@ -210,8 +216,9 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // A tombstone is the version of an oversized block, without its data. Use the version just
-    // below it, so that once `rejected` is cleared, peers offer that block again, but no older one.
+    // A tombstone records the version of an oversized block, without its data. Count it as the
+    // preceding version. Peers send only blocks newer than the version returned here, so once
+    // `mirror.rejected` is cleared, they offer the oversized block again, but no older block.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }
@@ -276,7 +283,8 @@ void Mirrors::offer(const OpenMirror& mirror, MemberId to, Subscriber& subscribe
         subscriber.unacknowledged.size() >= block_window(newest->size) || peers_.is_dead(to)) {
         return;
     }
-    // On a slow link, a further block would only be outdated on arrival, and delay other frames.
+    // If the link is congested, wait until the earlier blocks are acknowledged. Another block would
+    // be outdated on arrival, and would delay other frames.
     if (!subscriber.unacknowledged.empty() && sender_.is_held_up(to)) return;
     if (!copy) {
         // The component may publish a larger block at any time, so allow for the whole capacity.

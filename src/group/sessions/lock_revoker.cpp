@@ -6,8 +6,9 @@
 namespace quorate::group {
 
 namespace {
-/// A lock node's removal is proposed as if an external client had requested it, so that it uses
-/// none of the component's request numbers. This nonce stands in for the client's.
+/// The value of ChangeRegistry::visit in the proposals that remove lock nodes. That field normally
+/// holds an external client's nonce. Setting it makes a removal count as an external request, which
+/// uses none of the component's request numbers.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 

@@ -116,7 +116,8 @@ public:
         const base::Moment now = sources_.host.now();
         return {sources_.group_time.read(now.raw), now.elapsed};
     }
-    /// Returns SharedGroupTime::last_reading(), or the current time on any other clock.
+    /// On the group clock, returns the time that the component last read (see
+    /// SharedGroupTime::last_reading()). On any other clock, returns the current time.
     base::GroupTimeReading last_reading() const {
         if (clock_ != ActionClock::group) return {read()};
         return sources_.group_time.last_reading(sources_.host.now());

@@ -23,8 +23,8 @@ constexpr int most_sockets = 8192;
 /// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
 /// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-/// The number of threads that the process must be able to start in addition to libzmq's. A thread
-/// that has just exited may still count towards the process's limit.
+/// The number of extra threads to start when testing whether libzmq can start its own. This margin
+/// is needed because a test thread that has just exited may still count towards the thread limit.
 constexpr std::size_t spare_threads = 1;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).
@@ -99,9 +99,9 @@ Result<std::unique_ptr<InprocContext>> InprocContext::open(const std::string& us
     if (auto tried = io::try_descriptors(own_descriptors, user); !tried) return tried.error();
     io::hold_standard_descriptors();
     try {
-        // Create the context on the calling thread. With OpenPGM, libzmq may load a name service
-        // module, which would deadlock on another thread if the caller holds the dynamic loader's
-        // lock.
+        // Create the context on the calling thread, not on the temporary thread below. If built
+        // with OpenPGM, libzmq may load a name service module here, which needs the dynamic
+        // loader's lock. If the caller holds that lock, waiting for another thread would deadlock.
         auto context = std::make_unique<zmq::context_t>(0, most_sockets);
         // Use a temporary thread, so that the caller's scheduling policy is not changed.
         // libzmq's thread inherits its signal mask.

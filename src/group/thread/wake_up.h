@@ -135,9 +135,10 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Lowers `proxy_` unless a flag without a descriptor is still raised. WakeFlag::lower() calls
-    /// this. The waiting thread must call it too: WakeFlag::raise() raises the flag first and
-    /// `proxy_` second, and lower() may run between the two.
+    /// Lowers `proxy_`, which stands in for the flags whose descriptors are closed, unless one of
+    /// those flags is still raised. WakeFlag::lower() calls this, and the waiting thread must too.
+    /// WakeFlag::raise() raises the flag before `proxy_`, so a lower() between those two steps
+    /// leaves `proxy_` raised although no flag is.
     void refresh();
 
 private:

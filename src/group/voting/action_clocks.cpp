@@ -65,17 +65,18 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, this member does not ask the kernel whether its clock is synchronised
-    // until it sees its first action. The answer may change the majority time, which prefers
-    // synchronised clocks. Wait for that update before rejecting the request for a clock deviation.
+    // Under a seccomp filter, delay a request that would fail for a clock deviation shortly after
+    // this member saw its first action. Only at that action does a filtered member start to ask the
+    // kernel whether its clock is synchronised. The answer may remove the deviation, because the
+    // majority time prefers synchronised clocks.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
         return true;
     if (!is_comparison_pending()) return false;
     if (!good_enough_for(terms)) return waits_for_measurement(terms);
-    // This member's clock or the leader's may be wrong. Wait for the majority time if the action is
-    // far enough ahead to allow that.
+    // Until the majority time (the median of the voters' clocks) is known, a wrong clock here or on
+    // the leader goes undetected. Wait for it, unless the action is due too soon.
     return !context_.wall_clock().deviation() &&
            request.at > read(terms.clock) + request.timeout + 2 * context_.timing().heartbeat;
 }

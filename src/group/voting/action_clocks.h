@@ -39,7 +39,8 @@ public:
     bool waits_for_group_time(const consensus::ActionTerms& terms) const;
     /// Returns true if good_enough_for() is false, but an imminent measurement may change that.
     bool waits_for_measurement(const consensus::ActionTerms& terms) const;
-    /// Returns true if the request should wait for the first majority time.
+    /// Returns true if proposing `request` must wait for a pending clock measurement, such as the
+    /// first comparison with the majority time (the median of the voters' wall clocks).
     bool must_wait(const io::RequestAction& request) const;
     /// Returns true if the action seems too late by this leader's wall clock, but that clock still
     /// awaits its check against the majority time. The leader must not reject the action yet.
@@ -62,7 +63,8 @@ public:
                                              bool may_be_relative) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
-    /// Returns true if `command` opens or cancels an action for which doubts_rejection() holds.
+    /// Returns true if the leader must postpone `command`: it opens or cancels an action that seems
+    /// too late, but the leader's wall clock is still unchecked (see doubts_rejection()).
     bool must_defer(const consensus::Command& command,
                     const consensus::StateMachine& machine) const;
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.

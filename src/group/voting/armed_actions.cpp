@@ -13,16 +13,20 @@ namespace quorate::group {
 /// Returns true if the action was missed, performed or about to be performed before a restart.
 bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
     if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
-    // Version 0.1.0 stored only the time of its last action. That time proves nothing about other
-    // actions on the group clock, which may have restarted since.
+    // Version 0.1.0 stored no list of actions, only the time of the last one (`acted_before_`).
+    // Treat every action scheduled up to that time as settled. On the group clock, require the
+    // times to match within the tolerance: that clock may have restarted, so an action with an
+    // earlier time may be new.
     return terms.at <= acted_before_ &&
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if the action may have run before the restart: it is scheduled at or before
-/// `acted_before_`, the stored time of the last performed action. If settled actions were stored
-/// too and the clock is not the monotonic one, the action must also be within its tolerance of
-/// `acted_before_`. Otherwise a time stored while the clock was far ahead would block new actions.
+/// Returns true if the action may have run before the restart, because it is scheduled at or before
+/// `acted_before_`, the stored time of the last performed action.
+///
+/// If the clock was far ahead when that time was stored, this test alone would block new actions.
+/// So the action must also be within its tolerance of `acted_before_`, except on the monotonic
+/// clock, or if no list of settled actions (`settled_before_`) was stored.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
@@ -52,8 +56,9 @@ void ArmedActions::on_heartbeat() {
     }
 }
 
+/// Sets the alarm for `action`, defers it until the time is known, or reports the action as missed.
 /// `is_stored` is true for an action that a restarted member finds in the log or snapshot before
-/// the group has readmitted it.
+/// the group has readmitted the member.
 void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
     context_.wall_clocks.note_action(context_.now());
     if (!base::is_among(context_.self, action.electorate)) return;
@@ -65,7 +70,8 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
             action,
             "the host rebooted, which reset the monotonic clock on which the action was scheduled");
     }
-    // After a boot, the time service may yet correct the clock before the action is due.
+    // If `may_recover` is true, an inaccurate wall clock does not make the action count as missed
+    // yet. The host may have just booted, and its time service may correct the clock in time.
     const bool may_recover =
         is_stored && clocks_.is_own_wall_clock(terms.clock) && !may_have_run(terms);
     if (clocks_.waits_for_group_time(terms) || (may_recover && doubts_own_clock(terms))) {
@@ -173,8 +179,10 @@ void ArmedActions::set_imminent(Armed& armed, bool is_imminent) {
     if (std::exchange(armed.is_imminent, is_imminent) != is_imminent) settled_.changed();
 }
 
-/// Marks each action as settled shortly before it is due. The action cannot wait for a disk write
-/// when it runs, and a crash right afterwards must not make the next run report it as missed.
+/// Marks the actions that are almost due, so that they are stored as settled (never to be armed
+/// again) before they run. Without that record, a member that crashes right after an action would
+/// report it as missed after the restart. The record is written early because an action cannot wait
+/// for the disk when it is due.
 void ArmedActions::find_imminent() {
     const Nanos write_ahead = settled_.write_ahead();
     constexpr Nanos recheck_after = std::chrono::milliseconds(100);  // the clock may be stepped

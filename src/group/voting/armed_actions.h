@@ -47,8 +47,8 @@ public:
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time.
     void on_heartbeat();
-    /// Calls arm() for an agreed action of `machine`, as corrected by
-    /// RequestClocks::as_requested().
+    /// Arms an action that the group has agreed on. First restores the requester's accumulated
+    /// clock error, which a leader of version 0.1.0 overwrites (see RequestClocks).
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
         if (poll.action) context_.wall_clocks.note_action(context_.now());

@@ -38,9 +38,10 @@ void GroupClock::drop_bound() {
     time_.error = base::never;
 }
 
-/// Marks a jump of the clock by changing the accumulated error by at least GroupClock::lost. This
-/// invalidates all earlier actions, and makes the followers measure the clock again. The new value
-/// is random, because it must also be far from the values of leaders unknown to this member.
+/// Signals that the group time has jumped, by changing the accumulated error (`time_.strayed`) by
+/// at least GroupClock::lost. This invalidates all earlier actions, and makes the followers measure
+/// the clock again. The new value is random, so that a follower also sees a large change if its
+/// last value came from a leader that this member never heard from.
 void GroupClock::break_continuity(const Moment& now) {
     base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
                         (time_.term << 40));
@@ -168,9 +169,9 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // A follower rejects the leader's clock if it lags by more than max_setback (is_ahead_of()).
-    // The follower's report ages in transit, so the lag looks smaller here. The leader therefore
-    // jumps forward once the lag exceeds half of max_setback.
+    // Jump forward if this leader's clock lags the follower's by more than max_setback / 2. The
+    // follower rejects the clock only at the full max_setback (is_ahead_of()), but its report ages
+    // in transit, so the lag looks smaller here than it is.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);

@@ -83,7 +83,8 @@ public:
     void learn(raft::Term term, const wire::Tick& tick, const Moment& now);
     /// Returns true while this member ignores its leader's clock, because that clock is behind.
     bool is_ahead() const { return is_ahead_; }
-    /// Returns this member's estimate, or nullopt if it has never had an error bound.
+    /// Returns this member's estimate of the group time, or nullopt if it has never had an estimate
+    /// with a known error bound.
     std::optional<wire::ClockReport> report(const Moment& now) const;
 
     const GroupTime& known() const { return time_; }

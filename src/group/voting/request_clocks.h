@@ -1,10 +1,13 @@
 // Determines whether an action was requested before or after a restart of the group clock. This is
 // needed only in a group with members of version 0.1.0.
 //
-// A leader of that version may restart the clock, and then stores its own accumulated error
-// (GroupTime::strayed) in the action instead of the requester's. That hides the restart, so the
-// action would run late by the group's uptime. The replicated state must stay identical to that
-// leader's, so each member corrects only the copy of the action that it arms.
+// An action carries the clock's accumulated error (GroupTime::strayed) as its requester saw it. A
+// clock restart changes that value, so members can detect that the action's time is obsolete. But a
+// leader of version 0.1.0 overwrites the action's value with its own. If that leader has restarted
+// the clock, the restart goes undetected, and the action would run late by the group's uptime.
+//
+// Each member restores the requester's value only in the copy of the action that it schedules
+// locally, because the replicated state must stay identical to the leader's.
 #pragma once
 
 #include <map>
@@ -26,9 +29,10 @@ public:
         current_ = known;
     }
 
-    /// Infers the accumulated error of a requester of version 0.1.0, which sends none. If the clock
-    /// has just restarted, and the action is still in the future according to `former_`, assumes
-    /// that the requester read the clock before the restart.
+    /// Call when `poll` opens. A requester of version 0.1.0 sends no accumulated error with its
+    /// action, so this stores a guess in `inferred_`. The guess is the value from before the
+    /// clock's restart (`former_`) if the clock has just restarted and the action is still in the
+    /// future on the old clock. Otherwise it is the current value.
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine,
                 const Moment& now) {
         if (!poll.action || poll.action->clock != ActionClock::group) return;
