@@ -42,7 +42,8 @@ void apply_gzip([[maybe_unused]] http::Response& response) {
 }  // namespace
 
 http::Response ScrapeHandler::operator()(const http::Request& request) {
-    // Existing scrape configurations may use any path with this prefix, such as /metrics/.
+    // Accept every path that starts with /metrics, ignoring case, because scrapers may be
+    // configured with a variant such as /metrics/.
     constexpr std::string_view route = "/metrics";
     if (strncasecmp(request.path.c_str(), route.data(), route.size()) != 0)
         return {404, "Not found. The metrics are at /metrics.\n"};

@@ -10,20 +10,24 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// A proposal that arrives max_delay or more after a commit suggests that postponing the commit
-/// notice stalled the proposer, which was waiting for a follower to apply the entry. After two such
-/// proposals within pause_after_run, the leader sends notices immediately for pause_after_run. This
-/// limits the stalls to a tenth of the proposer's time.
+/// How long the leader stops postponing commit notices once they appear to stall a proposer. A
+/// proposer that waits for a follower to apply each entry is stalled until the notice is sent. So a
+/// proposal that arrives max_delay or more after a commit counts as a stall, and two stalls within
+/// this period start the pause. Two stalls per 20 * max_delay cost the proposer a tenth of its
+/// time.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
-/// While notices are postponed, Appends with entries advance the commit index at this interval, so
-/// that a follower applies several entries at once.
+/// While commit notices are postponed, an Append with entries repeats the previously reported
+/// commit index until this long after the last notice. A follower thus applies several entries at
+/// once.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
 /// Once this many committed entries are unreported, the leader does not wait for notice_interval.
 /// Applying a larger batch would delay the follower's next acknowledgement.
 constexpr Index entries_per_notice = 100;
 
-/// Returns how soon after the commit of `entries` entries a proposal must arrive to count as
-/// prompt, that is, as coming from a proposer that was only waiting for that commit.
+/// Returns the longest gap between a commit of `entries` entries and the next proposal for which
+/// that proposal counts as prompt. A prompt proposal suggests that the proposer was waiting only
+/// for the leader's commit, so postponing the notice to the followers would not slow the proposer
+/// down.
 Nanos prompt_within(Index entries) {
     return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
 }

@@ -18,7 +18,7 @@ using Term = std::uint64_t;
 using Index = std::uint64_t;
 
 struct TermHistory {
-    /// The number of most recent terms that a snapshot or a frame holds.
+    /// The maximum number of spans in a snapshot or a protocol message. The oldest are omitted.
     static constexpr std::size_t max_terms = 256;
 
     /// The entries from `first` up to the next span's `first` have this term.
@@ -41,10 +41,11 @@ struct TermHistory {
     std::optional<Term> term_at(Index index) const;
     /// Returns the start token of the leader of `term`, or 0 if it is unknown.
     std::uint32_t token_of(Term term) const;
-    /// Returns true if this history proves that a process with another token led `term`.
+    /// Returns true if the recorded leader of `term` has a start token other than `token`, which
+    /// means that the term had two leaders. Returns false if either token is unknown (0).
     bool has_other_leader(Term term, std::uint32_t token) const;
-    /// Returns true if the two histories have provably diverged. Both logs must have committed the
-    /// entry at `committed`.
+    /// Returns true if the two histories disagree on the term at index `committed`, or on the
+    /// leader of any term. Both logs must be committed at least up to `committed`.
     bool conflicts_with(const TermHistory& other, Index committed) const;
     /// Returns the last max_terms spans of the entries up to `index`.
     TermHistory up_to(Index index) const;

@@ -92,8 +92,8 @@ std::uint64_t find_free_number(const Children& children, std::string_view name,
 }  // namespace
 
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending) {
-    // An earlier SetStat in `parts` can raise children_ever, the counter that numbers sequential
-    // nodes. This is the highest value set so far.
+    // `raised_to` is the highest children_ever (the counter that numbers sequential nodes) that a
+    // SetStat earlier in `parts` sets. `tree` does not reflect those SetStats yet.
     std::uint64_t raised_to = 0;
     for (Part& part : parts) {
         if (const auto* stat = std::get_if<SetStat>(&part); stat && stat->children_ever > 0)

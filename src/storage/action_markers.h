@@ -26,7 +26,8 @@ public:
         }
         return marked_;
     }
-    /// Creates a marker if possible. A failure must not stop a member that is waiting for space.
+    /// Creates the marker file for `action`. Ignores errors, because the disk is already full and
+    /// the member must keep running while it waits for space.
     void add(PollId action) {
         is_adding_ = true;
         if (folder_.create(file_of(action))) {
@@ -35,10 +36,11 @@ public:
         }
         is_adding_ = false;
     }
-    /// Returns true during add(). The callback of Folder::when_short() must then let the operation
-    /// fail instead of waiting for space.
+    /// Returns true while add() is running. The disk-full callback (Folder::when_short()) checks
+    /// this flag, so that creating a marker fails at once instead of waiting for free space.
     bool is_adding() const { return is_adding_; }
-    /// Removes all markers. Call it once the log lists their actions as settled.
+    /// Removes all marker files. Call it once the log itself records that the marked actions were
+    /// performed.
     void clear() {
         for (const PollId action : marked_) (void)folder_.remove(file_of(action));
         marked_.clear();

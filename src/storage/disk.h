@@ -94,7 +94,8 @@ private:
     io::Signal wanted_;
     Queue waiting_;
     Queue finished_;  ///< completed writes, which take() frees
-    /// The performed actions that have no marker file, and whose log write may still be pending.
+    /// Timed actions that were performed but may not be recorded on disk yet. If a full disk blocks
+    /// the log write, wait_for() records each of them in an empty marker file (action_markers.h).
     std::vector<PollId> unrecorded_;
     /// The number of the latest pending write that records a performed action.
     std::optional<std::uint64_t> action_write_;

@@ -9,7 +9,8 @@ namespace quorate::storage {
 
 namespace {
 
-/// Returns the content of an `applied` block. Version 0.1.0 reads only the first word.
+/// Encodes an `applied` block: the applied index, optionally followed by the count and ids of
+/// `settled_actions`. The index must come first, because Quorate 0.1.0 reads only the first word.
 std::string content_of(const Applied& applied) {
     std::string content;
     put_word(content, applied.up_to);
@@ -35,7 +36,8 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState lo
 
 Result<> Journal::begin() {
     key_ = next_key();
-    // Record this run's start token, unless an automatic repair has already done so.
+    // Increment the run number, and record a random nonzero token that identifies this start. If an
+    // automatic repair has replaced the log during this run, `lineage` already holds the token.
     base::Lineage& lineage = log_state_.manifest.lineage;
     if (++log_state_.end.run > lineage.run)
         lineage.add({run(), static_cast<std::uint32_t>(key_.salt) | 1});
@@ -44,7 +46,8 @@ Result<> Journal::begin() {
     return create_manifest(folder_, manifest_of_synced_log());
 }
 
-/// Updates the manifest in memory, and returns it. All blocks must be synced.
+/// Updates the in-memory manifest with the last synced block and the last entry known to be
+/// committed, and returns the manifest. The caller must have synced the whole log.
 Manifest& Journal::manifest_of_synced_log() {
     const LogEnd& end = log_state_.end;
     Manifest& manifest = log_state_.manifest;

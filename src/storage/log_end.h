@@ -30,7 +30,8 @@ struct LogEnd {
     base::Nanos acted{};     ///< actions scheduled up to this time must not run again
     std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
-    /// The agreed actions that a restart must not arm again. The list does not fit into a segment's
+    /// The timed actions that this member has recorded as missed, performed or about to be
+    /// performed. A restart must not schedule them again. The list does not fit into a segment's
     /// fixed-size first block, so each new segment repeats it in an `applied` block.
     std::optional<std::vector<PollId>> settled_actions = {};
 

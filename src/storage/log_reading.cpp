@@ -286,11 +286,14 @@ bool LogReading::take_entries(EntryReader entries) {
     return true;
 }
 
-/// Discards a member id and hard state at the end of the log if no snapshot follows them. To enter
-/// an incarnation, a member writes its id, its hard state and a snapshot, in that order. Without
-/// the snapshot, it would restart in its former incarnation, where the new id has no seat.
-/// Journal::begin() later removes the discarded blocks. Blocks up to `last_synced_block` stay,
-/// because the manifest records them as synced.
+/// Discards a member id and hard state at the end of the log if no snapshot follows them.
+///
+/// A member that enters a new incarnation (lifetime) of its group writes a new id, a hard state and
+/// a snapshot, in that order. After a crash before the snapshot, the member would combine the new
+/// id with the old snapshot, in which that id is not a voter.
+///
+/// Only the in-memory state changes here; Journal::begin() later removes the blocks. Blocks up to
+/// `last_synced_block` are never discarded, because the manifest records them as synced.
 void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
     if (!before_identity_ || before_identity_->last_block < last_synced_block) return;
     LogState& log_state = found_.log_state;

@@ -26,8 +26,9 @@ Result<> LogWriter::start_empty_log() {
     if (writer_) drop_state();
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
-    // The new log keeps this process's run and start token, because the member's request numbers
-    // contain the run. Subtract 1 because Journal::begin() increments the run.
+    // Carry the run number (the count of this member's starts) and the start tokens over to the new
+    // log, because this process already uses the run number in its request numbers. Subtract 1
+    // because Journal::begin() increments the run number.
     LogState empty;
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();

@@ -16,7 +16,7 @@ namespace quorate::storage {
 struct Manifest {
     MemberId owner;              ///< the directory's id
     std::uint64_t sequence = 0;  ///< counts the writes; 0 if the directory has no manifest
-    /// Invariant: this block of the log was synced, so a log that ends earlier is damaged.
+    /// The number of a log block that is known to be synced. A log that ends before it is damaged.
     std::uint64_t last_block = 0;
     raft::TermHistory::Span committed = {};  ///< a committed entry: its term, index and token
     IncarnationId incarnation = {};
@@ -24,9 +24,9 @@ struct Manifest {
     std::optional<io::Refusal> refusal = {};
 };
 
-/// Returns the newer valid slot, or an error if neither is valid. Returns an empty Manifest if the
-/// file is missing or belongs to another directory id. An older version of Quorate can cause both,
-/// because it does not maintain the manifest.
+/// Reads the file's two slots and returns the newer valid one, or an error if neither is valid.
+/// Returns an empty Manifest if the file is missing or its directory id is not `owner`. These two
+/// cases are not errors, because older versions of Quorate neither create nor update the file.
 Result<Manifest> read_manifest(Folder& folder, MemberId owner);
 /// Replaces the file atomically, with `manifest` in both slots.
 Result<> create_manifest(Folder& folder, Manifest& manifest);

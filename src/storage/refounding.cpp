@@ -34,9 +34,10 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.all_vote = false;
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
-    // The group may have failed because its timeouts were made too short to elect a leader. So
-    // restore the default timing if the timing was changed at run time and election_min is below
-    // its default. Skip this if the group's refound_after would be invalid (too short) as a result.
+    // Restore the default timeouts if they were changed at run time and election_min is below its
+    // default: the group may have failed because they were too short to elect a leader. Keep the
+    // current timeouts if the spec's refound_after would be too short to be valid with the
+    // defaults.
     GroupSpec with_default = founding.spec;
     with_default.timing = {};
     if (founding.retimings > 0 && !find_problem(with_default) &&

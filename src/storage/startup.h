@@ -15,10 +15,13 @@ namespace quorate::storage {
 ///   holds the reason.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
-/// Returns a read-only log whose `stored.remains` describes a damaged or copied directory. Returns
-/// `problem` instead if `quorate recover` has superseded the directory, or if neither the manifest
-/// nor a snapshot is readable. In the second case the incarnation is unknown, so an automatic
-/// repair could accept the leader of an unrelated one.
+/// Salvages what is readable in a damaged or copied directory, for an automatic repair. The result
+/// is read-only, and describes the salvaged data in `stored.remains`.
+///
+/// Returns the error `problem` instead if a repair would be unsafe: `quorate recover` has
+/// superseded the directory, or neither the manifest nor a snapshot is readable. Without those
+/// files the group's incarnation is unknown, so the member could accept the leader of an unrelated
+/// incarnation.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);
 
 }  // namespace quorate::storage

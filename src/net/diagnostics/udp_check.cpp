@@ -28,7 +28,8 @@ UdpCheck::UdpCheck(const MemberOptions& member, const std::string& endpoint) {
         problem_ = std::generic_category().message(errno);
 }
 
-/// Each test datagram contains only its sender's advertised endpoint, which identifies the sender.
+/// A test datagram's whole payload is its sender's advertised endpoint. The receiver matches it
+/// against the endpoints in `checks`, and records the sender in `heard_`.
 void UdpCheck::advance(const TcpChecks& checks, base::Nanos now) {
     if (!problem_.empty()) return;
     std::array<char, 512> buffer;

@@ -14,8 +14,9 @@ namespace quorate::net {
 
 class UdpCheck {
 public:
-    /// Binds the UDP port of `member.listen`. If that names no port and `member.advertise` is
-    /// empty, uses the port of `endpoint`, the advertised endpoint.
+    /// Binds a UDP socket to the port in `member.listen`. If `member.listen` has no port and
+    /// `member.advertise` is empty, takes the port from `endpoint`, the address that this process
+    /// announces to its peers. problem() reports any failure.
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
     /// Reads incoming datagrams, and periodically sends one to every other doctor process.

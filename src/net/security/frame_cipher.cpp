@@ -196,7 +196,8 @@ std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view, const SecretKey
 }
 void FrameCipher::seal_frame(std::string_view, std::string_view, std::string&) {}
 void FrameCipher::begin_seal(std::size_t, std::string&) {
-    // clang warns of unused fields, and g++ 11 warns of [[maybe_unused]] on a field.
+    // These stubs need no fields, so the casts silence clang's warning about unused fields. Marking
+    // the fields [[maybe_unused]] instead would cause a warning in g++ 11.
     (void)count_, (void)tag_at_, (void)done_, (void)failed_;
 }
 void FrameCipher::seal_appended(std::string&) {}

@@ -52,7 +52,8 @@ public:
     /// Returns a descriptor that is readable while connections are queued for take_passed().
     int wakeup() const { return wakeup_.get(); }
 
-    /// Returns a UDP socket on this port for this group, as DatagramPort::take_slot() does.
+    /// Returns the UDP socket on which this group receives its datagrams. The socket has the same
+    /// port number as the shared TCP listener. See DatagramPort::take_slot().
     Result<DatagramPort::Slot> take_datagram_slot();
 
     enum class Owner : std::uint8_t { own, other, none };

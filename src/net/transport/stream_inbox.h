@@ -27,8 +27,9 @@ public:
     /// Fails as listen_on() does.
     Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
                   std::unique_ptr<PortShare> share = {}, std::uint8_t dscp = 0);
-    /// Makes handshakes announce support for channels. The caller must then handle the control
-    /// frames that peers send (net/datagram/control_frames.h).
+    /// Makes each handshake announce that this listener supports channels (ordered flows of frames
+    /// over both UDP and TCP). Peers then send control frames to set up their channels, and the
+    /// caller must handle those frames (net/datagram/control_frames.h).
     void announce_channels() { has_channels_ = true; }
     /// Returns a UDP socket on the listening port, as DatagramPort::take_slot() does.
     Result<DatagramPort::Slot> take_datagram_slot() {

@@ -25,13 +25,14 @@ constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
-/// Once dialling has failed this many times on each of a link's addresses, its channel stops
-/// sending frames as datagrams. A leader without TCP cannot replicate long entries, but the
-/// followers would never replace it while its heartbeats still arrived as datagrams.
+/// After this many failed TCP dials to each of a peer's addresses, the link stops sending frames
+/// over UDP too. Long entries need TCP, so a leader with only UDP cannot replicate them. Stopping
+/// its UDP heartbeats lets the followers time out and elect another leader.
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// A channel may keep this many sent bytes for retransmission, even if link_bytes is lower.
+/// A channel keeps copies of sent frames for retransmission. The byte limit on those copies is the
+/// greater of this value and `limits_.link_bytes`.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.

@@ -106,8 +106,8 @@ public:
     // ---- channels and paths ----
     /// Enables channels. Call it before the first frame. `channels` must outlive all later calls.
     void use_channels(PeerChannels& channels) { channels_ = &channels; }
-    /// Updates the links' addresses. Call it when a peer's further endpoints have changed, as
-    /// reported by PeerChannels::take_book_change().
+    /// Updates the addresses that each link may dial. Call it when PeerChannels::take_book_change()
+    /// reports a change in a peer's further endpoints (its addresses on redundant networks).
     void update_further_endpoints(base::Nanos now);
     /// Implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);

@@ -1,5 +1,6 @@
-// The part of StreamLinks that attaches links to channels, keeps each connection on a working
-// network, and reports the paths.
+// The part of StreamLinks that deals with UDP and redundant networks. It attaches each TCP link to
+// the peer's channel, which orders frames across UDP and TCP. It also moves connections to a
+// working network, and reports the state of each path (the route to one of a peer's endpoints).
 #include <algorithm>
 
 #include "net/datagram/peer_channels.h"
@@ -27,8 +28,8 @@ void StreamLinks::attach_channel(Link& link) {
     }
     detach_channel(link);
     std::vector<io::OutgoingFrame> frames = take_data_frames(link.stream);
-    // If this is a one-shot link that knock() opened, send this member's further endpoints first.
-    // The peer needs them to reply if this member's first endpoint is unreachable.
+    // On a temporary link opened by knock() (`only_key` is set), first send this member's addresses
+    // on its other networks. The peer can then reply even if the primary address is unreachable.
     if (link.only_key && link.stream.peer_has_channels()) {
         if (auto addresses = channels_->address_frame()) link.stream.push(std::move(*addresses));
     }
@@ -118,8 +119,8 @@ std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint
         link.peer != nullptr ? link.peer->channel().paths() : std::span<const channel::Path>();
     const bool has_datagrams = link.peer != nullptr && link.peer->channel().is_up();
     const bool is_open = link.stream.is_open();
-    // Datagrams start a few round trips after TCP connects, so their absence on a new link does not
-    // show that UDP is blocked.
+    // `is_starting` is true while the link is too new for its paths to be judged. Datagrams start a
+    // few round trips after TCP connects, so their absence does not yet show that UDP is blocked.
     const bool is_starting =
         is_open ? link.peer != nullptr && channels_->now() < link.open_since + time_to_measure
                 : !link.heard && link.rounds == 0;

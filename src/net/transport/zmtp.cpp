@@ -13,7 +13,8 @@ constexpr std::size_t mechanism_at = 12;
 constexpr std::size_t mechanism_bytes = 20;
 
 constexpr std::string_view kind_of_socket = "Socket-Type";
-/// The handshake property that announces support for channels. Its value is their format version.
+/// The handshake property by which a listener announces that it supports channels (ordered flows of
+/// frames over both UDP and TCP). Its value is the version of the channel wire format.
 constexpr std::string_view channels_property = "X-Channels";
 
 constexpr unsigned char more_bit = 1;

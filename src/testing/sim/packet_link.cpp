@@ -258,8 +258,8 @@ void PacketLink::receive_offer(const Incoming& from, Life addressee) {
 void PacketLink::stream(base::OutgoingFrame frame) {
     if (!is_open_) return unsent_.push_back(std::move(frame));
     const auto receive = [bytes = frame.whole()](PacketLink& link, Incoming& from) {
-        // If the sender has since restarted, its old frames bypass the channel and may arrive
-        // twice.
+        // `channel_` tracks only the peer's current process, `peer_`. Deliver a frame from an
+        // earlier process directly, without the channel's deduplication, so it may arrive twice.
         if (from.sender != link.peer_) return link.owner_.post(io::FrameArrived{bytes, from.id});
         link.channel_.receive_frame(from.position, bytes, link.now());
     };

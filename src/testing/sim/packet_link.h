@@ -1,5 +1,6 @@
-// Connects a real channel::Channel to simulated TCP connections and datagrams. It dials, redials
-// and exchanges offers by the rules of src/net (docs/internals/datagrams.md).
+// Runs the production channel::Channel over simulated TCP connections and datagrams. Dialling,
+// redialling and the exchange of offers (the frames that set up a channel) follow the same rules as
+// the real transport in src/net (docs/internals/datagrams.md).
 #pragma once
 
 #include "channel/channel.h"
@@ -26,7 +27,7 @@ public:
     /// Simulates the kernel's cleanup of the sockets when this process ends. If `silently`, the
     /// peer is not notified.
     void vanish(bool silently);
-    /// If this link is connected to the process `receiver`, makes its host send a TCP reset.
+    /// Simulates a TCP reset from the peer's host, if this link is connected to process `receiver`.
     void reset_by(Life receiver);
     bool is_open() const { return is_open_; }
     /// Dials if necessary, and transmits pending data. Returns the time at which to call it again.

@@ -39,7 +39,8 @@ public:
     void wake(Nanos delay = {});
     /// Calls `input` with the link to `sender`. The call is deferred while this process is stopped.
     void receive(Life sender, Input input);
-    /// Returns whether the socket buffer of a stopped process is full.
+    /// Returns true if incoming datagrams must be dropped. This models the socket's receive buffer,
+    /// which fills up while the process is stopped.
     bool drops_datagrams() const { return unread_.size() >= 256; }
     void deliver(Life sender, io::FrameArrived frame);
     void post(io::TransportEvent event) { network().post(life(), std::move(event)); }

@@ -33,7 +33,8 @@ public:
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
     std::uint64_t run() const { return log_writer_.run(); }
     const base::Lineage& lineage() const { return log_writer_.lineage(); }
-    /// Syncs all writes at once, as a real member does before it reports Left.
+    /// Syncs all writes immediately, as a real member does before it reports that it left the
+    /// group.
     void flush() { (void)is_done(log_writer_.sync()); }
     /// Syncs all writes and records a clean stop. Returns false if the disk is full, has failed, or
     /// is stalled by hold_for().

@@ -170,7 +170,8 @@ void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmissi
         timeouts_ = 0;
         has_probed_ = false;
         arm_timer(now() + timeout(), true);
-        // The ZMTP handshake takes two round trips.
+        // Model the ZMTP handshake as two round trips: after the first acknowledgement, send one
+        // more dummy byte, and after the second, open the connection.
         if (state_ == State::greeting)
             ++greetings_ < 2 ? write(
                                    1, [](Life) {})
@@ -207,9 +208,11 @@ void TcpConnection::adapt_window(std::int64_t delivered, bool may_grow) {
 
 // ---- the timer ----
 
-/// Returns the round-trip time sample from an ACK, if any. Like Linux, times the oldest
-/// cumulatively acknowledged segment if none of those was retransmitted. Falls back to a
-/// selectively acknowledged segment, and lastly to the timestamp that the receiver echoed.
+/// Returns the round-trip time sample from an ACK, or nullopt if there is none. Like Linux,
+/// measures from the first of these that is available:
+/// 1. the oldest cumulatively acknowledged segment, unless any such segment was retransmitted;
+/// 2. a selectively acknowledged segment that was not retransmitted;
+/// 3. `echo`, the timestamp that the receiver echoed.
 std::optional<Nanos> TcpConnection::sample_round_trip(std::uint64_t arrivals, Nanos echo) const {
     const auto is_covered = [&](const Segment& each) {
         return each.arrived_as != 0 && each.arrived_as <= arrivals;
