@@ -28,8 +28,10 @@ public:
     /// handling the component's requests, so that a replica's version precedes its commands, and
     /// its waivers precede the member's Leave.
     void on_turn(std::span<const io::LocalReplica> replicas);
-    /// Proposes the last claims, and waives the commands that destroyed replicas have not applied.
-    /// Call it when the member begins to leave. `restarted_at` is MachineView::restarted_at.
+    /// Proposes this member's final reply digests (claims), and a waiver for its commands that its
+    /// destroyed replicas have not applied. Call it when the member begins to leave. That waiver
+    /// excludes commands up to the log index `restarted_at`, whose replies the user may have
+    /// received before a restart.
     void on_leave(std::span<const io::LocalReplica> replicas, std::uint64_t restarted_at);
 
 private:
@@ -49,8 +51,10 @@ private:
         Nanos target_due = base::long_ago;
         std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
         Nanos claim_due = base::long_ago;
-        /// The time since which the group has expected replicas that may not exist: Control::unseen
-        /// is nonzero, or Control::absent exceeds the vacancies in the roster. Otherwise `never`.
+        /// The time since which the group has been waiting for replicas that may not exist, or
+        /// `never`. The group is waiting if a member has yet to announce a replica
+        /// (Control::unseen), or if Control::absent lists more replicas than there are members
+        /// missing from the roster.
         Nanos expects_too_many_since = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;

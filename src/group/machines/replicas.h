@@ -53,18 +53,20 @@ private:
     MachineReplica* find(std::string_view name) const;
     void publish();
     void prune_closed();
-    /// Keeps the worker from waiving this member's commands that `closed` has not applied, so that
-    /// the next replica can complete them. If the worker has already waived them, adds the machine
-    /// to `waived_on_leave_` instead.
+    /// Takes over this member's commands that the destroyed replica `closed` has not applied, so
+    /// that the machine's next replica can complete them. This races with a leaving worker, which
+    /// waives those commands (see remove_all()). If the worker came first, adds the machine to
+    /// `waived_on_leave_` instead.
     void take_rest(const io::LocalReplica& closed);
-    /// Waives the command whose completion `tagged` reports. Called if the replica that would have
-    /// supplied the command's reply has been destroyed.
+    /// Records that this member will never acknowledge a command to its user, because the replica
+    /// that would have supplied the reply has been destroyed. `tagged` is the command's completion
+    /// event, and holds the machine's name and the log index.
     void waive(const RequestDone& tagged);
 
     const ReplicaBackend backend_;
     std::vector<std::shared_ptr<MachineReplica>> replicas_;
-    /// The destroyed replicas by name. Each is kept until it has a successor or its machine is
-    /// gone.
+    /// The destroyed replicas, by machine name. An entry is kept until a new replica of that
+    /// machine is added, or the group no longer has the machine.
     std::map<std::string, io::LocalReplica> closed_;
     /// The machines whose unapplied commands the worker has waived, because the member is leaving.
     std::set<std::string, std::less<>> waived_on_leave_;

@@ -1,6 +1,7 @@
-// Keeps a digest of a replica's replies since the stored snapshot, per submitter. If replica B
-// differs from replica A both in its state and in the digest of A's commands, then B contradicts a
-// reply that A's user has received.
+// Keeps digests of the replies that a replica has computed since the stored snapshot, one digest
+// for each member that submitted commands. When the replicas of members A and B diverge, the
+// digests show whether a user is affected: if the two digests for A's commands differ, then B's
+// replica contradicts a reply that A's user has received.
 #pragma once
 
 #include <cstdint>
@@ -30,9 +31,10 @@ public:
     void rebase(std::uint64_t snapshot);
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
-    /// Returns the digest of the replies to this member's commands, or 0 if there are none. Also
-    /// returns 0 if applying the commands again gave different replies. A claim can delay the
-    /// compaction of the commands, which is useless if they cannot reproduce the user's replies.
+    /// Returns the digest of the replies to this member's commands, which the member publishes for
+    /// other replicas to check, or 0 if there are none. Also returns 0 if replaying the commands
+    /// gave different replies. A published digest can delay the compaction of the commands, and
+    /// keeping them is useless if a replay cannot reproduce the replies that the user received.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;

@@ -70,8 +70,9 @@ void Admission::asked(const wire::Header& from, const wire::JoinRequest& request
             // The sender is already in this incarnation, so skip the size check. It may have missed
             // a resize while it was evicted, and will learn the new size from the log.
             understood.spec.size = group_.machine->coming_size();
-            // Skip the timing check for an observer without a data directory. It may use a timing
-            // change that the group lost when it was restored from backups.
+            // Skip the timing check for an observer without a data directory (run 0), by
+            // substituting the group's timing. If the group was restored from backups, the observer
+            // may still use timing settings that were adopted after the backups were made.
             if (context_.options.spec.durable && from.run == 0)
                 understood.spec.timing = group_.machine->spec().timing;
         }

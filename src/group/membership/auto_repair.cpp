@@ -34,7 +34,8 @@ bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
     // that this member may have supported under its old id.
     const Nanos lease = std::max<Nanos>(context_.longest_lease(), reply.spec.timing.election_min);
     if (!remains_ || !reply.standing.lease || asked_at < since_ + 2 * lease) return false;
-    // A leader that has only just restarted may yet find that its own directory is a copy.
+    // Ignore a leader whose own restart the group has not committed yet (`admitted`). That leader
+    // may still turn out to be running on a copied data directory.
     if (!reply.provenance.tokens.empty() && !reply.provenance.admitted) return false;
     if (!continues_history(reply, *remains_)) {
         context_.set_join_problem(

@@ -37,9 +37,10 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers) {
 }
 
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
-    // If a peer offers its registry, this member offers its own too, so that the most recent one
-    // wins. A peer that is still in an incarnation counts only if its log is older than this
-    // member's. Otherwise two members could each keep offering only because the other does.
+    // `offers` tests whether a peer offers to carry its registry over to the next incarnation. If
+    // any peer does, this member offers its own too, so that the most recent registry wins. A peer
+    // that is still in an incarnation counts only if its log is older than this member's. Otherwise
+    // two members could each keep offering only because the other does.
     const auto offers = [&](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
         return theirs.inheritance &&

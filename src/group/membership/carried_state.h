@@ -18,8 +18,8 @@ namespace quorate::group {
 /// member must be in an incarnation.
 bool holds_state(const GroupState& group);
 
-/// Returns whether a quorum would be impossible even if no voter had left voluntarily. This member
-/// must be in an incarnation.
+/// Returns whether crashes alone have made a quorum impossible. Voters that left voluntarily count
+/// as alive here. This member must be in an incarnation.
 bool majority_has_crashed(const GroupState& group, const Peers& peers);
 
 /// Returns whether the next incarnation should start from this one's registry. Returns false only

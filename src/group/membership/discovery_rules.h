@@ -44,8 +44,8 @@ inline Nanos greeting_beat(const Context& context, const Peers& peers,
 /// or by a quarter of election_min if that is longer.
 inline Nanos fresh_for(const Context& context, const Peers& peers) {
     const Timing& timing = context.timing();
-    // A Hello that was scheduled during congestion still waits for the longer interval, so treat
-    // the congestion as lasting one such interval longer.
+    // Use the Hello interval of a congested network for one more interval after the congestion has
+    // ended, because the next Hello may have been scheduled while it lasted.
     return greeting_beat(context, peers, timing.heartbeat * peers.peer_count()) +
            std::max<Nanos>(3 * timing.heartbeat, timing.election_min / 4);
 }

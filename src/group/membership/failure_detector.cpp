@@ -8,8 +8,9 @@ namespace quorate::group {
 void FailureDetector::suspect(MemberId id) {
     if (peers_.is_dead(id) || sender_.endpoint_of(id).empty()) return;
     if (const auto known = suspects_.find(id); known != suspects_.end()) {
-        // A crash closes several connections. A frame read between two of the close events must not
-        // end the suspicion.
+        // Restart the suspicion if `id` was heard after it began. A crash closes several
+        // connections, and a frame read between two close events would otherwise count as proof
+        // that the peer is alive.
         if (last_heard_at(id) > known->second.since) known->second.since = context_.now();
         return;
     }

@@ -42,8 +42,9 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         if (!may_found(context, peers, peer, peer.size)) continue;
         const wire::Standing& theirs = peer.standing;
         const bool is_here = theirs.incarnation == group.incarnation();
-        // Skip a reply that may date from before the peer joined this incarnation. Members exchange
-        // no Hellos while they have a leader, so no newer reply has replaced it.
+        // Skip a member that reports being outside this incarnation, if its reply predates the last
+        // contact with a leader. The member may have joined since: members exchange no Hellos while
+        // they have a leader, so its reply would not have been refreshed.
         if (!is_here && peer.answered_at <= leader_heard_at && group.counts(id)) continue;
         if (theirs.quorum && (theirs.leader || !is_here)) continue;
         all.add(peer.intro.role);
@@ -53,7 +54,8 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
             if (peer.answered_at - uptime > latest_start) newest = id;
             latest_start = std::max(latest_start, peer.answered_at - uptime);
         }
-        // If the group has a seat for every member, a peer without a seat must have just started.
+        // Look for evidence that the peer has (re)started: it is outside this incarnation, or it is
+        // not a voter although the group has a seat for every member.
         has_evidence |= !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) &&
                                      !configuration.is_voter(id));
     }

@@ -34,10 +34,11 @@ Nanos Founding::random_backoff() {
                                    2 * context_.timing().election_max);
 }
 
-/// Returns whether the component may still rely on a leader lease from before this member's
-/// restart. That is possible with keeps_lease, during the startup wait (election_hold_off.h). This
-/// member must then take no part in a founding: a founding that all members accept ends the startup
-/// wait, so the new leader's lease could overlap with the old one.
+/// Returns whether the application may still rely on a leader lease from before this member's
+/// restart. With the keeps_lease option, that is possible during the startup wait, in which a
+/// restarted member lets earlier leases expire (election_hold_off.h). While this returns true, the
+/// member must take no part in a founding. A founding that all members accept ends the wait early,
+/// so the new leader's lease could overlap with the old one.
 bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && hold_off_.withholds(context_.time);
 }

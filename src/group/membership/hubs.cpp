@@ -45,9 +45,9 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // Keep the normal interval if there are many peers, because greeting_beat() already lengthens
-    // it. Also keep it if this member's few peers may be enough to found the group, because a
-    // founding counts only peers with a fresh reply.
+    // Keep the normal Hello interval in two cases. If this member knows many peers, greeting_beat()
+    // has already lengthened the interval. If a founding needs only a few members, the known peers
+    // may be enough, but they count as founders only while their replies are fresh.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -39,9 +39,9 @@ int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 /// smallest ids, and the peer that ranks highest by holding a lease, a quorum or data.
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
-/// Returns whether to dial `id`, the sender of `beacon`. True if it would be the hub with the
-/// smallest id, or if it outranks the responsive peers of its incarnation by holding a lease, a
-/// quorum or data.
+/// Returns whether to dial `id`, the sender of `beacon`. True if `id` would become the hub with the
+/// smallest id. Also true if `id` ranks above every responsive peer that is in the same incarnation
+/// as `id`, where a lease ranks highest, then a quorum, then data.
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 

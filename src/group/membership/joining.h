@@ -85,7 +85,7 @@ public:
     void ask(IncarnationId incarnation, const std::string& endpoint);
     void ask_again();
     void stop() { target_.reset(); }
-    /// Records that the roster has listed this process.
+    /// Records that the group has admitted this member to the roster since this process started.
     void admitted() { was_admitted_ = true; }
     /// Handles a HelloReply from `endpoint`. If that is the presumed leader's endpoint and the last
     /// JoinRequest could not be sent there, the next request becomes due immediately.

@@ -25,8 +25,8 @@ public:
     /// seat.
     void begin(RequestId request, bool stays_member);
     /// Makes a stopping member propose its own eviction instead of waiting for the leader to do so.
-    /// Only the member's own proposal carries Leave::sent, from which receivers detect lost
-    /// messages.
+    /// Only the member's own proposal reports what the member has sent (Leave::sent), which lets
+    /// the receivers detect that they have missed its last messages.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has

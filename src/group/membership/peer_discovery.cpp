@@ -41,7 +41,7 @@ void add_history(const Raft& raft, wire::Provenance& provenance) {
     provenance.terms = raft.log().terms().up_to(provenance.commit);
 }
 
-/// Appends those of `queried` that reply to this member.
+/// Appends to `contacts` each peer in `queried` that has recently replied to this member's Hellos.
 void add_reached_contacts(const Context& context, const Peers& peers,
                           const std::vector<wire::Contact>& queried,
                           std::vector<wire::Contact>& contacts) {
@@ -119,7 +119,8 @@ Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
     if (context_.is_leaderless() && greeting.answered) {
         return std::clamp(4 * beat, resting_interval, 4 * resting_interval);
     }
-    // QuorumWatch counts only fresh replies (fresh_for()), so request each before the last expires.
+    // A volatile member without a leader may have to found the group again, which needs fresh
+    // replies from its peers (fresh_for()). So send each Hello before the previous reply expires.
     if (group_.raft && !context_.options.spec.durable && !watch_.is_led())
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
@@ -230,8 +231,9 @@ wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     greeting.sent_at = context_.now();
     hello.contacts =
         contacts_for(greeting.answered || greeting.hellos.size() > 1 ? greeting.owner : MemberId{});
-    // QuorumWatch needs to know whether a restarted peer reaches voters that this member cannot. In
-    // a large group a reply lists only a few contacts, so query those voters explicitly.
+    // List the voters that do not reply to this member, so that a restarted peer reports which of
+    // them it reaches. QuorumWatch needs that to decide how long to wait for those voters. In a
+    // large group, the reply would otherwise list only a few contacts and could omit them.
     const Peer* peer = peers_.find(greeting.owner);
     if (group_.raft && !context_.options.spec.durable && !watch_.has_quorum() && peer != nullptr &&
         peer->standing.uptime_ms != 0) {
@@ -352,9 +354,10 @@ void PeerDiscovery::object(const wire::Header& from, const wire::Hello& hello,
 }
 
 void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) {
-    // The sender's host may have rebooted, which can leave the old link stuck in a retransmission
-    // or dial timeout. Reply on a new link, because restarted members wait only election_max before
-    // they found the group without this member's state.
+    // If a newly started peer appears while this member has no quorum, close the link to its
+    // endpoint and reply on a new one. The peer's host may have rebooted, leaving the old link
+    // stuck in a retransmission or dial timeout. The reply is urgent: restarted members wait only
+    // election_max before they found the group without this member's state.
     const Peer* peer = peers_.find(from.sender);
     const bool is_new = !from.incarnation && (peer == nullptr || peer->intro.endpoint.empty());
     if (is_new && group_.raft && !watch_.has_quorum()) {
@@ -521,7 +524,8 @@ const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beac
     const auto dialled_at = [this](const std::string& endpoint) {
         const HelloTarget* greeting = peers_.find_greeting(endpoint);
         if (greeting == nullptr) return base::long_ago;
-        // An endpoint that is not `hinted` ranks last, because send_hellos() already dials it.
+        // Prefer endpoints that are known only from beacons (`hinted`). Any other endpoint ranks
+        // last, because send_hellos() already dials it.
         return greeting->hinted ? greeting->sent_at : base::never;
     };
     const std::string* oldest = &beacon.self.endpoint;

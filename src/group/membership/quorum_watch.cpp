@@ -21,9 +21,10 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether a peer's startup, rather than the end of a network outage, seems to have made
-/// enough founders available at `since`. If so, the caller need not wait for links to reconnect.
-/// Returns false if that peer reaches a voter that this member cannot reach.
+/// Returns whether the start of the peer `founders.newest` explains why enough members for a
+/// founding became available at the time `since`. The other explanation is the end of a network
+/// outage, after which the caller must wait for more links to reconnect. Returns false if this
+/// member reaches a quorum, or if a peer reaches a voter that this member cannot reach yet.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // Subtract a heartbeat, because the reply's latency makes `latest_start` too late.
@@ -33,9 +34,9 @@ bool follows_start(const Timing& timing, const Founders& founders, Nanos since) 
 }
 
 /// Returns whether the last reply of the newly started `peer` is recent enough to show which voters
-/// the peer reaches. A reply from the time `since` is too early: the peer had yet to contact the
-/// voters. Also sends another Hello, because periodic ones are too rare in a large group or with
-/// slow heartbeats.
+/// the peer reaches. The reply must be at least half a heartbeat later than `since`, when enough
+/// founders became available, so that the peer has had time to contact the voters. Also sends the
+/// peer another Hello, because periodic ones are too rare in a large group or with slow heartbeats.
 bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos since) {
     // Keep one Hello in flight at a time.
     const HelloTarget* const last = peers.find_greeting(peer.intro.endpoint);
@@ -157,9 +158,9 @@ void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
         seen_.leaderless_at[from] = now;
 }
 
-/// Updates `is_cut_off`. This member is cut off if it has no leader, and the voters that also have
-/// none are too few to elect one. As in hears_quorum(), the previous value is kept for the duration
-/// of an election.
+/// Updates `is_cut_off`. This member is cut off if it hears no leader, and the voters known to be
+/// leaderless are too few to elect one. After the leader falls silent, `is_cut_off` keeps its value
+/// for as long as an election takes, so that an ordinary leader change does not set it.
 void QuorumWatch::check_cut_off() {
     const Nanos now = context_.now();
     const Nanos timeout = context_.timing().election_max;
@@ -305,14 +306,16 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
             ": waiting for the missing voters, or for restarted members to found the group again");
     }
     if (!is_possible()) {
-        // A firewall that refuses connections makes live voters look dead. So wait for enough
-        // founders, unless there is no state to lose. A witness cannot know whether the group has
-        // state.
+        // Too many voters were declared dead, but a firewall that refuses connections makes live
+        // voters look dead too. So abandon the incarnation only if enough members are available to
+        // found a new one, or if there is no state to lose. A witness stores no application data,
+        // so it must assume that there is state.
         const bool is_empty = context_.options.member.role != Role::witness && !holds_state(group_);
         return founders.suffice || is_empty ? why : std::nullopt;
     }
-    // After an outage, links reconnect at different times, so wait for further voters to reply. If
-    // a quorum is already connected, wait long enough for several elections.
+    // Choose `grace`, the time for which enough founders must have been available before this
+    // member abandons its incarnation. After an outage, links reconnect at different times, so
+    // further voters may yet reply. If a quorum is already connected, allow for several elections.
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
     Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
@@ -370,8 +373,9 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // The other founders may have left without learning of the first commit. They
-        // may then be unable to found again until this member leaves too.
+        // This member has seen a commit, though of no application data. The other founders may have
+        // missed the commit and abandoned the incarnation. Count all visible peers that are in no
+        // incarnation, because they may be unable to found again until this member leaves too.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };
@@ -383,7 +387,7 @@ bool QuorumWatch::can_be_replaced() const {
 
 bool QuorumWatch::is_empty() const {
     if (!group_.raft || !context_.options.spec.durable) return false;
-    // An uncommitted entry counts, because this member may only have missed its commit.
+    // Check the whole log, because an entry may have committed without this member knowing.
     return !was_used(group_.raft->log().last_index());
 }
 

@@ -89,8 +89,9 @@ public:
     /// Reevaluates the quorum and notifies the component of a change. Returns the reason if the
     /// incarnation must be abandoned, otherwise nullopt.
     std::optional<std::string> check_quorum();
-    /// Returns why this member no longer expects a leader in its incarnation, or nullopt if it
-    /// does.
+    /// Returns the reason to give up waiting for a leader: there has been no leader or no quorum
+    /// for refound_after, or a quorum is impossible. Returns nullopt if this member should keep
+    /// waiting, or if refound_after is unset.
     std::optional<std::string> why_overdue() const;
     /// Returns whether enough members for a founding have been available throughout the last
     /// `time`.
@@ -132,8 +133,8 @@ private:
         MemberId reported_leader;
         raft::Term reported_term = 0;
         std::uint64_t reported_epoch = 0;
-        /// True if `has_quorum` is only the assumption that a durable member makes when it
-        /// restarts.
+        /// True while a restarted durable member only assumes that it has a quorum: it has neither
+        /// heard a leader nor timed out waiting for one.
         bool is_presumed = false;
         Nanos leader_heard_at{};
         Nanos led_since = base::never;

@@ -8,13 +8,14 @@ namespace quorate::group {
 
 namespace {
 
-/// The most bytes of frames to buffer for one contender (restart_guard.h). Further frames are
-/// dropped.
+/// The most bytes of frames to buffer from a new process that uses a known member id (a contender)
+/// until the guard accepts or rejects that process. Further frames are dropped.
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
-/// The longest time that a peer's known process, if it still runs, needs to reconnect and reply,
-/// whatever the group's timing is. If this host has just booted, the peer's SYN may have been lost,
-/// which delays its dial by 1 s. The peer then pauses for up to 250 ms.
+/// The minimum wait for a peer's current process to reconnect and reply, before a process on
+/// another host may take over the peer's id. It is independent of the group's timing. If this host
+/// has just booted, the peer's SYN may have been lost, which delays the peer's dial by 1 s. The
+/// peer then pauses for up to 250 ms.
 constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
 
 bool have_one_host(const std::string& one, const std::string& other) {
@@ -32,7 +33,7 @@ RestartGuard::Contender* RestartGuard::find(MemberId id, base::Start start) {
     return found == contenders_.end() ? nullptr : &*found;
 }
 
-/// Returns the start in the last Join of `id`, whether or not that is committed.
+/// Returns the run number and start token in the last Join entry of `id`, committed or not.
 base::Start RestartGuard::logged_start(MemberId id) const {
     base::Start start = group_.machine->last_start(id);
     group_.for_each_unapplied([&](const consensus::Command& command) {
@@ -43,7 +44,8 @@ base::Start RestartGuard::logged_start(MemberId id) const {
     return start;
 }
 
-/// Returns the name and endpoint of the accepted start. They are empty if they are unknown.
+/// Returns the name and endpoint of the process that this member currently accepts as `id`. They
+/// are empty if they are unknown.
 wire::Introduction RestartGuard::accepted_introduction(MemberId id) const {
     const std::string& endpoint = sender_.endpoint_of(id);
     const MemberRecord* record = group_.machine->find_last_join(id);
@@ -59,7 +61,8 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const base::Start accepted = peers_.start_of(from.sender);
     Contender* contender = find(from.sender, from.start());
     if (contender == nullptr && from.start() != accepted) {
-        // Without a known start token, only the run number can reveal a copied data directory.
+        // Let the frame pass if there is no start token to compare the sender's with. In that case,
+        // only the run number can reveal a copied data directory.
         const base::Start logged = logged_start(from.sender);
         if (accepted.token == 0 && (logged.token == 0 || from.run < accepted.run))
             return wire::Objection::none;
@@ -125,15 +128,16 @@ wire::Objection RestartGuard::objection_to(const Contender& contender) const {
                                                               : wire::Objection::suspected;
 }
 
-/// Returns whether `contender`, which has passed objection_to(), may replace the accepted start
-/// now. If their endpoints differ, the accepted start first gets time to show that it still runs.
+/// Returns whether the new process `contender` may now replace the process that this member accepts
+/// under the same id. objection_to() must have found no objection. If the two endpoints differ, the
+/// accepted process first gets time to show that it still runs.
 bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
     if (start == accepted) return true;
-    // Accept the start that the leader has logged. Unless its run number is higher than the
-    // accepted one, require a reply first, because its frames may be delayed ones from a dead
-    // process.
+    // Accept the contender if the member's last Join entry names it. If its run number is not above
+    // that of the accepted process, it must first reply to a Hello, because its frames may be
+    // delayed ones from a dead process.
     if (start == logged_start(contender.id))
         return start.run > accepted.run || contender.has_replied;
     if (!contender.introduction) return false;
@@ -157,9 +161,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     return context_.now() >= until;
 }
 
-/// Sends Hellos to two starts with the same member id. One checks whether the accepted start,
-/// whose frames this member handles, still runs. The other requests the start tokens of
-/// `contender`, the start that may replace it.
+/// Sends Hellos to the two processes that use the same member id. The Hello to the currently
+/// accepted process checks whether it still runs. The Hello to `contender` requests the start
+/// tokens in its data directory, which show whether that directory is a copy.
 void RestartGuard::send_hellos(Contender& contender) {
     const Timing& timing = context_.timing();
     if (context_.now() < contender.asked_at + timing.heartbeat ||

@@ -36,9 +36,9 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // If `destination` is empty, require a fresh reply under a new id. An old status that
-            // reports no incarnation may date from before the voter joined, and so does not prove
-            // that the voter has left.
+            // To count a voter as being in no incarnation (an empty `destination`), require a fresh
+            // reply under the new id that the voter took when it left (derive_id()). An older reply
+            // may date from before the voter joined, and so does not prove that it has left.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -55,10 +55,10 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
 
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // Uncommitted entries count as data only against a rival of protocol level 6 or higher. A
-    // member with data never leaves its incarnation for a rival below that level (see meet()).
-    // Counting them would therefore strand this member if the other founders had founded the group
-    // again at such a level.
+    // Count uncommitted entries as data only if they may have committed and the rival supports
+    // protocol level 6 (level_of_fleets). The level matters because a member with data never yields
+    // to a rival below it (see meet()). If the other founders have moved to such a rival, counting
+    // the entries would leave this member alone in its incarnation forever.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -113,9 +113,10 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         // Never yield to a rival of an older Quorate version. It does not report whether
         // `quorate recover` created it, and never stops itself.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // A member with data must stop if its incarnation loses, and needs an operator to return.
-        // So give this incarnation time to elect a leader after a partition. The lack of a leader
-        // never makes it lose to a rival without data.
+        // Treat the lack of a leader as a loss only after 3 * peer_timeout of contact with the
+        // rival, and never if the rival has no data. The wait lets this incarnation elect a leader
+        // after a partition. Losing is costly: a member with data must stop until an operator
+        // intervenes.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +
@@ -133,7 +134,8 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
 void Rivals::note_epoch(const wire::Standing& theirs) {
     if (theirs.incarnation == group_.incarnation() || theirs.token_epoch < group_.epoch()) return;
-    // If this incarnation is about to lose, its fencing tokens must not overtake the survivor's.
+    // Ignore the rival's epoch if this incarnation is about to lose to it. Raising this
+    // incarnation's epoch would put the loser's fencing tokens above the survivor's.
     if ((theirs.quorum || theirs.recovered) && yields_to(theirs)) return;
     rival_epoch_ = std::max(rival_epoch_, theirs.token_epoch);
 }

@@ -40,7 +40,8 @@ public:
     /// Such a member must stop instead of joining the rival.
     bool has_stored_data(const Peer& rival) const;
 
-    /// Records the epoch in a peer's status if this incarnation's tokens must exceed it.
+    /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
+    /// Does nothing if that epoch is below this incarnation's, or if the rival is about to win.
     void note_epoch(const wire::Standing& theirs);
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
