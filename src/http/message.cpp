@@ -24,7 +24,7 @@ std::string_view take_line(std::string_view& rest) {
     return line;
 }
 
-/// Ignores the host program's locale, unlike std::tolower.
+/// Converts ASCII letters to lower case. Unlike std::tolower, it does not depend on the locale.
 std::string lower_case(std::string_view text) {
     std::string lower(text);
     for (char& each : lower) {

@@ -15,8 +15,8 @@ struct Request {
     /// The header fields, by lower-case name. The values of a repeated field are joined with
     /// commas.
     std::map<std::string, std::string> fields;
-    /// False if the client wants to close the connection, or announces a body. The server reads no
-    /// body, so it cannot find the request that follows one.
+    /// True if the connection may be reused. False if the client wants to close it, or if the
+    /// request has a body: the server parses no bodies, so it could not find the next request.
     bool keep_alive = false;
 
     /// Returns the field with the lower-case `name`, or an empty string if it is absent.

@@ -27,10 +27,12 @@ using Clock = std::chrono::steady_clock;
 
 /// A connection is closed once the server has sent nothing on it for this long.
 constexpr auto idle_limit = 60s;
-/// Leaves room for the cookies of other applications behind the same proxy.
+/// The size limit for a request's headers. It is generous because browsers also send the cookies of
+/// other applications behind the same reverse proxy.
 constexpr std::size_t max_header_bytes = 32 * 1024;
-/// At the connection limit, each accepted connection closes an older one. Small batches let a new
-/// connection be served before it is closed in this way.
+/// The maximum number of connections accepted from a listener per poll(). At the connection limit,
+/// each new connection evicts the idlest one, so a large batch could evict connections that have
+/// not been served yet.
 constexpr int accept_batch = 16;
 
 std::size_t max_connections(const ServerOptions& options) {
@@ -111,8 +113,8 @@ private:
         idle_since_ = Clock::now();
         output_ = output_.substr(static_cast<std::size_t>(size));
         if (!output_.empty()) return true;
-        // Wait for the client to close. Closing with unread input would send a reset, which can
-        // discard the response.
+        // Shut down only the sending side, and wait for the client to close. Calling close() with
+        // unread input would send a TCP reset, which can make the client lose the response.
         if (is_closing_) shutdown(socket_.get(), SHUT_WR);
         has_pipelined_ = !input_.empty();
         return true;
@@ -192,7 +194,8 @@ void Server::serve() {
         polled.push_back({stop_.get(), POLLIN, 0});
         constexpr int idle_check_ms = 5000;
         if (poll(polled.data(), polled.size(), idle_check_ms) < 0 && errno != EINTR) {
-            // Memory has run out, or RLIMIT_NOFILE has been lowered below the number of sockets.
+            // poll() fails if memory has run out, or RLIMIT_NOFILE has been lowered below the
+            // number of sockets. Unless asked to stop, drop all connections and retry.
             if (eventfd_t stops = 0; eventfd_read(stop_.get(), &stops) == 0) break;
             connections.clear();
             std::this_thread::sleep_for(100ms);

@@ -24,8 +24,8 @@ struct ServerOptions {
     bool keep_alive = true;  ///< false ends each connection after one response
 };
 
-/// After fork(), the child closes its copies of the sockets. It must not destroy the Server, whose
-/// thread exists only in the parent.
+/// After fork(), the child's copies of the sockets are closed automatically. The child must not
+/// destroy the Server, whose thread exists only in the parent.
 class Server {
 public:
     /// Runs on the server's thread, and must not block. An exception closes the connection.

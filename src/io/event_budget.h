@@ -1,5 +1,6 @@
-// Bounds the events that wait for the component, by number and by bytes, so that unreplicated
-// messages cannot displace the other events, here called *decisions*.
+// Bounds the queue of events for the application, by number and by bytes. Part of the budget is
+// closed to *unreplicated messages* (those that bypass the Raft log), so that a flood of them
+// cannot displace the other events, here called *decisions*.
 //
 // An unreplicated message is accepted if fewer than EventLimits::events events are queued, and the
 // total size stays within 3/4 of EventLimits::bytes. A decision is accepted if fewer than
@@ -50,8 +51,8 @@ public:
     /// Returns the number of queued events, excluding those for which must_arrive() is true.
     std::size_t waiting() const { return counts_[message] + counts_[decision] + counts_[notice]; }
 
-    /// Returns whether `event` fits. An EventsLost fits unless one is already waiting or the queue
-    /// is full.
+    /// Returns whether `event` fits within the limits. An EventsLost, which reports dropped events,
+    /// fits only if the queue is not full and holds no other EventsLost.
     bool has_room_for(const Event& event) const {
         const Kind kind = kind_of(event);
         if (kind == exempt || ends_lease(event)) return true;
@@ -65,8 +66,9 @@ public:
         return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
     }
 
-    /// Charges `event` to the budget, or returns false if it does not fit. An EventsLost is charged
-    /// unchecked, so first call has_room_for() on the EventsLost or on the event to be queued next.
+    /// Charges `event` to the budget, or returns false if it does not fit. An EventsLost is always
+    /// accepted, even over the limit. Before adding an EventsLost, the caller must therefore check
+    /// has_room_for(), either for the EventsLost or for the event that will follow it.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;

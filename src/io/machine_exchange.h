@@ -45,8 +45,9 @@ struct FailedCommand {
     MemberId sender;
 };
 
-/// Evidence that this replica's state is wrong: at a checkpoint, its replies to another member's
-/// commands differed from that member's claim (group/machines/checkpoint_rules.h).
+/// Evidence that this replica's state is wrong. Another member published a *claim*: a digest of the
+/// replies that it received for its own commands. At a checkpoint, this replica's replies to the
+/// same commands did not match the claim (group/machines/checkpoint_rules.h).
 struct Dispute {
     MemberId claimant;        ///< the member that made the claim
     std::size_t reports = 0;  ///< how many replicas sent a SnapshotReport for the checkpoint
@@ -72,7 +73,8 @@ struct LocalSnapshot {
     Payload replies = {};
     base::Nanos took{};  ///< the time that the replica needed to take it
     std::vector<FailedCommand> failed = {};
-    /// For each submitter, a digest of the replies since the stored snapshot.
+    /// For each member, a digest of this replica's replies to the commands that the member has
+    /// submitted since the group's stored snapshot.
     std::map<MemberId, ReplyDigest> reply_digests = {};
     std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
     /// True if every snapshot() so far has equalled the initial state. The machine may then be a
@@ -81,8 +83,8 @@ struct LocalSnapshot {
     /// True if a newer version of the state machine wrote the stored snapshot, and this
     /// replica's state may lack some of the snapshot's data.
     bool downgraded = false;
-    /// True if, at the last checkpoint, this replica's replies differed from those that their
-    /// submitter had received (consensus::ReplyClaim).
+    /// True if the last checkpoint showed that this replica's replies to some member's commands
+    /// differ from the replies that the member itself received (consensus::ReplyClaim).
     bool has_unmet_claim = false;
     RoundTrip round_trip = RoundTrip::exact;
 };
@@ -92,13 +94,15 @@ struct LocalSnapshot {
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
     /// The digest of the replies to this member's commands since the snapshot with the id
-    /// `claim_snapshot`. The worker proposes the digest as a consensus::ReplyClaim. The value is 0
-    /// if there is nothing to propose, and while `claim_snapshot` is being updated.
+    /// `claim_snapshot`. The worker thread proposes it as a consensus::ReplyClaim, against which
+    /// other replicas check their replies. It is 0 if there is nothing to propose, and while
+    /// `claim_snapshot` is being updated.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// A destroyed replica may leave some of this member's commands unapplied. The first thread to
-    /// set this flag handles them: either the worker waives them (LocalReplica::waived) because the
-    /// member is leaving, or the component's thread passes them to a new replica of the machine.
+    /// Decides which thread handles the commands from this member that a destroyed replica left
+    /// unapplied: the first thread to set the flag. The application's thread sets it to pass the
+    /// commands to a new replica. The worker sets it when the member leaves, to record in the log
+    /// that the commands will never be reported as successful (see LocalReplica::waived).
     std::atomic<bool> rest_taken{false};
     /// True once the worker or the component's thread has seen the machine's removal.
     std::atomic<bool> removed{false};
@@ -128,8 +132,8 @@ struct LocalReplica {
     std::string problem = {};      ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;      ///< the number of problems so far
     std::optional<Error> last_error = {};
-    /// The log indexes, ascending, of this member's *waived* commands: those whose success it will
-    /// never report to the application, so that a snapshot may lack their effects.
+    /// The log indexes, ascending, of this member's *waived* commands: those that it will never
+    /// report to the application as successful. A snapshot is allowed to lack their effects.
     std::vector<std::uint64_t> waived = {};
     /// The log index of the last command from `member` that this process has applied or waived. Set
     /// only if `closed`.

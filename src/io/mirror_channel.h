@@ -77,7 +77,8 @@ struct MirrorChannel {
         if (header.version.sequence == 0 || header.is_tombstone) return std::nullopt;
         return header;
     }
-    /// Like newest(), but includes a tombstone, and returns a zero version if there is no header.
+    /// Like newest(), but also returns a header with is_tombstone set. If there is no block,
+    /// returns a header whose version is zero.
     BlockHeader newest_or_tombstone(std::span<std::byte> into = {}) const {
         const base::BlockVersion own_version = usable_version(own.load());
         const base::BlockVersion received_version = usable_version(received.load());
@@ -122,8 +123,9 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest epoch that discard_above() has discarded. Blocks with a higher epoch are valid,
-    /// because the incarnation that survives a split may raise its epoch beyond this one.
+    /// The highest epoch that discard_above() has discarded. Blocks with a higher epoch stay
+    /// usable: after a split brain, the surviving group may raise its epoch above the discarded
+    /// ones, and its new blocks must not be ignored.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

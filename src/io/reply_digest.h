@@ -1,5 +1,5 @@
-// A digest of a replica's replies to one submitter. It can be compared with the digest of a replica
-// that has applied slightly fewer commands.
+// A digest of the replies that a state machine replica has computed for one member's commands.
+// Replicas compare digests to detect divergence, even if one has applied slightly fewer commands.
 #pragma once
 
 #include <array>

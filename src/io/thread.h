@@ -3,9 +3,10 @@
 //
 //   thread_ = io::Thread(io::Stack::small, [this] { run(); });
 //
-// The joining thread may hold the dynamic loader's lock (base/thread_cleanup.h). To avoid deadlock,
-// a thread that is joined or awaited must not take that lock: it must not load a shared library, as
-// getaddrinfo() does, or use a thread_local with a destructor.
+// A thread that another thread joins or waits for must not take the dynamic loader's lock. The
+// waiting thread may hold the lock, as in a plugin's destructor during dlclose(), and the two would
+// deadlock (base/thread_cleanup.h). This rules out loading a shared library, as getaddrinfo() does,
+// and using a thread_local with a destructor.
 #pragma once
 
 #include <pthread.h>
@@ -71,7 +72,8 @@ public:
         if (stack_) std::terminate();
         if (std::exchange(joinable_, false)) pthread_detach(handle_);
     }
-    /// Tries to lock the whole stack in memory. map_full_stack() locks at most its top.
+    /// Tries to mlock() the whole stack, of which map_full_stack() has locked at most the top part.
+    /// Does nothing if glibc owns the stack.
     void lock_stack() {
         if (!stack_) return;
         mlock(static_cast<char*>(stack_.get()) + stack_guard_bytes,

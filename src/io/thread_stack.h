@@ -96,8 +96,9 @@ inline bool locks_new_memory() {
     return madvise(page.get(), memory_page_bytes(), MADV_DONTNEED) != 0 && errno == EINVAL;
 }
 
-/// Returns whether RLIMIT_AS or RLIMIT_DATA is set. The stacks that glibc caches after their
-/// threads have ended count against these limits.
+/// Returns whether RLIMIT_AS or RLIMIT_DATA is set. If so, Thread maps and unmaps each Stack::full
+/// itself, because glibc caches the stacks of ended threads, and cached stacks count against these
+/// limits.
 inline bool limits_mapped_memory() {
     rlimit limit{};
     return (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) ||

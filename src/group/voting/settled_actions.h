@@ -1,9 +1,11 @@
 // Ensures that a durable member reports at most one outcome for each timed action, across restarts.
 //
-// An agreed action stays in the replicated state for a while after its outcome, and a restart arms
-// the actions in that state. The member therefore stores which of them are settled: missed,
-// performed, or about to be performed. ActionMissed and ActionCancelled promise that the action
-// will not run, so they wait until that list and the applied index are on disk.
+// A timed action that the group has agreed on stays in the replicated state for a while after its
+// outcome, so a restarted member would schedule it again. To prevent this, the member stores a list
+// of its *settled* actions: those missed, performed, or about to be performed.
+//
+// The events ActionMissed and ActionCancelled promise that an action will never run. They are
+// therefore held back until the list and the applied index are on disk.
 #pragma once
 
 #include <algorithm>
@@ -39,7 +41,8 @@ public:
     /// Requests that the list of settled actions be written to disk.
     void changed() { needs_write_ = is_durable(); }
     bool needs_write() const { return needs_write_; }
-    /// Posts `outcome` when the next write has completed, or at once on a volatile member.
+    /// Posts `outcome` to the application once the next write() has reached the disk. A member that
+    /// is not durable posts it at once.
     void report(Event outcome) {
         if (!is_durable()) return context_.outbox.post(std::move(outcome));
         held_.push_back({unwritten, std::move(outcome)});
@@ -51,7 +54,7 @@ public:
         for (Held& each : held_) each.write = std::min(each.write, number);
         needs_write_ = false;
     }
-    /// Posts the outcomes that waited for the writes up to `number`.
+    /// Call when all writes up to `number` are on disk. Posts the outcomes that waited for them.
     void written(std::uint64_t number) {
         for (; !held_.empty() && held_.front().write <= number; held_.pop_front()) {
             context_.outbox.post(std::move(held_.front().outcome));

@@ -4,8 +4,9 @@ namespace quorate::group {
 
 namespace {
 constexpr Nanos shortest_tick_interval = std::chrono::milliseconds(20);
-/// A follower needs this many AppendReplies to estimate the group time and report its wall clock.
-/// To speed that up, the leader adds a tick to its next Append after each of these replies.
+/// The number of Append/AppendReply round trips that a follower needs to estimate the group time
+/// and report its wall clock. After each of these first replies, the leader timestamps its next
+/// Append without waiting for the usual interval.
 constexpr std::uint64_t replies_to_measure = 3;
 }  // namespace
 
@@ -15,8 +16,9 @@ void Timekeeper::on_raft_step() {
         clock_.lead(context_.time, group_.term());
     } else {
         last_term_ = group_.raft->log().last_term();
-        // A leader that has lost its majority may take 2 * election_max to step down, so a
-        // successor may have been setting the group time for that long.
+        // Stop being the source of the group time. A leader that has lost its majority may take
+        // 2 * election_max to step down, during which a successor may already be the source. rest()
+        // therefore adds the clock drift over that period to the error bound.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
         followers_.clear();
     }
@@ -46,14 +48,15 @@ void Timekeeper::show() {
     if (news) news_();
 }
 
-/// Call as late as possible, because any delay before the frame is sent increases the error bound
-/// of the follower's estimate.
+/// Call just before sending the Append. This function reads the clock, and any later delay widens
+/// the error bound of the follower's estimate of the group time.
 std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entries) {
     if (!keeps()) return std::nullopt;
     Follower& schedule = followers_[follower];
     const std::optional<base::ClockMedian> median = wall_clocks_.median();
-    // Prefer to put the timestamps on the next Append without entries. They enlarge the frame, and
-    // a follower keeps a whole frame in memory for as long as its log holds the frame's entries.
+    // If this Append has entries, let the timestamps wait up to one heartbeat interval for an empty
+    // Append. This saves memory: a follower keeps a whole frame, including its timestamps, for as
+    // long as its log holds the frame's entries.
     const bool may_wait = has_entries && schedule.replies > replies_to_measure;
     const bool is_due =
         context_.now() >= schedule.tick_at + (may_wait ? context_.timing().heartbeat : Nanos{}) ||

@@ -14,7 +14,8 @@ namespace quorate::group {
 
 class Timekeeper {
 public:
-    /// The callback `news` runs when the group time becomes known or its accumulated error changes.
+    /// The callback `news` runs when the group time becomes known, and when GroupTime::strayed (the
+    /// total error that leader changes may have added to the group time) changes.
     Timekeeper(Context& context, const GroupState& group, GroupClock& clock, io::Mailbox& mailbox,
                std::function<void()> news)
         : context_(context),
@@ -37,7 +38,7 @@ public:
     void hear(MemberId from, const wire::RaftFrame& frame);
 
 private:
-    /// The leader's schedule of ticks for one follower.
+    /// The leader's state for deciding when an Append to this follower must carry timestamps.
     struct Follower {
         Nanos tick_at = base::long_ago;
         std::uint64_t replies = 0;
@@ -58,7 +59,8 @@ private:
     base::RecyclingMap<MemberId, Follower> followers_;
     /// True if a wire::Tick has arrived, so that the next AppendReply must carry timestamps.
     bool owes_reply_ = false;
-    /// The term of the last log entry, not counting the entry that Raft appends on being elected.
+    /// The term of the last log entry. Not updated while this member leads, so that it excludes the
+    /// entry that Raft appends on winning an election.
     raft::Term last_term_ = 0;
 };
 

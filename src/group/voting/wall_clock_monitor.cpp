@@ -7,14 +7,15 @@ namespace quorate::group {
 
 namespace {
 /// Returns the time within which every responsive follower reports its wall clock to a new leader.
-/// A follower must first estimate the group time, which takes one heartbeat per exchange.
+/// Before it can report, a follower must estimate the group time from round trips with the leader,
+/// each of which may have to wait for a heartbeat.
 Nanos first_report_time(const Timing& timing) {
     return 2 * timing.heartbeat + timing.election_min;
 }
 
-/// Returns how long the leader uses a follower's wall clock report. The 100 ms floor is needed
-/// because, with a short heartbeat interval, only a follower's first reports come on every
-/// heartbeat.
+/// Returns how long the leader uses a follower's wall clock report. The 100 ms floor keeps a report
+/// valid until the next one arrives: however short the heartbeat interval, Timekeeper limits the
+/// rate of reports after a follower's first few (shortest_tick_interval).
 Nanos report_lifetime(const Timing& timing) {
     return 2 * timing.heartbeat +
            std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));
@@ -55,9 +56,10 @@ bool WallClockMonitor::trusts_own_clock() {
     return is_synchronised_;
 }
 
-/// Discards the majority time. Call this if the leader or too many voters have a protocol level too
-/// old to measure wall clocks. Otherwise the stored value would go stale, and a later correction of
-/// all wall clocks would look like a fault of this member's clock.
+/// Discards the stored median of the voters' wall clocks. Call this when the median cannot be
+/// refreshed, because the leader or too many voters run a version that does not measure wall
+/// clocks. Compared with a stale median, a later correction of all wall clocks would look like a
+/// fault of this member's clock.
 void WallClockMonitor::forget_median() {
     mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
 }
@@ -119,8 +121,8 @@ void WallClockMonitor::update_median() {
     adopt(median);
 }
 
-/// Returns the stored majority time as an offset from the group clock, with its current error
-/// bound. Returns nullopt if there is no valid one.
+/// Returns the stored median of the voters' wall clocks as an offset from the group clock, with its
+/// current error bound. Returns nullopt if no valid median is stored.
 std::optional<base::ClockMedian> WallClockMonitor::known_median() const {
     const base::MajorityTime& known = context_.wall_clocks.majority_time;
     if (!known.is_valid_at(context_.time)) return std::nullopt;
@@ -146,7 +148,8 @@ void WallClockMonitor::learn(const wire::Tick& tick) {
     adopt(median);
 }
 
-/// Stores and publishes `median`, an offset from the group clock, as the majority time.
+/// Stores `median` in `majority_time` and publishes it to other threads. `median.offset` is passed
+/// relative to the group clock, and stored relative to CLOCK_MONOTONIC_RAW.
 void WallClockMonitor::adopt(base::ClockMedian median) {
     median.offset += clock_.known().offset;
     const WallReading own = context_.wall_clock().read();

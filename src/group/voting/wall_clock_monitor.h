@@ -1,9 +1,10 @@
 // Measures the members' wall clocks against each other, and maintains Context::wall_clocks
 // (docs/internals/polls.md, Wall clocks). Timekeeper drives it.
 //
-// Each follower reports the offset of its wall clock from the group clock in an AppendReply. The
-// leader returns the median of the voters' offsets in an Append. Each member stores the median
-// relative to its raw clock, so that it can detect a step of its wall clock even without a leader.
+// The *group clock* is the time base that the leader distributes. Each follower reports the offset
+// of its wall clock from the group clock in an AppendReply. The leader returns the median of the
+// voters' offsets in an Append. Each member stores the median relative to CLOCK_MONOTONIC_RAW, so
+// that it can detect a step of its wall clock even without a leader.
 #pragma once
 
 #include <functional>
@@ -61,8 +62,9 @@ private:
     Nanos led_since_{};
     bool is_synchronised_ = false;  ///< the kernel's wall clock status; false while unknown
     Nanos queried_kernel_at_ = base::long_ago;
-    /// The group clock's accumulated error (GroupTime::strayed) when this leader last computed the
-    /// median, or 0 if the last attempt failed. median() returns nullopt once that error changes.
+    /// The value of GroupTime::strayed when this leader last computed the median, or 0 if the last
+    /// attempt failed. A change of `strayed` means that the group clock may have shifted. The
+    /// median is an offset from the group clock, so median() returns nullopt after such a change.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;

@@ -80,7 +80,8 @@ Payload encode_offer(std::string_view group, const ChannelOffer& offer) {
         frame.append("\n").append(first);
         for (const std::string& endpoint : further) frame.append(" ").append(endpoint);
     }
-    // The secret is written only to memory that is wiped when the frame has been sent.
+    // Copy the frame to a buffer that is wiped on release, and insert the secret only there, so
+    // that no copy of the secret remains in freed memory.
     const std::shared_ptr<std::string> bytes(new std::string(frame), [](std::string* sent) {
         sodium_memzero(sent->data(), sent->size());
         delete sent;

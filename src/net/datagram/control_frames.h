@@ -14,12 +14,14 @@
 
 namespace quorate::net {
 
-/// Maps a member's first endpoint (`advertise`) to its further endpoints (`also_advertise`).
+/// Maps a member's main endpoint (`advertise`) to its endpoints on other networks
+/// (`also_advertise`).
 using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
-/// Informs the receiver that the TCP connection carrying this offer belongs to the sender's
-/// channel, and supplies the key for datagrams to the sender.
+/// Sets up a channel: the ordered flow of frames between two members over both TCP and UDP. The
+/// receiver assigns the TCP connection on which the offer arrived to its channel with `from`, and
+/// uses `key` for the datagrams that it sends to `from`.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's first endpoint
     /// The endpoint that the sender dialled. Empty if the offer only announces the endpoints in
@@ -30,8 +32,8 @@ struct ChannelOffer {
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
     /// port.
     bool has_socket = false;
-    /// Always has an entry for the sender. An entry without further endpoints makes the receiver
-    /// erase that member from its own book.
+    /// The additional endpoints of the sender (always listed) and possibly of other members. An
+    /// empty list of endpoints makes the receiver erase that member from its own address book.
     AddressBook book = {};
 };
 

@@ -1,6 +1,6 @@
-// Wraps a channel's packets for the network. A datagram is an 8-byte key id, the packet and, if
-// members have keys, an authentication tag. ChaCha20-Poly1305 then encrypts the packet except for
-// its nonce, and authenticates the whole datagram.
+// Converts between a channel's packets and UDP datagrams. A datagram is an 8-byte key id followed
+// by the packet. If encryption is on, ChaCha20-Poly1305 encrypts the packet except for its nonce,
+// and appends a tag that authenticates the whole datagram.
 #pragma once
 
 #include <array>

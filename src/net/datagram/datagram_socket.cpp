@@ -9,7 +9,7 @@ namespace quorate::net {
 
 namespace {
 
-/// The kernel lowers this to net.core.rmem_max and wmem_max.
+/// The requested socket buffer size. The kernel caps it at net.core.rmem_max and wmem_max.
 constexpr int datagram_buffer_bytes = 1 << 20;
 constexpr base::Nanos overflow_socket_life = std::chrono::milliseconds(10);
 
@@ -59,7 +59,8 @@ Result<DatagramPort::Slot> DatagramPort::take_slot(int listener) {
     if (address.family() == AF_INET6) set_udp_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0);
     set_udp_option(socket, SOL_SOCKET, SO_RCVBUF, datagram_buffer_bytes);
     set_udp_option(socket, SOL_SOCKET, SO_SNDBUF, datagram_buffer_bytes);
-    // The first socket binds exclusively, so that it never takes another program's datagrams.
+    // Set SO_REUSEPORT only when adding a second or later socket. The first bind() thus fails if
+    // another program uses the port, instead of taking some of that program's datagrams.
     if (index > 0) {
         set_udp_option(*sockets_.front(), SOL_SOCKET, SO_REUSEPORT, 1);
         set_udp_option(socket, SOL_SOCKET, SO_REUSEPORT, 1);

@@ -16,7 +16,8 @@
 namespace quorate::net {
 
 /// The UDP sockets on one port, one for each group that shares it. The kernel passes a datagram to
-/// the socket whose index is the datagram's first byte, so no worker waits for another.
+/// the socket whose index is the datagram's first byte. Each group's worker thread thus reads its
+/// own socket, and never waits for another group's thread.
 class DatagramPort {
 public:
     struct Slot {
@@ -27,7 +28,8 @@ public:
     Result<Slot> take_slot(int listener);
 
 private:
-    /// An unused socket stays open, because closing it would renumber the others.
+    /// Indexed by Slot::index. An unused socket stays open, because closing it would make the
+    /// kernel renumber the port's other sockets.
     std::vector<std::shared_ptr<const Fd>> sockets_;
 };
 

@@ -110,7 +110,8 @@ void PeerChannel::accept(const ChannelOffer& offer, const io::FrameArrived& fram
     const bool is_new = channel_of(offer.key.id) != peer_id_ || frame.key != peer_key_;
     connection_ = frame.connection;
     if (is_new) {
-        // start() forgets which packets have arrived, so revoke the old keys to prevent a replay.
+        // Revoke the old keys first. channel_.start() below forgets which packets have arrived, so
+        // a replayed datagram under an old key would otherwise be accepted again.
         revoke();
         peer_id_ = channel_of(offer.key.id);
         peer_key_ = frame.key;

@@ -27,8 +27,8 @@ struct ChannelHost {
     base::Nanos now{};                                  ///< the current time, cached
     std::vector<io::TransportEvent>* events = nullptr;  ///< the output of PeerChannels::collect()
 
-    /// Returns an offer without a key. It lists this member's endpoints and, if `with_book` is set,
-    /// those of some peers in `book`.
+    /// Returns a ChannelOffer with only the addresses filled in: this member's endpoints and, if
+    /// `with_book` is set, those of up to max_offered_peers peers from `book`.
     ChannelOffer address_offer(bool with_book) const;
 };
 
@@ -71,9 +71,9 @@ public:
     /// offer, or if its sender's public key differs from that of the open link's peer.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the end of an incoming connection that carried an offer. If may_accept() rejected
-    /// another offer while the connection was open, sends a new offer to restart the channel's
-    /// setup.
+    /// Handles the close of an incoming connection. If it carried the last accepted ChannelOffer,
+    /// and may_accept() has rejected another offer meanwhile, sends the peer a new offer to restart
+    /// the channel's setup.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if `key_id` is in receive_keys_ but the datagram is
@@ -100,7 +100,8 @@ private:
     base::PublicKey link_key_;
     std::array<SocketAddress, channel::max_paths> addresses_ = {};
     std::array<SocketAddress, channel::max_paths> sources_ = {};
-    /// The key in use and the keys offered since, oldest first.
+    /// The keys accepted for incoming datagrams, oldest first: the key that the peer is using, then
+    /// the newer keys that this member has offered to the peer.
     std::vector<DatagramKey> receive_keys_;
     std::uint8_t keys_offered_ = 0;
     base::Nanos streamed_at_ = base::long_ago;

@@ -117,7 +117,8 @@ void PeerChannels::read_datagrams(std::size_t batches) {
         const auto datagrams = host_.socket.receive();
         for (const std::span<char> datagram : datagrams) {
             if (datagram.size() < key_id_bytes) continue;
-            // An unknown id is normal: after this member restarts, peers briefly use its old keys.
+            // Ignore a datagram for an unknown channel without counting it as invalid: after this
+            // member restarts, its peers briefly keep using the old key ids.
             const std::uint64_t key_id = base::load_le64(datagram.data());
             const auto peer = by_id_.find(channel_of(key_id));
             if (peer != by_id_.end() && !peer->second->receive(key_id, datagram)) ++invalid_;
@@ -162,8 +163,9 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     PeerChannel& peer = channel_for(offer.from);
     if (!peer.may_accept(frame)) return;
     learn(offer);
-    // Use the connection for the channel only if the peer dialled this member's first endpoint, and
-    // not an alias such as a seed address.
+    // Use the connection for the channel only if the peer dialled this member's advertised
+    // endpoint, and not an alias such as a seed address. The offer must also have a channel id, and
+    // have a secret exactly if this member uses encryption.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
         offer.key.secret.has_value() != host_.has_keys) {
         return;
@@ -172,8 +174,8 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     bindings_[frame.connection] = {by_endpoint_[offer.from], peer.peer_id()};
 }
 
-/// Merges the offer's address book into ours. A connected peer's entry is accepted only from that
-/// peer itself.
+/// Merges the offer's address book into host_.book. Skips an entry that describes a connected peer
+/// other than the offer's sender, because a connected peer reports its own endpoints.
 void PeerChannels::learn(const ChannelOffer& offer) {
     const auto is_connected = [this](const std::string& endpoint) {
         const auto peer = by_endpoint_.find(endpoint);

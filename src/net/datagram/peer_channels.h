@@ -26,13 +26,15 @@ public:
     base::Nanos now() const { return host_.now; }
     void set_time(base::Nanos now) { host_.now = now; }
     void set_heartbeat(base::Nanos heartbeat);
-    /// Announces that this member's first endpoint has changed.
+    /// Changes this member's advertised endpoint, and restarts the setup of every channel so that
+    /// the peers learn the new endpoint.
     void move_to(const std::string& endpoint);
 
     /// Returns the channel for `endpoint`, creating it if needed. The channel exists as long as an
     /// outgoing link or an incoming connection uses it.
     PeerChannel& channel_for(const std::string& endpoint);
-    /// Returns a frame that announces this member's further endpoints, or nullopt if it has none.
+    /// Returns a frame that announces this member's additional endpoints
+    /// (MemberOptions::also_advertise), or nullopt if it has none.
     std::optional<Payload> address_frame() const;
     std::span<const std::string> further_endpoints_of(const std::string& endpoint) const;
     /// Returns whether any peer's further endpoints have changed since the last call.
