@@ -11,7 +11,7 @@
 
 namespace quorate::base {
 
-/// A reading of the group clock that the component has obtained.
+/// A group time that the application has read, together with the local time of that reading.
 struct GroupTimeReading {
     Nanos time{};
     Nanos taken_at{};  ///< Moment::elapsed when `time` was read

@@ -12,18 +12,19 @@ struct ClockMedian {
     /// in a MajorityTime.
     Nanos offset{};
     Nanos error = never;  ///< bounds the measurement error; `never` if nothing was measured
-    /// The median is a range if the number of voters is even or some are absent. That range extends
-    /// this far on either side of `offset`.
+    /// If the number of voters is even, or some voters' clocks were not sampled, the median is only
+    /// known to lie in a range. That range is `offset` ± `spread`.
     Nanos spread{};
-    /// How much the clocks disagree: the smallest distance from `offset` within which a majority of
-    /// the sampled clocks may lie.
+    /// How much the voters' clocks disagree: the median distance of the sampled clocks from
+    /// `offset`, after subtracting the measurement errors from each distance.
     Nanos scatter{};
     bool operator==(const ClockMedian&) const = default;
 };
 
 struct MajorityTime {
     ClockMedian median;  ///< relative to Moment::raw
-    /// The Moment::raw from which `median.error` grows at the rate `drift_ppm`.
+    /// The time (Moment::raw) at which the error bound was `median.error`. Because clocks drift,
+    /// the bound grows by `drift_ppm` millionths of the time that has passed since.
     Nanos since{};
     std::int64_t drift_ppm = 0;
     Nanos slept{};       ///< the host's total time in suspend; a change invalidates the estimate

@@ -14,7 +14,7 @@ struct Start {
     bool operator==(const Start&) const = default;
 };
 
-/// The most recent starts of one data directory.
+/// The history of one data directory: the most recent process starts that have used it.
 struct Lineage {
     static constexpr std::size_t max_tokens = 128;
 
@@ -23,7 +23,8 @@ struct Lineage {
     std::vector<std::uint32_t> tokens = {};
 
     Start latest() const { return {run, tokens.empty() ? 0 : tokens.front()}; }
-    /// Returns true if `start` provably used another copy of the directory.
+    /// Returns true if `start` must have used another copy of the data directory: its run number is
+    /// higher than any recorded here, or its token differs from the one recorded for that run.
     bool excludes(Start start) const {
         if (start.run > run) return true;
         const std::uint64_t age = run - start.run;

@@ -6,7 +6,8 @@
 
 namespace quorate::base {
 
-/// io::Thread creates one on the stack of each thread.
+/// Calls the function passed to set() on destruction. io::Thread puts a ThreadCleanup on the stack
+/// of each thread that it starts.
 class ThreadCleanup {
 public:
     ThreadCleanup() { of_this_thread = this; }

@@ -6,8 +6,8 @@
 
 namespace quorate::base {
 
-/// The largest explicit GroupSpec::max_voters. It is also the most voters that a member below level
-/// 6 can decode.
+/// The largest value allowed for GroupSpec::max_voters, apart from the default (no limit). Members
+/// below protocol level 6 cannot decode a configuration with more voters than this.
 inline constexpr std::uint32_t max_explicit_voters = 15;
 
 /// Returns the max_voters that members exchange and store. The default (no limit) is encoded as 7,

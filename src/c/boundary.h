@@ -91,14 +91,14 @@ inline std::string_view bytes(const void* data, std::size_t size) {
     return {static_cast<const char*>(data), size};
 }
 
-/// Returns `value` if it is between 0 and `max`.
+/// Returns `value` if it is in [0, `max`]. Otherwise throws an error for the argument `name`.
 inline std::int64_t in_range(std::string_view name, std::int64_t value, std::uint64_t max) {
     if (value < 0 || std::cmp_greater(value, max)) reject_range(name, value, max);
     return value;
 }
 
-/// Checks a caller's struct whose `size` differs from `known`, its size in this library. Accepts
-/// only a larger struct, from a newer c.h, whose additional bytes are all zero.
+/// Checks a caller's struct of `size` bytes where this library expects a different size, `known`.
+/// Throws unless the struct is larger (compiled against a newer c.h) and its extra bytes are zero.
 void check_later_struct(const void* given, std::uint64_t size, std::size_t known);
 
 /// Checks `given.struct_size`, and returns `given`. If a release adds fields to a struct, extend

@@ -16,8 +16,9 @@ int quorate_mirror_create(quorate_group* group, const char* name, size_t capacit
     return guarded(__func__, [&]() -> int {
         output(mirror);
         Mirror created(cpp(group), required(name, "name"), capacity);
-        // too_large means that another member's block exceeds `capacity`. Ignore it here, so that
-        // success does not depend on whether that block has arrived yet.
+        // Fail on any problem except too_large, which means that another member has published more
+        // than `capacity` bytes. Failing on too_large would make this call's result depend on
+        // whether that data has arrived yet.
         const auto problem = created.problem();
         if (problem && problem->code != ErrorCode::too_large) return fail(*problem);
         *mirror = new quorate_mirror{std::move(created), capacity};

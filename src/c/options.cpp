@@ -1,4 +1,5 @@
-// Sets the fields of GroupSpec and MemberOptions by name. Joining validates the values.
+// Implements the C functions that set the fields of GroupSpec and MemberOptions by name. The values
+// are validated later, when the options are used to join a group.
 #include "c/options.h"
 
 #include <limits>

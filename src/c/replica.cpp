@@ -15,8 +15,9 @@ struct quorate_buffer {
 
 namespace quorate::c {
 
-/// Turns the failures of C callbacks into the exceptions that Replicated expects. A callback may
-/// destroy its replica, so no field is used after the call.
+/// A StateMachine that forwards to C callbacks. It throws if a callback fails, as Replicated
+/// expects. A callback may destroy the replica and this object with it, so the methods must not
+/// access any field after the callback returns.
 class CallbackMachine : public StateMachine {
 public:
     CallbackMachine(const quorate_machine& machine, void* context)

@@ -81,9 +81,9 @@ struct SnapshotReport {
     /// the effects of some commands.
     bool has_snapshot = false;
     bool leads = false;  ///< the replica's member is the leader, which breaks a tie
-    /// True if apply() threw, and the replica has not yet applied the commands again to rule out a
-    /// transient fault. This snapshot is then chosen only if a second replica has the same
-    /// checksum.
+    /// True if apply() threw and the replica has not yet replayed the commands to see whether it
+    /// throws again. A transient fault may have corrupted the state, so the group chooses this
+    /// snapshot only if a second replica reports the same checksum.
     bool needs_confirmation = false;
     std::uint64_t failures =
         0;  ///< the exceptions from apply() since the replica was last verified
@@ -109,11 +109,11 @@ struct ReplicaNote {
     /// unless the replica lags.
     std::optional<std::uint64_t> cursor = {};
     std::string problem = {};  ///< printable UTF-8
-    /// True if the replica could not reproduce the bytes of the snapshot that it restored.
+    /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if Replicated::common_version() on the replica's member also counts absent replicas
-    /// (UserMachine::Control::absent), as it does from 0.3.0.
+    /// True if this replica's Replicated::common_version() includes the versions of replicas that
+    /// have stopped and may return (UserMachine::Control::absent). False before Quorate 0.3.0.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };
@@ -152,22 +152,24 @@ struct ControlMachine {
     // It is encoded as Step::abandon for checkpoint 0, which never exists, so that members of
     // protocol level 4 ignore it.
     std::optional<ReplicaNote> note = {};
-    /// *Waivers*: the indexes of the sender's commands that it will never report to its user as
-    /// successful, in ascending order. A snapshot may lack their effects.
+    /// The indexes, in ascending order, of the sender's own commands that it *waives*: it promises
+    /// never to report them to the application as successful. A snapshot may therefore safely lack
+    /// the effects of these commands.
     std::vector<std::uint64_t> waived = {};
     bool closed = false;  ///< true if the sender's replica has been destroyed
     /// If nonzero, also waives all of the sender's stored commands from this index on.
     std::uint64_t waived_from = 0;
     std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
     std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
-    /// If set, the group stops waiting for some missing replicas: it truncates
-    /// UserMachine::Control::absent to this size, and zeroes Control::unseen.
+    /// If set, limits how many missing replicas the group still expects. The list of stopped
+    /// replicas (UserMachine::Control::absent) is truncated to this size, and the count of replicas
+    /// that never started (Control::unseen) is set to 0.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
-    /// Returns whether this entry creates the machine if it is missing. From protocol level 5, no
-    /// other entry does, so other entries that are still in flight cannot recreate a removed
-    /// machine.
+    /// Returns whether applying this entry creates the machine if it does not exist. From protocol
+    /// level 5, only these entries create machines. That keeps any other entry that was in flight
+    /// during a machine's removal from recreating the machine.
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }

@@ -78,7 +78,7 @@ bool read_note(schema_log::ReplicaNote::Reader reader, ReplicaNote& note) {
     return true;
 }
 
-/// Returns false unless the indexes ascend.
+/// Appends the command indexes in `reader` to `waived`. Returns false unless they strictly ascend.
 bool read_waived(capnp::List<std::uint64_t>::Reader reader, std::vector<std::uint64_t>& waived) {
     for (const std::uint64_t index : reader) {
         if (!waived.empty() && index <= waived.back()) return false;

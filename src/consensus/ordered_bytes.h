@@ -30,7 +30,8 @@ public:
     static std::size_t encoded_size(std::size_t data_bytes);
     /// Starts a buffer for messages whose encoded sizes add up to `bytes`.
     void begin(std::size_t bytes);
-    /// Returns the same bytes as to_bytes(). Uses a separate buffer if the message does not fit.
+    /// Encodes `message` into the buffer that begin() started, or into a separate buffer if it does
+    /// not fit. Returns the encoding, which is identical to that of to_bytes().
     Payload encode(const OrderedMessage& message);
 
 private:

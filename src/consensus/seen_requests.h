@@ -34,8 +34,8 @@ public:
     /// Requests with consecutive serial numbers that were applied at consecutive log indexes.
     struct Range {
         std::uint64_t serial = 0;  ///< of the first request
-        /// The index of the first request. If a request was rejected and changed nothing, it has a
-        /// range of its own with the `refused` bit.
+        /// The log index of the first request. A request that was rejected and changed nothing gets
+        /// a Range of its own, with the `refused` bit set in this field.
         std::uint64_t index = 0;
         std::uint64_t count = 1;
     };

@@ -59,8 +59,9 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
-    // Stop waiting for absent replicas whose version is below the new snapshot's. The previous
-    // snapshot, which was kept so that they could restore it, has just been replaced.
+    // Forget the stopped replicas (`absent`) whose version is below the new snapshot's. The group
+    // was keeping the previous snapshot for them to restore on their return. Now that it has been
+    // replaced, there is no reason to wait for them.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -127,9 +128,10 @@ void record_departure(UserMachine::Control& control, MemberId member) {
     erase_note(control, member);
 }
 
-/// Counts a new replica as the return of an absent one, by removing `version` from Control::absent.
-/// If `version` is not listed, assumes an upgrade and removes the lowest version instead. If the
-/// list is empty, decrements Control::unseen.
+/// Records that a replica with `version` has started, so one fewer is missing. Removes `version`
+/// from Control::absent, the versions of the stopped replicas. If it is not listed, assumes that a
+/// stopped replica was upgraded, and removes the lowest version. If the list is empty, decrements
+/// Control::unseen, the count of replicas that have never started.
 void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     const auto same = std::ranges::find(control.absent, version);
     if (!control.absent.empty()) {
@@ -205,7 +207,8 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Raises the versions in Control::after_checkpoint to cover a new command from `sender`.
+/// Updates Control::after_checkpoint for a new command from `sender`. Raises its `submitter` to the
+/// version of the sender's replica, and its `common` to the lowest version among the replicas.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);

@@ -37,13 +37,14 @@ struct Checkpoint {
     const SnapshotReport* report_of(MemberId replica) const;
 };
 
-/// The highest machine versions that occur in a range of commands.
+/// The state machine versions (ReplicatedOptions::version) that a replica needs in order to compact
+/// or to apply a range of stored commands.
 struct CommandVersions {
     /// The highest version among the replicas that submitted these commands. A snapshot from a
     /// replica of a lower version must not replace the commands.
     std::uint32_t submitter = 0;
-    /// The highest value that the common version (the lowest version among the replicas) had when
-    /// one of these commands was stored. A replica of a lower version must not apply them.
+    /// The version that a replica needs to apply these commands. Each command requires the lowest
+    /// version that any replica had when it was stored; this is the maximum over the commands.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
@@ -90,8 +91,9 @@ struct UserMachine {
         bool has_replica(MemberId id) const;
         /// Returns null if the member has announced no replica.
         const ReplicaNote* note_of(MemberId id) const;
-        /// Returns the lowest version that an absent replica may have, or UINT32_MAX if none is
-        /// expected.
+        /// Returns the lowest version in `absent` that is at least required_version(), or
+        /// UINT32_MAX if there is none. Returns 0 if `unseen` is nonzero and no version is
+        /// required, because a replica that has not started yet may have any version.
         std::uint32_t oldest_absent() const;
         /// Returns the lowest version among the present replicas, or 0 if there is none.
         std::uint32_t common_version() const;

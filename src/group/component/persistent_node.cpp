@@ -100,9 +100,10 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // Create no lock node while component_timeout has expired, because LockRevoker would remove the
-    // node at once. Only dispatch() resets that timeout, so a component that calls only
-    // next_event() can still reach this code.
+    // Do not create a lock node while all locks are revoked, because LockRevoker would remove it at
+    // once. All locks are revoked when the application has not called dispatch() within
+    // component_timeout. This code can run even then, through next_event(), which does not reset
+    // that timeout.
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.

@@ -46,11 +46,12 @@ struct Context {
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.
     std::uint64_t run = 0;
-    /// The start tokens that the data directory has recorded, up to this run's. Has no tokens if
-    /// this member is volatile.
+    /// The random tokens that identify the recent process starts on this data directory, including
+    /// the current start. Has no tokens if this member is volatile.
     base::Lineage lineage;
     base::Start start() const { return {run, lineage.latest().token}; }
-    /// True once the roster has listed this member's current id with the run and token of start().
+    /// True once the group has accepted this process: the roster (the agreed member list) has
+    /// contained this member's current id together with the run number and token of start().
     bool admitted = false;
     /// Returns the number after which this run counts its requests and sync queries. The high bits
     /// hold the run, which makes those numbers unique across restarts.
@@ -66,8 +67,9 @@ struct Context {
     /// True if this member may join an incarnation but must not take part in founding one, because
     /// of MemberOptions::join_only, or because `quorate repair` or auto_repair set its data aside.
     bool only_joins = false;
-    /// True if GroupSpec::max_voters was left at its default, so that every member may get a seat.
-    /// In options.spec, the default is then replaced by the value sent to peers (base/voters.h).
+    /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
+    /// options.spec.max_voters cannot show this, because the default there is overwritten with the
+    /// value that is sent to peers (base::exchanged_max_voters()).
     bool all_vote = false;
     /// True while this member has been without a quorum for longer than refound_after.
     bool has_waited_long = false;
@@ -84,8 +86,9 @@ struct Context {
         /// The time until which this member waits for its first measurement of the majority time.
         /// It is base::never while no leader is known, and long_ago if no measurement is awaited.
         Nanos pending_until = base::never;
-        /// When this member first requested or saw a timed action. Until then, the worker avoids
-        /// adjtimex() under a seccomp filter, which might kill the process for that call.
+        /// When this member first requested or saw a timed action. A seccomp filter might kill the
+        /// process for calling adjtimex(), so under a filter the worker thread does not make that
+        /// call until a timed action needs it.
         Nanos first_action_at = base::never;
 
         void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }

@@ -6,8 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// has_bulk_for() ignores less bulk data (see note_bulk()) than this, which delays the next frame
-/// by at most 0.13 s, even at 1 Mbit/s.
+/// has_bulk_for() returns false if fewer bytes of bulk data (see note_bulk()) than this are queued.
+/// So small a backlog delays the next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
 /// An Append bypasses the send queue only if at least this much bulk data is queued. Otherwise the
 /// backlog may consist of earlier Appends: the follower would reject the Append that overtook them,
@@ -64,8 +64,9 @@ bool FrameSender::has_bulk_for(MemberId to) const {
 bool FrameSender::weigh_against_bulk(MemberId to, const raft::Append& append) {
     const auto found = bulk_bytes_.find(to);
     if (found == bulk_bytes_.end()) return false;
-    // An overloaded link never drains, so forget_sent_bulk() never resets its estimate. Lower the
-    // estimate here, assuming that one byte of bulk data is sent for each byte of entries.
+    // Subtract the size of the entries from `queued`, the estimate of unsent bulk data, assuming
+    // that the link sends bulk data and entries at the same rate. Otherwise the estimate would only
+    // grow on an overloaded link, because forget_sent_bulk() resets it only when the link drains.
     std::uint64_t& queued = found->second;
     for (const raft::Entry& entry : append.entries)
         queued -= std::min<std::uint64_t>(queued, entry.data.size());

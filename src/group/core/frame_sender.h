@@ -49,8 +49,9 @@ public:
     void note_bulk(MemberId to, std::size_t bytes);
     /// Returns whether queued bulk data may delay the next frame to `to`.
     bool has_bulk_for(MemberId to) const;
-    /// Records that `append` is about to be sent to `to`. Returns whether enough bulk data remains
-    /// queued to justify stream_ahead().
+    /// Returns whether so much bulk data is queued for `to` that `append` should overtake it
+    /// through stream_ahead(). Call it once before sending each Append, because it also lowers the
+    /// estimate of queued bulk data by the size of the entries.
     bool weigh_against_bulk(MemberId to, const raft::Append& append);
     /// Resets the count of bulk data for each link that has drained. Call it once per heartbeat.
     void forget_sent_bulk();

@@ -46,8 +46,9 @@ struct GroupState {
     /// The registry that this member saved when it abandoned its incarnation, or nullopt if it
     /// saved none. It is discarded once the next incarnation commits an entry.
     std::optional<CarriedState> inheritance;
-    /// True between two incarnations if the registry is expected to survive. The component then
-    /// keeps its last registry, so that its watches report no false deletions.
+    /// True if this member has left an incarnation and expects the next one to inherit the
+    /// registry. In the meantime, the application keeps seeing the last registry tree. An empty
+    /// tree would make its watches report deletions that never happened.
     bool shows_last_registry = false;
 
     void enter(std::unique_ptr<Raft> its_raft,

@@ -45,8 +45,9 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long a user state machine defers compaction if a submitter disappears before its replies
-    /// were compared with those of the other replicas (machines/compaction_pin.h).
+    /// How long compaction of a user state machine waits for a member that submitted commands and
+    /// then disappeared before their results were compared across replicas. The commands are kept
+    /// so that the member can replay them if it returns (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

@@ -41,8 +41,8 @@ struct Peer {
     /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
     /// `size` come from that reply.
     Nanos answered_at = base::long_ago;
-    /// When another member, which was not in any incarnation, last reported that this peer had
-    /// recently replied to it.
+    /// The time of the last second-hand evidence that this peer is alive: a third member, itself
+    /// not in any incarnation, reported a recent reply from the peer.
     Nanos heard_indirectly_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;

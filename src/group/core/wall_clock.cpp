@@ -22,9 +22,10 @@ std::optional<Deviation> WallClock::deviation() const {
     const base::Nanos error =
         median.error + own.error +
         base::GroupTime::grown(own.now.raw - majority.since, majority.drift_ppm);
-    // Without new measurements, as in a partition, `error` grows until `offset` no longer proves
-    // that the clock is wrong. So compute a second lower bound: the deviation at the last
-    // measurement, minus the amount by which the wall clock has been adjusted since.
+    // `uncorrected` is a lower bound on how wrong the wall clock is: its deviation at the last
+    // measurement, minus any adjustment of the clock since. The other lower bound, computed from
+    // `offset` and `error`, is not enough: without new measurements, as in a partition, `error`
+    // keeps growing and that bound falls to zero.
     const base::Nanos uncorrected =
         majority.own_distance - abs(own.offset - majority.own_offset) - own.error;
     return Deviation{own.now.raw + median.offset, offset, error + median.spread,

@@ -37,6 +37,7 @@ struct WallClock {
     base::MajorityTime majority;
 
     WallReading read() const;
+    /// Compares the wall clock with the majority time (the median of the voters' wall clocks).
     /// Returns nullopt if the majority time is unknown. Makes no system call.
     std::optional<Deviation> deviation() const;
     /// Returns the current time for deciding whether an action is due: the wall clock's reading, or
@@ -46,9 +47,10 @@ struct WallClock {
     /// Returns `stated_error` (MemberOptions::clock_error) if set, or else the kernel's error
     /// bound. Returns nullopt if neither is available.
     std::optional<base::Nanos> reported_error() const;
-    /// Returns whether Deviation::bound() may serve as the clock's error bound. The clock must be
-    /// synchronised, unless the timed action was scheduled as a delay from now (`is_relative`).
-    /// Returns false if `stated_error` is set.
+    /// Returns whether error() may use the measured distance from the majority time
+    /// (Deviation::bound()) as the clock's error bound. This requires that `stated_error` is unset,
+    /// and that either the clock is synchronised or the timed action was scheduled as a delay from
+    /// now (`is_relative`).
     bool may_use_agreement(bool is_relative) const;
     /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
     /// least Deviation::proven.

@@ -12,11 +12,13 @@ Nanos Leadership::hung_at() const {
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
-/// A replica is *ready* if it has been current, and has had no fault or restore since. This member
-/// declines leadership while a replica with `required_for_lease` is not ready. If the replica is
-/// ready but must still sync with the leader, this member may be elected, and only its lease waits.
-/// Otherwise the election after a lost quorum would be delayed, because all replicas must then
-/// sync.
+/// Sets two flags from the replicas that have `required_for_lease`:
+/// - replicas_ready_: each has caught up at least once since its last fault or restore. While this
+///   is false, the member declines leadership.
+/// - replicas_current_: each is current now, which also requires a sync with the leader. While this
+///   is false, the member may be elected but gets no lease.
+/// Elections do not wait for replicas_current_, because after a loss of quorum every member's
+/// replicas must sync again, which would delay the election.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

@@ -19,8 +19,10 @@ public:
     Leadership(Context& context, const GroupState& group, const io::Mailbox& mailbox)
         : context_(context), group_(group), mailbox_(mailbox) {}
 
-    /// Records whether the replicas with ReplicatedOptions::required_for_lease are ready and
-    /// current. `synced` is io::MachineView::synced.
+    /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
+    /// enough for this member to lead and to hold the lease. `synced` identifies the current period
+    /// in which this member is in sync with the group, or is 0 if it is not
+    /// (io::MachineView::synced).
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;

@@ -27,13 +27,16 @@ public:
         }
     }
 
-    /// Call it when another voter reports that it has no leader.
+    /// Handles another voter's report that it has no leader. If such reports persist while commits
+    /// are stalled, makes this follower ignore the leader's Appends for 4 * election_max.
     void on_leaderless_voter(const Context& context, const raft::Raft& raft) {
         const Nanos now = context.now();
         const Nanos timeout = context.timing().election_max;
         if (std::exchange(reported_at_, now) + 4 * timeout + context.timing().peer_timeout < now)
             first_reported_at_ = now;
-        // A voter that has just started may not have heard the leader yet.
+        // Act only after reports have been arriving for two election timeouts, because a voter that
+        // has just started may not have heard from the leader yet. Commits must also have stalled,
+        // and this member must be following a leader and have no disk write pending.
         if (now < first_reported_at_ + 2 * timeout ||
             progressed_at_ > now - request_timeout - timeout ||
             raft.role() != raft::Role::follower || !raft.leader() ||

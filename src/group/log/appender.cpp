@@ -76,9 +76,10 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// In a durable group, commands other than Join and Leave wait until the first commit shows that
-/// the founding has succeeded. Appending one earlier would prevent members from ever abandoning an
-/// incarnation whose founding failed. To preserve the order, commands also wait behind queued ones.
+/// A durable group queues all commands but Join and Leave in `early_` until its first commit, which
+/// shows that the founding (bootstrap) has succeeded. If the founding fails, the members must
+/// abandon the log, and any other command in the log would prevent that. After the first commit,
+/// new commands are still queued until `early_` is empty, to preserve their order.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
@@ -150,7 +151,8 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
             return std::holds_alternative<consensus::OpenPoll>(each);
         }));
     };
-    // unstamped_ may hold twice open_polls, because each cancellation may arrive twice
+    // Reject the command if it would open too many polls, or overfill unstamped_. That queue's
+    // limit is 2 * open_polls, because a follower may send each action's cancellation twice
     // (Forwarder::send_copy_ahead()).
     if ((asks && polls_.is_full(queued_polls())) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
@@ -188,9 +190,10 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     return error;
 }
 
-/// Ensures that the group has `level` before the next entry is applied, or returns `unsupported`.
-/// RaiseLevel takes effect only if all members support the level at that point of the log, so this
-/// also checks the members whose Join is not yet applied.
+/// Appends a RaiseLevel entry, unless already done in this term, so that later entries are applied
+/// at protocol level `level` or higher. Returns `unsupported` if a member does not support `level`.
+/// Members whose Join is appended but not yet applied count too, because RaiseLevel takes effect
+/// only if all members at its position in the log support the level.
 std::optional<Error> Appender::raise_level(std::uint16_t level, const Error& unsupported) {
     if (raised_in_ == group_.term() && raised_to_ >= level) return std::nullopt;
     bool supported = group_.machine->level_of_all() >= level;
@@ -225,7 +228,8 @@ void Appender::take_early() {
     if (early_.empty() && unstamped_.empty()) return;
     drop_queues_of_earlier_term();
     if (!is_open()) return;
-    // take_now() queues a command again if it must still wait.
+    // Retry the commands that are waiting for a timestamp. take_now() puts a command back into
+    // unstamped_ if it must wait longer.
     for (consensus::Command& command : std::exchange(unstamped_, {})) {
         Payload bytes;
         (void)take_now(command, bytes);
