@@ -41,17 +41,19 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    // While a leader is known, do not require has_usable_quorum(): even over an intermittent
-    // connection, the request may reach that leader.
+    // While a leader is known, check only has_quorum(). has_usable_quorum() is also false if this
+    // member seems cut off from the leader, but the request may still get through an intermittent
+    // connection.
     if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
             ErrorCode::no_quorum,
             "too few members are reachable for a quorum: wait for the quorum_regained event"};
     }
     if (!group_.leader()) return no_leader();
-    // A restarted durable member must wait until its Join commits. Until then, a clone could have
-    // the same run number, and so generate the same request numbers. A leaving member is exempt,
-    // because it requests no Join.
+    // Reject the requests of a restarted durable member until its Join entry commits. Request
+    // numbers contain the start count (`run`), and until that commit a process on a copy of the
+    // data directory could be using the same count. A leaving member is exempt, because it requests
+    // no Join.
     if (context_.run > 0 && !context_.admitted && !context_.leaving) {
         return Error{ErrorCode::no_leader,
                      "the leader has not yet admitted this restarted member: retry shortly"};
@@ -348,10 +350,11 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
-        // Detect an outcome that belongs to another request with the same number: this is a first
-        // attempt, yet the number was applied before or `done.parts` contradicts `has_parts`. A
-        // copy of this member's data directory can cause that if some members do not support start
-        // tokens.
+        // Fail the request if the outcome belongs to another request with the same number. That is
+        // the case if this is a first attempt, yet the number was applied before or the result has
+        // the wrong shape (`done.parts` contradicts `has_parts`). A process on a copy of this
+        // member's data directory can reuse a number if some members are too old to detect the copy
+        // by its start token.
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

@@ -36,9 +36,10 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       applied_index_(group.raft->handed_out()) {}
 
 void RaftDriver::process_output() {
-    // A busy member frees compacted entries only as fast as it applies new ones, so that the new
-    // entries reuse the memory. If all were freed at once, malloc would return the memory to the
-    // system, and later allocations would cause page faults.
+    // Free compacted entries here only if the member is idle or several compactions have piled up.
+    // Otherwise they are freed as new entries are applied, so that the new entries reuse the
+    // memory. If all were freed at once, malloc would return the memory to the system, and later
+    // allocations would cause page faults.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
     if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
@@ -46,8 +47,9 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // Convert the remaining budget to bytes of entries. Assume that the next entries will be
-        // applied like the last one: in a consensus::OrderedRun, or alone at a higher cost.
+        // Convert the budget `may_apply_` to `slice`, the bytes of committed entries to fetch. An
+        // entry costs more if it is applied alone than in a batch (consensus::OrderedRun), so
+        // assume that the next entries will be applied in the same way as the last one.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
@@ -187,8 +189,8 @@ void RaftDriver::compact_log(raft::Index applied) {
 void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     if (compacted_.empty()) return;
     raft::Entries& oldest = compacted_.front();
-    // Limit the number of entries freed per call. `bytes` is the size of the newly applied entries,
-    // which may equal that of very many small compacted entries.
+    // Free at most `most_extra` entries beyond `count`, to keep the call short. Reaching `bytes`
+    // could otherwise take very many small entries.
     constexpr std::size_t most_extra = 4096;
     const std::size_t most = std::min(count + most_extra, oldest.size());
     std::size_t freed = 0;
@@ -284,7 +286,8 @@ void DiskWatch::check_progress(Raft* raft) {
     constexpr Nanos stalled_after = std::chrono::seconds(5);
     if (is_full_) full_at_ = context_.now();
     const Nanos since = raft != nullptr ? raft->writing_since() : base::never;
-    // If the whole process was stopped, the disk thread had no time to finish the write.
+    // If the whole process was paused, time the write from the end of the pause, because the disk
+    // thread could not run either. A disk that is already marked as stalled gets no extra time.
     const Nanos resumed_at = is_stalled_ ? base::long_ago : context_.stall_ended_at;
     const bool is_stalled =
         std::max({since, full_at_, resumed_at}) <= context_.now() - stalled_after;

@@ -380,8 +380,9 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     }
     if (std::holds_alternative<io::RequestAction>(command)) context_.wall_clocks.note_action(now());
     const bool waits = !early_requests_.empty() || must_queue(command);
-    // A vote or cancellation refers to an existing poll, so it bypasses the queue, where a new
-    // timed action may be waiting for the majority time to be measured.
+    // Once this member has joined, let votes and cancellations bypass `early_requests_`. They refer
+    // to existing polls, so they need not wait behind a new timed action that is queued until the
+    // voters' wall clocks have been measured.
     const bool overtakes = came_in_ && (std::holds_alternative<io::SendVote>(command) ||
                                         std::holds_alternative<io::CallOffAction>(command));
     if (waits && !overtakes && waits_for_join(command)) {
@@ -408,8 +409,9 @@ bool GroupLoop::Impl::is_joining_first_group() const {
            });
 }
 
-/// Returns whether a request must wait for the first join or, if it is a timed action, for the
-/// first measurement of the majority time.
+/// Returns whether a request must wait in `early_requests_`. All requests wait while this member
+/// joins for the first time. A timed action may also wait for the first measurement of the majority
+/// time (the median of the voters' wall clocks).
 bool GroupLoop::Impl::must_queue(const io::Command& command) const {
     const auto* action = std::get_if<io::RequestAction>(&command);
     return is_joining_first_group() || (action != nullptr && group_.leader() && !context_.leaving &&

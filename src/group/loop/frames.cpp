@@ -57,8 +57,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // A member that has moved is declared dead if another member takes its old address. Revive it
-    // here, or `gate_` would drop the reply that reveals its new endpoint.
+    // If a peer that was declared dead answers a Hello sent since then, record its endpoint. The
+    // peer may only have moved, and been declared dead because another member took its old address.
+    // It must be revived first, or `gate_` would drop this reply.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
@@ -227,8 +228,9 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
         return;
     }
     const wire::Standing& theirs = reply.standing;
-    // With this peer, which is in no incarnation, there may be enough members to found the group
-    // again, so check at once. A large group checks only at the next heartbeat.
+    // If this volatile group has lost its quorum and the peer belongs to no incarnation, wake the
+    // loop to check whether enough members are now available to found the group again. A large
+    // group leaves that check to the next heartbeat.
     if (inside_ && !theirs.incarnation && !ours.durable && !watch_.has_quorum() &&
         !in_a_crowd(context_, peers_)) {
         context_.wake_at(now());

@@ -356,9 +356,9 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto finish = timings_.finish()) proposer_.propose(*finish);
         if (const auto raise = inside_->rivals.raise_epoch()) proposer_.propose(*raise);
         inside_->admission.on_heartbeat();
-        // Probe for crashed voters only in a volatile group, because crashes never reset a durable
-        // one. Skip a large group: most of its members are not connected to each other, so their
-        // probes would flood the network.
+        // Without a quorum, probe the disconnected voters to learn whether they have crashed. Skip
+        // this in a durable group, which crashes never reset. Skip it in a large group too: most of
+        // its members are not connected to each other, so their probes would flood the network.
         if (!watch_.has_quorum() && !context_.options.spec.durable &&
             group_.roster().size() <= context_.options.crowd)
             failure_detector_.suspect_disconnected_voters();
@@ -416,9 +416,10 @@ void GroupLoop::Impl::rejoin_if_needed() {
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // Contact the whole roster to learn whether this data directory is a copy. The seeds are
-        // not enough: the only seed may be the member that was copied. It has the same id as this
-        // member, and only a sole voter acts on a HelloReply from its own id.
+        // This restarted member hears no leader, so send Hellos to the whole roster: the replies
+        // reveal whether its data directory is a copy. Asking the seeds is not enough, because the
+        // only seed may be the original of the copy. The original has this member's id, and a
+        // member ignores replies from its own id unless it is the sole voter.
         watch_.greet_members();
     }
 }

@@ -16,7 +16,8 @@ constexpr std::size_t append_bytes = 32 * 1024;
 /// The limit on unacknowledged Appends per follower. It allows 4 MiB in flight, or 20 MiB/s at a
 /// round-trip time of 200 ms.
 constexpr std::size_t appends_in_flight = 128;
-/// A leader below this level rejects a member's own Leave with the reason `lost`.
+/// The lowest protocol level at which a member may evict itself, by proposing a Leave with the
+/// reason `lost`. An older leader rejects that proposal.
 constexpr std::uint16_t level_of_self_eviction = 5;
 }  // namespace
 
@@ -250,8 +251,9 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     if (had_no_data) context_.self = derive_id(context_.self, former);
     joining_.stop();
     founding_.restart_wait();
-    // A volatile member already knows the peers with which it will found the group again. It waits
-    // half a heartbeat, because they reject its proposal until a Hello has announced its new id.
+    // In a volatile group, wait half a heartbeat before proposing to found the group again. The
+    // peers are already known, but they reject the proposal until a Hello has announced this
+    // member's new id.
     founding_.may_try_after(context_.options.spec.durable ? Nanos{}
                                                           : context_.timing().heartbeat / 2);
     // Peers may also have taken new ids, so send a Hello to every endpoint.

@@ -61,9 +61,9 @@ private:
     const Joining& joining_;
     Inspections& inspections_;
     Nanos tidied_at_{};
-    /// The full members with the smallest ids, in ascending order. In a large configuration they
-    /// campaign first (raft::first_successors), so they keep links to all voters. One may be the
-    /// leader.
+    /// The members with the smallest ids, in ascending order, excluding witnesses and observers but
+    /// not the leader. In a large Raft configuration they are the first to campaign when the leader
+    /// fails (raft::first_successors), so they keep links to all voters.
     Hubs hubs_;
     Nanos measure_at_ = base::long_ago;
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().

@@ -146,8 +146,9 @@ private:
     bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
     /// Calls accept_start() unless a later run of member `id` is known.
     void notice_start(MemberId id, base::Start start);
-    /// Makes `start` the only start of member `id` whose frames are handled (restarts.cpp). If it
-    /// replaces another start, resets the state that is kept about the member.
+    /// Records that member `id` now runs as the process identified by `start`, so that only that
+    /// process's frames are handled (restarts.cpp). If `start` replaces another start, resets the
+    /// state that is kept about the member.
     void accept_start(MemberId id, base::Start start);
     bool is_outdated_copy(const wire::Header& from) const;
     void handle_outdated_reply(const wire::Header& from, const wire::HelloReply& reply);

@@ -26,8 +26,9 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
 }
 
 /// Returns whether this sole voter should keep running instead of the sender of `reply`, which has
-/// the same id. The two processes never both stop: both compare the same properties, and these
-/// change only in their owner's favour.
+/// the same id. The two processes never both lose: they apply the same ranking, and a process's
+/// rank only rises (by being admitted or committing entries), so a stale reply can only understate
+/// its sender's rank.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -47,18 +48,19 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Drop frames that were sent before the sender's latest restart. If this member has no data
-        // directory, run_of() returns 0 and so lets such frames pass. Application messages and
-        // Farewells must never be attributed to the restarted process, so they are checked against
-        // addressed_run_of(), which works without a data directory.
+        // Accept the frame unless it predates the sender's latest known restart. A member without a
+        // data directory checks only application messages and Farewells, which must never be
+        // attributed to the restarted process. On such a member, run_of() returns 0, whereas
+        // addressed_run_of() still returns the sender's run number.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // A member without a data directory accepts a higher run without verifying it. If the start
-        // that the roster lists is still sending long afterwards, the higher run was a clone, so
-        // accept the roster's start again.
+        // The frame's run number is lower than the accepted one. A member without a data directory
+        // accepts run numbers unverified, so it may have accepted a clone's. Switch back to the
+        // sender if the roster lists its start, and it is still sending long after the higher
+        // number appeared.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -80,8 +82,9 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
 void GroupLoop::Impl::notice_start(MemberId id, base::Start start) {
     if (id == context_.self || start.run == 0) return;
     const base::Start known = peers_.start_of(id);
-    // Only a member with a data directory accepts another token for the same run. Other members do
-    // not verify starts with RestartGuard, and would alternate between two clones.
+    // Two starts with the same run number but different tokens use copies of one data directory.
+    // Switch between them only if this member is durable (`run > 0`). A volatile member does not
+    // verify starts with RestartGuard, and would switch back and forth.
     const bool has_other_token = start.run == known.run && start.token != 0 && context_.run > 0;
     if (start.run > known.run || has_other_token) accept_start(id, start);
 }
@@ -95,10 +98,11 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     sender_.forget(id);
 }
 
-/// Handles a HelloReply whose start is not the sender's accepted start. If the Hello was sent after
-/// the accepted start became known, the reply cannot be a delayed one, so the sender runs on a
-/// copied data directory. If the sender also holds the lease while this member has no leader, the
-/// group has continued with that copy.
+/// Handles a HelloReply from a process other than the one that this member has accepted for the
+/// sender's id. If the reply answers a Hello sent after that acceptance, it is not merely delayed,
+/// so the sender runs on a copied data directory. If the sender also holds the leader lease while
+/// this member has no leader, the group has continued with the copy, and this member must either
+/// accept the copy or call give_way_to().
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
@@ -153,8 +157,9 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     if (from.token == 0 || context_.start().token == 0) {
         // The sender or this member has no start token, so only run numbers can be compared.
         if (!is_outdated_copy(from)) return true;
-        // If the group has admitted this start, the higher run that the peer knows may be a
-        // clone's. Then stop without permanently marking this directory as a copy.
+        // The peer knows a higher run number for this member's id, so stop. Permanently mark the
+        // directory as a copy only if the group has not admitted this process. If it has, this
+        // directory may be the original, and the higher number a clone's.
         context_.admitted ? refuse(copied_directory, from.sender)
                           : retire_copied_directory(from.sender);
         return false;
@@ -201,8 +206,9 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Reply that the sender may be a clone. Send `confirmed` if other voters share this
-        // process's history, so that outranks() on the sender prefers this process once admitted.
+        // Reply with an objection, which warns the sender that it may be a clone. If this process
+        // is not the sole voter, other voters share its history, so mark the objection `confirmed`.
+        // The sender then loses in outranks(), provided that the group has admitted this process.
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -228,7 +234,9 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     // Suppress the Farewell (leave message): observers would drop the other process, which has the
     // same id.
     is_copy_ = true;
-    // A sole voter may have acknowledged its whole log, whatever commit index it has stored.
+    // Mark this directory as a disposable copy only if the other process has committed this
+    // member's whole log. Compare up to the last index, not the stored commit index, because a sole
+    // voter may have acknowledged every entry to its user.
     const raft::Index last = raft.log().last_index();
     const bool is_covered =
         theirs.commit >= last && !raft.log().terms().conflicts_with(theirs.terms, last);

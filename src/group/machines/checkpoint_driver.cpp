@@ -150,8 +150,9 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // A submitter of protocol level 4 cannot send waivers. But if its snapshot has the same
-        // checksum as `own`, then `own` includes every command that it has reported as successful.
+        // Skip the command if its submitter runs protocol level 4 and reported the same checksum as
+        // `own`. That level cannot add commands to `control.waived`, but equal checksums show that
+        // `own` includes every command that the submitter has reported as successful.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -185,9 +186,10 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     if (checkpoint.phase == Checkpoint::Phase::collecting) {
         if (!checkpoint.has_report_of(context_.self)) {
             if (has_snapshot) {
-                // If apply() threw here, wait for the report of the command's submitter. Before it
-                // reports, the submitter may still declare that it will never acknowledge the
-                // command (Control::waived), which lets this replica offer its snapshot.
+                // If apply() threw for a command, delay this replica's report until the command's
+                // submitter has reported, up to `checkpoint_timeout`. The submitter may yet declare
+                // that it will never acknowledge the command (Control::waived), which lets this
+                // replica offer a snapshot without the command's effect.
                 const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
                 const bool may_waive =
                     group_.has(submitter) && !checkpoint.has_report_of(submitter);
@@ -232,9 +234,10 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
-    // While CompactionPin defers compaction, only the commands since the abandoned checkpoint count
-    // towards the next one. Once the stored commands exceed CompactionPin::max_bytes, a checkpoint
-    // is due at once, so that they are compacted before the group must reject commands.
+    // `new_bytes` is the size of the commands that count towards the next checkpoint. If the last
+    // checkpoint chose a snapshot but was abandoned, CompactionPin may be keeping the earlier
+    // commands on purpose, so count only the later ones. It keeps at most `max_bytes`: beyond that,
+    // start a checkpoint at once, before the group runs out of space and rejects commands.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {

@@ -77,7 +77,9 @@ private:
         CompactionPin pin;
     };
 
-    /// Returns false if the replica's machine is missing because of a removal, or is being removed.
+    /// Returns whether `replica` may create its machine, which the group does not have. Returns
+    /// false if the machine was removed during the replica's lifetime, or if the replica's own
+    /// request to remove it is pending.
     bool may_create(const io::LocalReplica& replica, const Progress& progress) const;
     void detach_removed(std::span<const io::LocalReplica> replicas);
     void drive(const io::LocalReplica& replica, Progress& progress);

@@ -17,8 +17,9 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
            digest->second.value() != other.own_replies;
 }
 
-/// Returns whether an absent replica may be too old to read `own`. Returns false if a present
-/// replica of the same version as `own` has diverged, because only a new snapshot repairs it.
+/// Returns whether to withhold the snapshot `own` because a replica that is not running may have
+/// too old a version to restore it. Returns false if a running replica of the same version as `own`
+/// has diverged, because only a new snapshot can repair that replica.
 bool excludes_absent_replica(const io::LocalSnapshot& own,
                              const consensus::UserMachine::Control& control) {
     const auto has_diverged = [&](const consensus::SnapshotReport& other) {
@@ -91,9 +92,10 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // A dispute from an earlier checkpoint lasts until the replica that contradicted this one (the
-    // claimant) offers a snapshot again. A restarted claimant may have another id, so the dispute
-    // also ends once as many replicas agree with `own` as had reported at that checkpoint.
+    // No report contradicts `own` now, but one may have at an earlier checkpoint (`own.dispute`).
+    // Keep that dispute until the contradicting replica (`claimant`) offers a snapshot again. The
+    // claimant may have restarted under another id, so also drop the dispute once `agreeing`
+    // reaches the number of reports at the earlier checkpoint.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -102,10 +104,10 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control) {
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
-    // A ReplyClaim covers only replies, which may depend on the host even if the states are equal.
-    // So ignore a contradicting claim unless a second replica has the same replies as `own`,
-    // another replica's state differs from `own`, or a claim was already unmet at the last
-    // checkpoint.
+    // A claim is a digest of a submitter's replies. A mismatch alone does not prove `own` wrong,
+    // because replies may depend on the host even if the states are equal. So check the claims only
+    // if there is further evidence: a second replica has the same replies as `own`, another
+    // replica's state differs from `own`, or a claim also mismatched at the last checkpoint.
     std::size_t equal_replies = 0;
     bool states_differ = false;
     for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
@@ -168,13 +170,15 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // Keep the stored snapshot if restoring it may have lost data (RoundTrip::altered), or if a
-    // replica of an older version can use the stored snapshot but perhaps not `own`. Upload anyway
-    // if apply() threw, or once the stored commands exceed half of their limit.
+    // Refuse the upload, and so keep the stored snapshot, if this replica may have lost data when
+    // restoring it (RoundTrip::altered), or if a replica of an older version can restore it but
+    // perhaps not `own`. Neither reason applies if apply() threw, or once the stored commands
+    // exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica on Quorate 0.2.0 (`awaits_absent` is false) may refuse the stored commands
-        // although its version passes the check below. It then needs a new snapshot.
+        // Do not keep the stored snapshot for a replica on Quorate 0.2.0 (recognized by
+        // `awaits_absent` being false) that reports that it cannot apply the stored commands. Its
+        // version may pass the check below, but only a new snapshot lets it advance.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

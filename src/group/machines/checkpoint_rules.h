@@ -33,9 +33,10 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::Us
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a submitter whose claim (consensus::ReplyClaim) contradicts the replies of `own`, or an
-/// empty id if there is none. Skips a submitter whose checkpoint report contradicts them too,
-/// because find_dispute() covers that case. The checkpoint must have been decided.
+/// Returns a submitter that received other replies to its commands than this replica computed,
+/// according to the digest that it put in the log (consensus::ReplyClaim). Returns an empty id if
+/// there is none. Skips a submitter whose checkpoint report also shows a mismatch, because
+/// find_dispute() covers that case. The checkpoint must have been decided.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 

@@ -308,7 +308,8 @@ void MachineReplica::restore(const UserMachine& stored) {
     std::optional<std::string> failure;
     if (control.snapshot_id != 0) {
         failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
-        // The user's state now includes the snapshot's commands, even if verify_restore() fails.
+        // Advance `furthest_`, the latest command that the user's state has included. Do so before
+        // verify_restore(), because the state has been replaced even if that check fails.
         if (!failure && stored.commands.begin() > 0 && control.snapshot_id > furthest_.index) {
             furthest_ = {control.snapshot_id, {}};
         }
@@ -435,8 +436,9 @@ void MachineReplica::update_status(const UserMachine& stored) {
     status_changed_ |= std::exchange(status_.current_in, period) != period;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
     publish_claim();
-    // Forget the waived commands that the stored snapshot includes. Keep the one at `snapshot_id`:
-    // a command that creates a machine shares its index with the first snapshot, but is not in it.
+    // Drop the indexes in `status_.waived` whose commands the stored snapshot has replaced. Keep an
+    // index equal to `snapshot_id`: the command that creates a machine has the same index as the
+    // first snapshot, but is not part of that snapshot.
     status_.waived.erase(status_.waived.begin(),
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }

@@ -57,8 +57,9 @@ public:
     void reject(Error error);
     /// Returns the status to publish to the worker after this replica has been destroyed.
     io::LocalReplica closed_status() const;
-    /// Copies the waivers and `last_own_` from this member's destroyed replica of the same machine.
-    /// Call it before inspect_view().
+    /// Takes over from `previous`, this member's destroyed replica of the same machine. Copies
+    /// `last_own_` and the list of commands that this member will never report as successful
+    /// (LocalReplica::waived). Call it before inspect_view().
     void succeed(io::LocalReplica previous);
 
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
@@ -177,10 +178,10 @@ private:
     bool inert_ = true;
     bool downgraded_ = false;      ///< see io::LocalSnapshot
     bool is_placeholder_ = false;  ///< true for an observer whose restore() keeps nothing
-    /// Tracks a mismatch with other replicas while CompactionPin defers compaction. It is
-    /// `replayed` once the mismatch has caused a *replay* (restoring the stored snapshot and
-    /// applying the commands again), and `recurred` if the state then still differs from the chosen
-    /// snapshot.
+    /// Tracks a mismatch with other replicas while CompactionPin defers compaction.
+    /// - `replayed`: to repair the mismatch, this replica has restored the stored snapshot and
+    ///   applied the stored commands again.
+    /// - `recurred`: after that repair, its state still differed from the chosen snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
     bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
@@ -193,7 +194,8 @@ private:
     base::Nanos replay_pause_{};
     /// A replay has retried every command up to this index for which apply() threw.
     std::uint64_t replayed_through_ = 0;
-    /// True from a replay that retries `failed_` until the next compare_with().
+    /// True if this replica has restored the stored snapshot to retry the commands for which
+    /// apply() threw (`failed_`). compare_with() resets it.
     bool has_replayed_ = false;
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
     /// The checkpoint whose snapshot will replace a state that was found to be wrong.

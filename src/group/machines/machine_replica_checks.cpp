@@ -65,9 +65,9 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     if (status_.passed >= checkpoint.id || cursor_ != checkpoint.offset) return;
     if (checkpoint.is_running()) {
         take_snapshot(checkpoint.id);
-        // If the checkpoint has already chosen a snapshot, discard the new one's bytes. An earlier
-        // replica of this member may have begun the upload, which must not continue with other
-        // bytes.
+        // If the checkpoint has already chosen a snapshot, discard the bytes just taken, so that
+        // they are never uploaded. A destroyed replica on this member may have begun the upload,
+        // and continuing it with these bytes would mix two snapshots.
         if (checkpoint.chosen) status_.snapshot.state = status_.snapshot.replies = {};
         check_verdict(stored);
     } else {
@@ -154,9 +154,10 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.round_trip = status_.round_trip;
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
-    // If apply() threw, a second replica must confirm the snapshot, unless this replica has
-    // replayed once. Requiring a replay after each new exception could keep a lone replica from
-    // ever storing a snapshot.
+    // If apply() threw, the fault may be transient, so the group may choose this snapshot only if a
+    // second replica has the same checksum. Drop that requirement once this replica has retried the
+    // commands (`has_replayed_`), even if further commands have thrown since. Otherwise a lone
+    // replica might never store a snapshot.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
@@ -201,9 +202,10 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     const std::uint64_t id = status_.snapshot.checkpoint;
     const bool is_latest = checkpoint.id == id;
-    // Wait until the upload has begun, because the chosen replica can still abandon the checkpoint.
-    // An unverified replica (io::RoundTrip) is expected to differ, so it waits until the new
-    // snapshot is stored and can be restored.
+    // Delay the comparison until the upload has begun, because until then the chosen replica can
+    // still abandon the checkpoint. If this replica's snapshot() did not reproduce the bytes that
+    // it restored (is_unverified()), wait until the checkpoint ends: the comparison will probably
+    // fail, and the replica then needs the new snapshot to restore.
     if (is_latest && checkpoint.is_running() &&
         (stored.upload.size() == 0 || status_.is_unverified()))
         return;
@@ -301,9 +303,10 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Clears `failed_` if each command in it threw again in a replay and was waived by its submitter.
-/// Applies only if the restored state was smaller than its snapshot (RoundTrip::shorter). Such a
-/// replica uploads no snapshot, so there may never be a checkpoint that clears `failed_`.
+/// Clears `failed_` if each command in it threw again when retried, and its submitter will never
+/// report it as successful (Control::waived). Normally a checkpoint clears `failed_`. This function
+/// covers only a replica whose restored state was smaller than the snapshot (RoundTrip::shorter):
+/// that replica uploads no snapshot, so no checkpoint may ever complete.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

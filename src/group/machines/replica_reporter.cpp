@@ -21,8 +21,9 @@ constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
 constexpr std::size_t max_waivers_per_entry = 8192;
-/// The minimum time between proposals of a ReplyClaim. A checkpoint normally waits twice as long
-/// for a stalled submitter's report, so that submitter's claim can arrive first.
+/// The minimum time between proposals of this member's reply digest (consensus::ReplyClaim). It is
+/// half of a checkpoint's normal timeout, so that if this member's replica stalls, the digest can
+/// arrive before the checkpoint stops waiting for the replica.
 constexpr Nanos claim_interval = std::chrono::milliseconds(500);
 
 /// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.
@@ -81,8 +82,10 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
     for (const io::LocalReplica& replica : replicas) {
         if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
             continue;
-        // A restarted member waives nothing until its replica has caught up. Its earlier process
-        // may have acknowledged commands beyond the current value of `restarted_at`.
+        // The proposal below waives this member's unapplied commands: it declares that they will
+        // never be reported as successful. Skip it if the member has restarted and its replica has
+        // not caught up, because the previous process may have acknowledged commands beyond the
+        // current value of `restarted_at`.
         if (restarted_at != 0 && !replica.ready) continue;
         if (replica.signals->rest_taken.exchange(true)) continue;
         const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
@@ -144,8 +147,9 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     }
 }
 
-/// Proposes the waivers in LocalReplica::waived that are not yet in the replicated state. Each
-/// proposal starts at the first missing waiver, so if the last one is present, all are.
+/// Proposes the indexes in `replica.waived` (commands that this member will never report as
+/// successful) that `control.waived` still lacks. Each proposal starts at the first missing index,
+/// so if the last index has been replicated, all have.
 void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
                                       const consensus::UserMachine::Control& control,
                                       Tracked& tracked) {
