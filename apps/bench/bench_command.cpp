@@ -1,5 +1,5 @@
-// quorate bench executes the program quorate-bench (main.cpp), which keeps the benchmarks out of
-// the production executable.
+// The subcommand `quorate bench` executes a separate program, quorate-bench (main.cpp), so that the
+// `quorate` executable need not contain the benchmarks.
 #include <unistd.h>
 
 #include <boost/program_options.hpp>

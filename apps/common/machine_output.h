@@ -11,7 +11,8 @@
 namespace quorate::apps {
 
 nlohmann::ordered_json describe_machines(const std::vector<MachineStatus>& machines);
-/// Returns the machine's name and stored sizes, without a newline.
+/// Returns the state machine's name and the sizes of its stored snapshot and commands, as one line
+/// without a newline.
 std::string readable_machine(const MachineStatus& machine);
 /// Returns the replica's name and condition, without a newline.
 std::string readable_replica(const ReplicaStatus& replica);

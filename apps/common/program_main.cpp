@@ -14,7 +14,8 @@ namespace quorate::apps {
 
 namespace {
 
-/// Exits with a message and exit_internal, instead of aborting.
+/// Handles a violated invariant: prints an error and exits with the status `exit_internal`, instead
+/// of aborting.
 void end_on_broken_invariant(std::string_view where, std::string_view what) {
     const std::string line =
         "quorate: internal error at " + std::string(where) + ": " + std::string(what) + '\n';

@@ -14,9 +14,12 @@ namespace quorate::apps::page {
 
 class NetworkPaths {
 public:
-    /// Sets `paths` and `paths_left_out` in the JSON object `now`, and adds a warning for each kind
-    /// of persistent fault. `members` has one response per member. The result changes at most once
-    /// per second, which keeps the figures legible and limits how often browsers reload the data.
+    /// Writes the table of paths to now["paths"], and the number of rows that did not fit to
+    /// now["paths_left_out"]. Adds a warning to `findings` for each kind of persistent fault.
+    /// `members` holds one status response per member.
+    ///
+    /// The table and the path warnings are recomputed at most once per second, which keeps the
+    /// numbers legible and limits how often browsers reload the data.
     void describe(const std::vector<const InspectedStatus*>& members, std::int64_t now_ms,
                   Json& now, Findings& findings);
 

@@ -9,8 +9,9 @@
 
 namespace quorate::apps {
 
-/// Returns a line for each faulty path of the peers of `member`, and one that counts the peers
-/// whose paths are unknown. Queries up to 16 peers in parallel, and waits 0.5 s at most for them.
+/// Queries the peers of `member`, and returns one line of text for each faulty network path that
+/// they report. If the paths of some peers remain unknown, a last line gives the number of those
+/// peers. Queries up to 16 peers in parallel, and waits at most 0.5 s.
 std::string readable_peer_paths(const InspectedStatus& member, InspectorOptions options,
                                 const Screen& screen);
 

@@ -134,7 +134,9 @@ bool needs_monitor(const ProgramPlan& plan) {
 }
 
 void run_monitor(GuardChannel line, ProgramPlan plan) {
-    // The health check and the hooks run beside the program, and must not accept its connections.
+    // Keep the listening sockets from systemd's socket activation away from the health check and
+    // the hooks. These commands could otherwise accept connections meant for the supervised
+    // program.
     if (std::exchange(plan.inheritance.socket_activated, false)) withhold_activated_sockets();
     Monitor(std::move(line), plan).run();
 }

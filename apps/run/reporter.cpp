@@ -52,9 +52,10 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
-/// Returns whether another member is expected to run a standby program. A member publishes its
-/// ProgramStatus only after joining. So even if all planned members have joined and no other has
-/// published one, the result stays true until `is_only_program_at_`.
+/// Returns whether another member is expected to run a standby copy of the program. If all planned
+/// members have joined and no other has published a ProgramStatus, the result becomes false, but
+/// only at `is_only_program_at_`. The delay gives a member that has just joined time to publish its
+/// status.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();
@@ -66,7 +67,7 @@ bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
 }
 
 void Reporter::set_program_text(std::string_view text) {
-    // systemd would ignore the whole line if it were not valid UTF-8.
+    // Truncate `text` to its valid UTF-8 prefix, because systemd ignores an invalid status line.
     while (!is_utf8(text)) text.remove_suffix(1);
     program_text_ = without_controls(text);
 }
@@ -85,8 +86,9 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
-    // A member's restart makes expects_standby() true until `is_only_program_at_`, so a group with
-    // only one program appears degraded meanwhile. Raise no alert for that.
+    // Suppress the "degraded" alert until `before_alert` after `is_only_program_at_`. When a member
+    // restarts, expects_standby() is true for a while even if only one member is meant to run a
+    // program, so the group wrongly appears to have lost its standby.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

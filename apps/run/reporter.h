@@ -39,8 +39,8 @@ private:
     standby::ProgramStatus program_;
     std::string program_text_;
     Duration changed_at_{};
-    /// The time from which this program counts as the group's only one. Set only while all planned
-    /// members have joined and at most one has published a ProgramStatus.
+    /// The time at which expects_standby() concludes that no other member runs a program. Set only
+    /// while all planned members have joined and at most one has published a ProgramStatus.
     std::optional<Duration> is_only_program_at_;
     std::optional<standby::ProgramStatus> published_;
     std::optional<Duration> unpublished_since_;  ///< set while `program_` differs from `published_`

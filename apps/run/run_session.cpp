@@ -139,8 +139,8 @@ void RunSession::exit() {
 /// EXTEND_TIMEOUT_USEC=.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
-    // A --warm program gets the --shutdown-within period twice: first to read the line "standby"
-    // from QUORATE_FD, and then to exit.
+    // Count `shutdown_within` twice. With --warm, the program gets that long to read the line
+    // "standby" from QUORATE_FD, and as long again to exit.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 

@@ -13,14 +13,14 @@ constexpr const char* ending_topic = "quorate.run.ended";
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
-/// The time that a running member gets to find a new group, join it and restore the "orders": the
-/// settings that `quorate maintenance` and `quorate switchover` store in the registry. This time
-/// covers a repeated connection attempt and a repeated write.
+/// How long to wait after a group reset for the other members to rejoin and write their cached
+/// "orders" back to the registry. The orders are the settings of `quorate maintenance` and
+/// `quorate switchover`. The value allows for one retry of the connection and one of the write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// A member adds this JSON field when it restores the operator's orders after a group reset. It
-/// holds Node::changed_at() of the operator's original write, so that a restored copy of old orders
-/// does not supersede later ones.
+/// The JSON field that a member adds when it writes the operator's settings back to the registry
+/// after a group reset. It holds Node::changed_at() of the operator's original write. Without this
+/// field, old settings that were just written back would appear newer than a later change.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {
@@ -146,9 +146,10 @@ void SharedState::merge_history() {
     history_ = std::move(merged);
 }
 
-/// Sets `awaits_orders_` if this member may have been partitioned and now joins a new incarnation
-/// from which members are missing. Those members may have accepted an operator's order during the
-/// partition, and need time to restore it.
+/// Sets `awaits_orders_` if the registry may lack the operator's latest settings (the "orders").
+/// That is the case when this member, after a possible partition, joins a newly founded group that
+/// some members have yet to join. The missing members may have stored new orders during the
+/// partition, and need time to write them to the new registry.
 void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status) {
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
     if (status.lease || (status.quorum && status.leader && has_joined)) {
@@ -163,22 +164,23 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // The leader was declared dead before any timeout could expire, so it crashed or left. The
-        // quorum was therefore not lost to a partition, and this member need not expect orders that
-        // the others accepted without it.
+        // This member lost its leader and its quorum too quickly for a timeout to be the cause. So
+        // the leader crashed or left, and there is no partition behind which the other members
+        // could accept new orders from the operator.
         may_miss_orders_ = false;
     }
 }
 
-/// Clears `awaits_orders_` once the other members have had time to restore two registry nodes:
-/// the operator's orders and the switch-over history. The wait ends at the earliest of these:
-/// - A member has activated its program in this epoch. That member has already waited.
-/// - Either node gets new data while the roster is complete. New history suffices, because a
-///   member restores the orders first.
-/// - Either node exists, and the group has had a leader and a complete roster for `election_max`.
-///   The delay lets the newest member replace outdated data.
-/// - The group has had a leader for `time_to_restore` + `election_max`. Joins may have to wait
-///   `election_max` for the new leader's lease.
+/// Clears `awaits_orders_` once the other members have had time, after a group reset, to write back
+/// two registry nodes: the operator's settings (the "orders") and the switch-over history. The wait
+/// ends as soon as one of these conditions holds:
+/// - A member has activated its program in this epoch, and so has already finished the same wait.
+/// - All planned members have joined, and either node gets new data. New history suffices, because
+///   a member writes back the orders before the history.
+/// - Either node exists, and the group has had a leader and all planned members for `election_max`.
+///   The delay lets the member that joined last overwrite outdated data.
+/// - The group has had a leader for `time_to_restore` + `election_max`. A join may have to wait up
+///   to `election_max` until the new leader has its lease.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;

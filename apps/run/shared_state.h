@@ -1,10 +1,12 @@
-// A `quorate run` member's access to its standby group's registry nodes: the operator's orders (the
-// settings of `quorate maintenance` and `quorate switchover`; see standby/control.h) and the
-// history of switch-overs (standby/switchovers.h). No method blocks.
+// Reads and writes, without blocking, the two registry nodes that `quorate run` members share:
+// - The operator's "orders": the settings of `quorate maintenance` and `quorate switchover`
+//   (standby/control.h).
+// - The history of switch-overs (standby/switchovers.h).
 //
-// The library carries both nodes through a volatile group's reset (keep_state_on_reset), but only
-// from the survivors that take part in the founding. A member that joins later restores the orders
-// and the history that the new registry lacks.
+// An in-memory group that loses its majority resets: it bootstraps again with a new log. The
+// library carries the registry over (keep_state_on_reset), but only from members that take part in
+// the bootstrap. A member that joins later may have newer data. Each member therefore caches both
+// nodes, and writes back any data that the new registry lacks.
 #pragma once
 
 #include <deque>
@@ -49,8 +51,8 @@ private:
         std::string data = {};  ///< kept if the node disappears
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
-        /// The `changed_at` of the operator's original write. It stays the same when a member
-        /// rewrites the orders.
+        /// The node's `changed_at` when the operator wrote these settings. Unlike `changed_at`, it
+        /// does not advance when a member rewrites the node, for example after a group reset.
         std::uint64_t ordered_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         bool is_outdated = false;  ///< true if the registry lacks `data`, which must be restored

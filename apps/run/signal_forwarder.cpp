@@ -48,8 +48,8 @@ std::string proc_directory(pid_t process) {
     return "/proc/" + std::to_string(proc_field(info, "Pid", 10));
 }
 
-/// Returns whether the child has called exec(2). Before that call, it may still have the guard's
-/// signal mask.
+/// Returns whether the child whose /proc directory is `process` has called exec(2). Until then, the
+/// child's signal mask may be its parent's, which does not show what the program will block.
 bool has_executed(const std::string& process) {
     constexpr unsigned forked_without_exec = 0x40;  // PF_FORKNOEXEC
     const std::string stat = read_proc_file(process + "/stat");
@@ -87,8 +87,9 @@ SignalSample sample_signal(const std::string& process, int number, Duration limi
     if (!has_executed(process)) return SignalSample::exposed;
     const std::uint64_t bit = signal_bit(number);
     const std::string shared = read_proc_file(process + "/status");
-    // The kernel delivers a signal to the main thread if it can, so the other threads' masks do not
-    // matter while the main thread awaits the signal.
+    // The signal is safe to send if the process catches or ignores it, or if the main thread awaits
+    // it in sigwait(3). In the last case the other threads' masks do not matter, because the kernel
+    // prefers to deliver a signal to the main thread.
     if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0 ||
         (awaited_signals(process) & bit) != 0) {
         return SignalSample::safe;

@@ -1,10 +1,14 @@
 // Forwards a signal to the program only if the program handles, ignores, awaits or blocks it.
 // Otherwise the signal's default action could terminate the program.
 //
-// The forwarder samples the threads' signal masks in /proc, and one sample can mislead in two ways.
-// sigwait(3) unblocks the awaited signals until it returns. Shells and the C library block all
-// signals while they start a process. A signal is therefore held for up to half a second, until a
-// sample shows that it is safe. After that time, it is sent only if every sample showed it blocked.
+// The forwarder samples the threads' signal masks in /proc. A single sample can mislead:
+// - An awaited signal can appear unblocked, because sigwait(3) unblocks it during the call.
+// - An unhandled signal can appear blocked, because shells and the C library briefly block all
+//   signals while they start a process.
+//
+// The forwarder therefore keeps sampling for up to half a second, and sends the signal as soon as a
+// sample shows that it is safe. When the time is up, it sends the signal if every sample showed it
+// blocked, and otherwise discards it.
 #pragma once
 
 #include <sys/types.h>

@@ -31,7 +31,8 @@ public:
     bool is_alive() const { return is_alive_ || alive_within_ == Duration::zero(); }
     bool has_sent_ready() const { return has_sent_ready_; }
     /// Returns the program's latest STATUS= text if it is new, or else nullopt. Returns at most one
-    /// text per second, so that frequent updates cannot fill the guard's socket to the member.
+    /// text per second, because the caller forwards each text to the main `quorate run` process
+    /// over a socket that frequent updates could fill.
     std::optional<std::string> take_status(Duration now);
 
     /// Ends the supervision, because the program is being stopped.

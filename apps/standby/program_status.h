@@ -34,8 +34,9 @@ struct ProgramStatus {
     std::string last_exit = {};  ///< how it last ended unasked, such as "exit status 3"; or empty
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
-    /// False once the member has established that no other member runs a program. The roster alone
-    /// cannot show that, because a member publishes its ProgramStatus only after it has joined.
+    /// Whether this member expects another member to run a standby program. A member that has just
+    /// joined has not published its ProgramStatus yet, so the roster alone cannot rule out a
+    /// standby. The flag becomes false once this member has waited for that status in vain.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };

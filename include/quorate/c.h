@@ -47,7 +47,8 @@ typedef struct quorate_buffer quorate_buffer;            ///< the output of a st
 
 // ---- errors ----
 
-/// The return codes, which docs/reference/errors.md explains. "also:" marks a further cause in the C interface.
+/// The return codes, which docs/reference/errors.md explains. A comment that begins with "also:"
+/// gives an additional cause of that error, specific to the C interface.
 enum quorate_code {
     QUORATE_OK = 0,
     QUORATE_NO_LEADER = 1,
@@ -164,8 +165,9 @@ enum quorate_event_kind {
     QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
     QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
     QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate's size), index, request, error
-    /// id, topic, scheduled_ns. If quorate_dispatch() is called late, it still delivers this event,
-    /// even if the delay exceeds the action's `tolerance_ns`.
+    /// A timed action's scheduled time has come. Sets id, topic and scheduled_ns. A late call of
+    /// quorate_dispatch() still delivers this event, even if the delay exceeds the action's
+    /// `tolerance_ns`.
     QUORATE_EVENT_ACTION_DUE = 27,
     QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
     QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
@@ -212,7 +214,8 @@ typedef void (*quorate_callback)(void* context, const quorate_event* event);
 /// Replaces the callback for a quorate_event_kind; NULL removes it. Events without a callback are dropped.
 /// `context` must stay valid while the callback is set. Dispatch thread; allocates.
 int quorate_on(quorate_group* group, int kind, quorate_callback callback, void* context);
-/// Copies the entry `index` (below `count`) of the roster in a JOINED or STATE_RESTORED event.
+/// Copies entry `index` of the member list in a JOINED or STATE_RESTORED event to `*member`.
+/// `index` must be below `event->count`.
 /// Dispatch thread, in the event's callback; lock-free.
 int quorate_event_member(const quorate_event* event, size_t index, quorate_member* member);
 
@@ -242,18 +245,22 @@ void quorate_coordinator_destroy(quorate_coordinator* coordinator);
 /// success. The coordinator owns that handle, which stays valid even after leaving. Any thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
-/// Gets the handle that quorate_join() will return, without joining. The dispatch thread can then set the
-/// callbacks before another thread calls quorate_join(), with NULL for `group`. The coordinator owns the
-/// handle. Any thread; allocates.
+/// Stores in `*group` the handle that quorate_join() will return, but does not join. Use this
+/// function to set the callbacks on the dispatch thread before another thread joins. That thread
+/// passes NULL as the `group` argument of quorate_join(). The coordinator owns the handle.
+/// Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
-/// Like quorate_leave(), but a durable member keeps its seat for a restart. Any thread; real-time.
+/// Like quorate_leave(), but a durable member (one that stores its log on disk) stays in the Raft
+/// configuration, so that it can resume after a restart. Any thread; real-time.
 int quorate_stop(quorate_coordinator* coordinator, quorate_group* group);
-/// Runs the callbacks of up to `max_events` events (SIZE_MAX: all), and stores their number in the optional
-/// `handled`. If none is queued, blocks for up to `timeout_ns` (0 or more; -1: forever) or until a signal
-/// arrives. Does nothing inside a callback.
-/// Dispatch thread; real-time with a timeout of 0, except that replicas and QUORATE_EVENT_LEFT allocate.
+/// Runs the callbacks of up to `max_events` queued events (SIZE_MAX: all), and stores the number of
+/// events in `*handled` unless `handled` is NULL. If no event is queued, waits for up to
+/// `timeout_ns` (0 or more; -1: forever) or until a signal arrives. Does nothing if called from a
+/// callback.
+/// Dispatch thread; real-time if `timeout_ns` is 0, except that it allocates to run state machine
+/// replicas and to deliver QUORATE_EVENT_LEFT.
 int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_t max_events, size_t* handled);
 /// Gets a file descriptor that is readable (level-triggered) while events are queued. The coordinator owns
 /// it: poll it, but do not read or close it. Dispatch thread; real-time.
@@ -303,7 +310,9 @@ int quorate_send_ordered(quorate_group* group, const void* data, size_t size, qu
 /// Like quorate_send_ordered(), but completes with QUORATE_NOT_LEADER on a follower. Any thread; real-time.
 int quorate_send_ordered_as_leader(quorate_group* group, const void* data, size_t size, quorate_callback done,
                                    void* context);
-/// Repeats an ordered message after QUORATE_UNKNOWN_OUTCOME, without delivering it twice. Any thread; real-time.
+/// Resends an ordered message whose request ended with QUORATE_UNKNOWN_OUTCOME. Take `request` from
+/// the event that reported that error. The message is not delivered twice, even if the first
+/// attempt was committed. Any thread; real-time.
 int quorate_retry(quorate_group* group, uint64_t request, quorate_callback done, void* context);
 /// Sends a copy of `data` to the leader. Any thread; real-time.
 int quorate_send_to_leader(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
@@ -311,8 +320,9 @@ int quorate_send_to_leader(quorate_group* group, const void* data, size_t size, 
 /// or MESSAGE_TO_LEADER event that was dispatched. Any thread; real-time.
 int quorate_send_to_member(quorate_group* group, quorate_id member, const void* data, size_t size,
                            quorate_callback done, void* context);
-/// Sends a copy of `data` as a question. Completes with the answer in `data`, or with QUORATE_TIMEOUT.
-/// Any thread; real-time.
+/// Sends a copy of `data` to `member`, which receives QUORATE_EVENT_QUESTION and responds with
+/// quorate_answer(). `done` gets the response in quorate_event.data, or QUORATE_TIMEOUT if none
+/// arrives within `timeout_ns`. Any thread; real-time.
 int quorate_ask(quorate_group* group, quorate_id member, const void* data, size_t size, int64_t timeout_ns,
                 quorate_callback done, void* context);
 /// Answers a QUORATE_EVENT_QUESTION with a copy of `data`. Any thread; real-time.
@@ -321,11 +331,13 @@ int quorate_answer(quorate_group* group, quorate_id question, const void* data, 
 /// Sends a copy of `data` to the members that have subscribed to a prefix of `topic`. Any thread; real-time.
 int quorate_publish(quorate_group* group, const char* topic, const void* data, size_t size, quorate_callback done,
                     void* context);
-/// Subscribes to QUORATE_EVENT_NEWS for the topics that begin with `prefix`. Any thread; allocates.
+/// Subscribes to the topics that begin with `prefix`. Messages from quorate_publish() on those
+/// topics arrive as QUORATE_EVENT_NEWS. Any thread; allocates.
 int quorate_subscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
 /// Cancels a subscription. Any thread; allocates.
 int quorate_unsubscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
-/// Sets a property of this member to a copy of up to 1 KiB. An empty value removes it. Any thread; allocates.
+/// Sets this member's property `name`, which all members can read with quorate_property(), to a
+/// copy of `value` (up to 1 KiB). An empty value removes the property. Any thread; allocates.
 int quorate_set_property(quorate_group* group, const char* name, const void* value, size_t size,
                          quorate_callback done, void* context);
 /// Completes when this member has applied everything that was committed before the call. Any thread; real-time.
@@ -369,7 +381,9 @@ int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callbac
 
 // ---- mirrors ----
 
-/// Describes a block of a mirror.
+/// A mirror copies a buffer of application state from the lease holder to the other members,
+/// bypassing the log. Each published version of the buffer is a "block", which this struct
+/// describes.
 typedef struct quorate_block {
     quorate_token token;  ///< the lease under which the block was published
     uint64_t sequence;    ///< the block's sequence number, starting at 1
@@ -377,8 +391,9 @@ typedef struct quorate_block {
     size_t size;
 } quorate_block;
 
-/// Creates this member's copy of a named block of up to `capacity` bytes (at most 1 MiB). The caller must
-/// destroy it, before or after the coordinator. Dispatch thread; allocates.
+/// Creates this member's end of the mirror `name`, through which the lease holder sends blocks of
+/// up to `capacity` bytes (at most 1 MiB) to the other members. The caller must destroy the mirror,
+/// and may do so before or after destroying the coordinator. Dispatch thread; allocates.
 int quorate_mirror_create(quorate_group* group, const char* name, size_t capacity, quorate_mirror** mirror);
 /// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
 void quorate_mirror_destroy(quorate_mirror* mirror);
@@ -389,9 +404,11 @@ int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size
 /// block exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
 /// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
-/// Gets whether this member has the newest block, or knows that none exists. A leader change makes this false
-/// for at least a round trip. Call quorate_fencing_token() first: in the opposite order, the leader could change
-/// between the calls, and you would use a stale result with the new token. Any thread; lock-free.
+/// Gets whether this member has the newest published block, or knows that none exists. After a
+/// leader change, the result is false for at least a round trip.
+/// Call quorate_fencing_token() before this function. Otherwise the leader could change between the
+/// two calls, and you could act on an outdated block with the new token.
+/// Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
 /// block exceeds this mirror's capacity. Any thread; allocates.
@@ -436,19 +453,21 @@ enum quorate_machine_flag {
     QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2  ///< Lets equal states have different snapshots; divergence is not detected.
 };
 
-/// Appends a copy of `data` to a reply or snapshot. If this call fails, the machine is faulty even if its
-/// callback returns 0. Dispatch thread, in the callback that received `buffer`; allocates.
+/// Appends a copy of `data` to a reply or snapshot. If this call fails, the library treats the
+/// calling `apply` or `snapshot` callback as failed, even if the callback returns 0.
+/// Dispatch thread, in the callback that received `buffer`; allocates.
 int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
 
-/// Creates this member's replica of a named machine, which must be in its initial state. Copies `*machine`.
-/// The caller must destroy the replica, before or after the coordinator, and keep `context` valid until then.
+/// Creates this member's replica of the state machine `name`, and copies `*machine`. The
+/// application's state must still be the initial state. The caller must destroy the replica (before
+/// or after destroying the coordinator), and keep `context` valid as long as the replica exists.
 /// Dispatch thread; allocates.
 int quorate_replica_create(quorate_group* group, const char* name, const quorate_machine* machine, void* context,
                            quorate_replica** replica);
 /// Stops and frees the replica. Its pending requests still complete. Ignores NULL. Dispatch thread; allocates.
 void quorate_replica_destroy(quorate_replica* replica);
-/// Submits a copy of `data` as a command. Completes with the reply in `data` when this replica has applied it.
-/// Any thread; real-time.
+/// Submits a copy of `data` as a command. When this replica has applied the command, `done` gets
+/// the state machine's reply in quorate_event.data. Any thread; real-time.
 int quorate_replica_submit(quorate_replica* replica, const void* data, size_t size, quorate_callback done,
                            void* context);
 /// Repeats a command after QUORATE_UNKNOWN_OUTCOME, without applying it twice. Any thread; real-time.

@@ -58,18 +58,22 @@ public:
     /// Copies `state` and sends it to the other members. Returns false, and publishes nothing, if this
     /// member does not hold the lease, `state` exceeds the capacity, or the Mirror is invalid.
     bool publish(std::span<const std::byte> state);
-    /// Copies the newest block, which may be this member's own, to the start of `into`. Returns nothing if
-    /// this member has no block yet, or if the newest block exceeds `into` or the capacity; it never falls
-    /// back to an older block. Lock-free. If `into` is shorter than the capacity and a larger block arrives
-    /// during the call, `into` may change although nothing is returned.
+    /// Copies the newest published block, which may be this member's own, to the start of `into`.
+    /// Returns nullopt if this member has no block yet, or if the newest block is larger than
+    /// `into` or the Mirror's capacity. Never falls back to an older block. Lock-free.
+    ///
+    /// If `into` is shorter than the capacity, a block that does not fit can arrive during the
+    /// copy. The call may then return nullopt after it has already written to `into`.
     std::optional<MirrorInfo> read(std::span<std::byte> into) const;
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
-    /// Returns true once this member has the newest block that a reachable member holds, or knows that none
-    /// exists. That takes a round trip after construction and after each leader change (longer at a follower
-    /// among over 16 members). Returns false without a leader, and while the newest block exceeds the capacity.
-    /// Call Group::fencing_token() first: in the opposite order, the leader could change between the calls, and
-    /// you would use a stale result with the new token. Lock-free.
+    /// Returns true if this member has the newest block that any reachable member holds, or knows
+    /// that no block exists. After construction and after each leader change, the result is false
+    /// for a round trip (longer on a follower in a group of over 16 members). It is also false
+    /// without a leader, and while the newest block exceeds the capacity. Lock-free.
+    ///
+    /// Call Group::fencing_token() before this function. Otherwise the leader could change between
+    /// the two calls, and you could act on an outdated block with the new token.
     bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in

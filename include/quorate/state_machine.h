@@ -63,10 +63,11 @@ public:
     virtual std::string snapshot() const = 0;
     /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
     ///
-    /// With ReplicatedOptions::compare_snapshots, the library then checks that snapshot() returns
-    /// the restored bytes. A difference is a fault if ReplicatedOptions::version is nonzero and the
-    /// same version wrote the snapshot. With version 0, a difference only marks the replica as
-    /// unverified: it keeps running, but checkpoints prefer the snapshot of a verified replica.
+    /// If ReplicatedOptions::compare_snapshots is set, the library then checks that snapshot()
+    /// returns the restored bytes. The effect of a mismatch depends on ReplicatedOptions::version:
+    /// - If the version is nonzero and the same version wrote the snapshot, the replica is faulty.
+    /// - If the version is 0, the replica keeps running as "unverified": when the group chooses a
+    ///   snapshot to store, it prefers one from a replica without a mismatch.
     virtual void restore(std::string_view snapshot) = 0;
 };
 
@@ -85,9 +86,10 @@ struct ReplicatedOptions {
     /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
     /// snapshot() can return different bytes for equal states.
     bool compare_snapshots = true;
-    /// The version of your machine. Raise it when you add commands or change the snapshot's format. If
-    /// snapshots differ, a checkpoint prefers the highest version. A nonzero value is refused while any
-    /// member runs Quorate 0.1.0, and prevents such members from joining afterwards.
+    /// The version of your state machine. Raise it when you add commands or change the snapshot's
+    /// format. If the replicas' snapshots differ, the group prefers to store the one with the
+    /// highest version. A nonzero value is refused while any member runs Quorate 0.1.0. Once a
+    /// nonzero value is in use, members that run 0.1.0 cannot join.
     std::uint32_t version = 0;
     /// If true, this member holds the lease only while Replicated::is_current() is true. A leader whose
     /// replica is not current transfers leadership to a member that can hold the lease. Create the replica
@@ -148,8 +150,9 @@ public:
     /// its member is in contact with a quorum. A current replica can still lack the newest commands;
     /// sync() waits for them. Lock-free.
     bool is_current() const;
-    /// Returns the lowest ReplicatedOptions::version among the replicas, including those of absent members, or 0 while
-    /// that is unknown. Submit a new kind of command only once this has reached the version that added it.
+    /// Returns the lowest ReplicatedOptions::version among the replicas, including those of absent
+    /// members, or 0 while a replica's version is unknown. If version N adds a kind of command,
+    /// submit that command only once the result is at least N, so that every replica can apply it.
     std::uint32_t common_version() const;
     /// Returns the last error passed to the handler of on_error(), unless it concerns another replica or
     /// this one has since recovered.

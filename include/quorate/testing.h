@@ -52,9 +52,11 @@ struct NetworkConditions {
     /// Each frame or packet takes a random one-way delay in this range. At most 1 h.
     Duration min_delay = std::chrono::microseconds(100);
     Duration max_delay = std::chrono::microseconds(500);
-    /// Drops one of this many frames on average, or packets if ClusterOptions::networks is set. 0 drops none.
+    /// Drops each protocol message with probability 1 / `lose_one_in`; 0 drops none. If
+    /// ClusterOptions::networks is nonzero, the probability applies to each packet instead.
     std::uint32_t lose_one_in = 0;
-    /// If false, members use only TCP, as if a firewall blocked UDP. That requires ClusterOptions::networks.
+    /// If false, members use only TCP, as if a firewall blocked UDP. The value false requires a
+    /// nonzero ClusterOptions::networks.
     bool datagrams = true;
 };
 
@@ -88,9 +90,10 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
-/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of them
-/// reports a tight error bound. chrony's grows by 0.5 ms per second between queries to its server,
-/// and the simulation starts 512 s after such a query.
+/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of these
+/// daemons reports a tight bound on the clock's error. For example, chrony's bound grows by 0.5 ms
+/// per second since it last queried its server, and the simulated chrony starts with its last query
+/// 512 s in the past.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.
