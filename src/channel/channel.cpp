@@ -20,10 +20,8 @@ constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// More frequent acknowledgements would noticeably delay the frames on a narrow link.
-constexpr Nanos narrow_link_ack_interval = std::chrono::milliseconds(50);
-/// With several paths, a slow link sends an empty packet for about this many bytes of TCP frames.
-constexpr Position bytes_per_sample = 2 << 10;
+/// A shorter queueing delay does not stop spare copies: on a narrow link, one burst can cause it.
+constexpr Nanos least_overload_delay = std::chrono::milliseconds(200);
 constexpr std::size_t max_sent_packets = 512;
 /// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
 /// frame after its datagrams have stalled.
@@ -53,15 +51,6 @@ constexpr Nanos keepalive_interval = std::chrono::seconds(1);
 /// Returns the time elapsed since `since`, or 0 if `since` is in the future or base::never.
 Nanos age_of(Nanos since, Nanos now) {
     return since < now ? now - since : Nanos{};
-}
-
-/// Returns whether the peer has confirmed packets on another path that are unconfirmed on TCP's.
-bool stream_path_lags(const Paths& paths) {
-    const Path& stream = paths.of_stream();
-    return std::ranges::any_of(paths.all(), [&](const Path& path) {
-        return path.state == PathState::up &&
-               path.sent - path.confirmed < stream.sent - stream.confirmed;
-    });
 }
 
 }  // namespace
@@ -137,6 +126,8 @@ void Channel::stream_failed(Nanos now) {
         breaker_.trip(now);
         follow_breaker(now);
     }
+    // The link will try its other networks, and spare copies could then take the failed one.
+    if (paths_.several_are_up()) redialled(now);
 }
 
 bool Channel::waits_for_stream() const {
@@ -165,13 +156,7 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
         is_up() && heartbeat_age > ack_delay_ && heartbeat_age < oldest_repeated_heartbeat) {
         send_segment(std::exchange(queued_heartbeat_, {}), now);
     }
-    const Position begin = queue_.end();
     queue_.push(std::move(frame));
-    // decide_redial() needs each path's loss, which only datagrams measure.
-    if (begin / bytes_per_sample != queue_.end() / bytes_per_sample &&
-        std::ranges::count(paths(), PathState::up, &Path::state) > 1 && is_up() &&
-        route(now) == Route::tcp_first)
-        ack_at_ = std::min(ack_at_, now + ack_delay_);
     ++queued_frames_;
     deadline_ = base::long_ago;
     if (!keeps_frames_ && !is_suspended_ && now >= sent_at_ + keepalive_interval) probe_at_ = now;
@@ -207,12 +192,14 @@ void Channel::transmit(Nanos now) {
     if (now >= loss_at_) detect_losses(now);
     if (keeps_frames_) choose_route(now);
     send_segments(now);
+    send_spare_copies(now);
     if (now >= std::min(probe_at_, ack_at_)) send_probe_or_ack(now);
     const bool awaits_delivery =
         keeps_frames_ && queue_.acknowledged() < queue_.end() &&
         (confirmed_ < awaited_ || in_flight_segments_ == 0 || queue_.is_all_streamed() ||
-         std::ranges::any_of(sent_packets_,
-                             [this](const Sent& sent) { return may_be_queued(sent); }));
+         std::ranges::any_of(sent_packets_, [this](const Sent& sent) {
+             return sent.segment.size > 0 && may_be_queued(sent);
+         }));
     if (awaits_delivery) stalled_since_ = std::min(stalled_since_, now);
     const bool awaits_ack = confirmed_ < awaited_ && !is_suspended_ &&
                             (keeps_frames_ || age_of(silent_since_, now) < longest_outage);
@@ -313,11 +300,7 @@ bool Channel::is_hurried(Nanos now) const {
 
 /// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
 Nanos Channel::ack_delay_for(Route route) const {
-    if (route != Route::tcp_first) return ack_delay_;
-    // With redundant networks, the sender must notice a failure while most of the lease remains.
-    const Nanos limit =
-        paths().size() > 1 ? std::max(heartbeat_ / 4, narrow_link_ack_interval) : heartbeat_;
-    return std::max(std::min(heartbeat_, limit), ack_delay_);
+    return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
 void Channel::send_segments(Nanos now) {
@@ -359,6 +342,37 @@ void Channel::send_segment(Segment segment, Nanos now) {
     ++in_flight_segments_;
 }
 
+/// Sends spare copies of the frames that were queued since the last call. Repairs alone would be
+/// too slow here: with delayed acknowledgements, detecting a failed network outlasts the lease.
+void Channel::send_spare_copies(Nanos now) {
+    Position position = std::max({std::exchange(copied_, queue_.end()), queue_.begin(), routed_});
+    // The limit on the backlog also excludes every frame that is too long for datagrams.
+    if (!is_up() || route(now) != Route::tcp_first || kept_bytes() > max_repaired_frame) return;
+    const auto is_overloaded = [this](const Path& path) {
+        return LinkSpeed::has_queue(path) &&
+               path.round_trip > path.least_round_trip + std::max(heartbeat_, least_overload_delay);
+    };
+    while (position < queue_.end()) {
+        // Copies must not overload the spare path. Nor may they hide an overload of TCP's path,
+        // because the sender would then never slow down, and TCP's backlog would keep growing.
+        const auto spare = paths_.beside_stream();
+        if (!spare || is_overloaded(paths()[*spare]) || is_overloaded(paths_.of_stream())) return;
+        std::array<char, max_packet_bytes> bytes;
+        const auto size =
+            std::min(static_cast<std::size_t>(queue_.end() - position), size_.data_bytes(now));
+        queue_.read(position, std::span(bytes).first(size));
+        Packet packet;
+        packet.position = std::exchange(position, position + size);
+        packet.data = {bytes.data(), size};
+        fill_header(packet);
+        emit(packet, spare, now).copied_bytes = size;
+        // Copies request no acknowledgement. If the spare path would be declared down before the
+        // peer's delayed one arrives, schedule an empty packet, which requests one.
+        if (paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first))
+            ack_at_ = std::min(ack_at_, now + ack_delay_);
+    }
+}
+
 void Channel::send_probe_or_ack(Nanos now) {
     Packet packet;
     std::array<char, max_packet_bytes> padding;
@@ -373,12 +387,17 @@ void Channel::send_probe_or_ack(Nanos now) {
     send_packet(packet, now).is_trial = is_trial;
 }
 
-Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
-    if (packet.is_ahead || packet.data.empty()) packet.position = static_cast<Position>(route(now));
+/// Gives `packet` the next number, and the acknowledgement of all that has arrived.
+void Channel::fill_header(Packet& packet) {
     packet.number = ++sent_;
     packet.newest = newest_;
     packet.received = received_;
     packet.delivered = reassembly_.delivered();
+}
+
+Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
+    if (packet.is_ahead || packet.data.empty()) packet.position = static_cast<Position>(route(now));
+    fill_header(packet);
     const bool is_probe = now >= probe_at_;
     // A response to a waiting peer need not request an acknowledgement: if it is lost, the peer
     // probes, and the reply to that probe requests one. On an idle link, a heartbeat and its
@@ -412,8 +431,13 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
         !packet.is_ahead && !packet.data.empty() && packet.position < queue_.streamed();
     const auto only_path =
         repeats_stream && speed_.is_slow(now) ? paths_.beside_stream() : std::nullopt;
+    return emit(packet, only_path, now);
+}
+
+/// Sends `packet` on `only_path`, or else on all paths, and returns its new record.
+Channel::Sent& Channel::emit(Packet& packet, std::optional<std::size_t> only_path, Nanos now) {
     paths_.send(packet, carrier_, now, only_path);
-    // Drop the records of packets without data, because unanswered probes accumulate in an outage.
+    // Drop the records of packets without a segment, because probes accumulate in an outage.
     if (sent_packets_.size() >= max_sent_packets)
         std::erase_if(sent_packets_, [](const Sent& sent) { return sent.segment.size == 0; });
     return sent_packets_.emplace_back(
@@ -431,11 +455,7 @@ Nanos Channel::probe_interval(Nanos now) const {
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // The peer responds, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
-    // If TCP's network has failed, waiting for a delayed acknowledgement in each direction in turn
-    // would outlast the lease. With shorter heartbeats, the early probes would slow a narrow link.
-    const bool may_wait =
-        silent_since_ == base::never && (heartbeat_ < wan_heartbeat || !stream_path_lags(paths_));
-    const Nanos delay = may_wait ? ack_delay_for(route(now)) : ack_delay_;
+    const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
@@ -458,15 +478,19 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     reassembly_.add_frame(begin, std::move(frame), carrier_);
     // TCP works while datagrams go unanswered, so UDP is blocked or throttled.
     if (keeps_frames_ && age_of(silent_since_, now) >= stall_time(now) &&
-        std::exchange(outrun_, sent_) != sent_) {
+        std::exchange(outrun_, sent_at_) != sent_at_) {
         breaker_.note_losses(max_losses_per_event / 2, now);
         follow_breaker(now);
     }
-    const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
-    if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
     // Acknowledge immediately after every bytes_per_ack bytes, so that a fast sender can free its
     // copies of the frames.
-    const bool is_due = begin / bytes_per_ack != position / bytes_per_ack;
+    schedule_stream_ack(begin / bytes_per_ack != position / bytes_per_ack, now);
+}
+
+/// Schedules the acknowledgement of a frame that the peer sent over TCP: at once if `is_due`.
+void Channel::schedule_stream_ack(bool is_due, Nanos now) {
+    const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
+    if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
     if (ack_at_ != base::never && !is_due) return;
     // Halve the delay on an idle link, so that the acknowledgement arrives before the peer probes,
     // even if it is queued in the network. Otherwise a large group's hundreds of idle links would
@@ -501,7 +525,9 @@ bool Channel::is_new(std::uint64_t number) const {
 void Channel::record_arrival(const Packet& packet, Nanos now) {
     if (packet.number > newest_) {
         const std::uint64_t step = packet.number - newest_;
-        if (step > 1 && newest_ != 0 && now >= reorders_until_) {
+        // Spare copies take a single path, so a gap among them does not show that TCP's is lossy.
+        const bool expects_copies = peer_route_ == Route::tcp_first && paths_.peer_uses_several();
+        if (step > 1 && !expects_copies && newest_ != 0 && now >= reorders_until_) {
             lossy_until_ = now + loss_memory;
             ack_at_ = is_hurried(now) ? now : std::min(ack_at_, now + ack_delay_);
         }
@@ -510,6 +536,9 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         peer_waits_ |= packet.ack != Packet::Ack::not_needed;
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
+        } else if (expects_copies && packet.ack == Packet::Ack::not_needed) {
+            // This is a spare copy. Its acknowledgement takes all paths, and so tests TCP's too.
+            schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
         }
@@ -587,7 +616,7 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
             note_reordering(now);
             size_.note_arrival(sent.lost_bytes);
         }
-        paths_.credit(segment.size);
+        paths_.credit(segment.size + sent.copied_bytes);
         if (sent.is_trial) breaker_.note_trial(true, now);
         if (segment.size > 0 || streams_new_frames(now)) breaker_.note_delivery();
         if (segment.size == 0) continue;
@@ -641,7 +670,7 @@ void Channel::detect_losses(Nanos now) {
         if (sent.is_trial) breaker_.note_trial(false, now);
         Segment segment = std::exchange(sent.segment, {});
         sent.lost_bytes = segment.size;
-        if (segment.size == 0 && !sent.is_trial) size_.note_loss(0, now);
+        if (segment.size == 0 && !sent.is_trial && sent.copied_bytes == 0) size_.note_loss(0, now);
         if (segment.size == 0) continue;
         in_flight_bytes_ -= max_header_bytes + segment.size;
         --in_flight_segments_;

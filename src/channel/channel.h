@@ -6,6 +6,9 @@
 // resends (*repairs*) it over the other. A *probe* is a packet that requests an immediate
 // acknowledgement. A *marker* is a TCP control frame that gives the Position of the next frame.
 //
+// On a slow link (link_speed.h), TCP carries short frames too. If there is a second path, each of
+// them also crosses that path in a *spare copy*: a datagram that is never retransmitted.
+//
 // Token buckets (paths.h) limit the datagram rate, and a circuit breaker (breaker.h) falls back to
 // TCP under heavy loss. The peer delivers each frame once, in order. Only frames in transit while a
 // channel ends or restarts can arrive twice.
@@ -105,7 +108,7 @@ public:
     /// Returns whether every unacknowledged frame is kept, so that a new connection could resend
     /// it.
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
-    /// Returns whether any unacknowledged frames rely on TCP alone, with no copy as datagrams.
+    /// Returns whether any unacknowledged frames rely on TCP for their retransmission.
     bool waits_for_stream() const;
     Position acknowledged() const { return queue_.acknowledged(); }
     std::uint64_t kept_bytes() const { return queue_.end() - queue_.begin(); }
@@ -137,14 +140,19 @@ private:
         /// For a packet that took only one path: that path, and its Packet::sequence there.
         std::optional<std::size_t> only_path = std::nullopt;
         std::uint32_t sequence = 0;
+        std::size_t copied_bytes = 0;  ///< the size of a spare copy, which has no `segment`
     };
 
     void choose_route(Nanos now);
     void stream_all(Nanos now);
     void send_segments(Nanos now);
+    void send_spare_copies(Nanos now);
     void send_segment(Segment segment, Nanos now);
     void send_probe_or_ack(Nanos now);
     Sent& send_packet(Packet& packet, Nanos now);
+    void fill_header(Packet& packet);
+    Sent& emit(Packet& packet, std::optional<std::size_t> only_path, Nanos now);
+    void schedule_stream_ack(bool is_due, Nanos now);
     bool is_new(std::uint64_t number) const;
     void record_arrival(const Packet& packet, Nanos now);
     void apply_acknowledgement(const Packet& packet, Nanos now);
@@ -190,6 +198,7 @@ private:
     bool keeps_frames_ = false;  ///< false while TCP alone is responsible for delivery
     Position next_ = 0;          ///< the bytes from next_ to routed_ wait for a datagram
     Position routed_ = 0;
+    Position copied_ = 0;  ///< send_spare_copies() has handled the bytes before this position
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
@@ -211,15 +220,15 @@ private:
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// The value of sent_ when a TCP frame last arrived while acknowledgements were overdue. Such a
-    /// frame suggests that UDP is blocked, and counts towards the breaker at most once per sent
-    /// packet.
-    std::uint64_t outrun_ = 0;
+    /// The value of sent_at_ when a TCP frame last arrived while acknowledgements were overdue.
+    /// Such a frame suggests that UDP is blocked, and counts towards the breaker at most once per
+    /// sent packet.
+    Nanos outrun_ = base::long_ago;
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
     Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
     Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
     Nanos probe_at_ = base::never;
-    Nanos sent_at_ = base::long_ago;
+    Nanos sent_at_ = base::long_ago;  ///< when the last packet other than a spare copy was sent
 
     Reassembly reassembly_;
     std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)

@@ -70,9 +70,17 @@ bool Paths::any_is_up() const {
     return std::ranges::count(all(), PathState::up, &Path::state) > 0;
 }
 
+bool Paths::several_are_up() const {
+    return std::ranges::count(all(), PathState::up, &Path::state) > 1;
+}
+
+bool Paths::peer_uses_several() const {
+    return std::ranges::count_if(incoming_, [](const Arrivals& from) { return from.number > 0; }) >
+           1;
+}
+
 bool Paths::has_lossless_alternative() const {
-    return std::ranges::count(all(), PathState::up, &Path::state) > 1 &&
-           std::ranges::any_of(all(), [](const Path& path) {
+    return several_are_up() && std::ranges::any_of(all(), [](const Path& path) {
                return path.state == PathState::up && path.loss < 0.005;
            });
 }

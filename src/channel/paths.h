@@ -46,6 +46,9 @@ public:
 
     std::span<const Path> all() const { return std::span(outgoing_).first(count_); }
     bool any_is_up() const;
+    bool several_are_up() const;
+    /// Returns whether the peer's packets have arrived on more than one path.
+    bool peer_uses_several() const;
     /// Returns whether several paths are up, and one of them loses under 0.5% of its packets.
     bool has_lossless_alternative() const;
     void set_stream_path(std::size_t path) { stream_path_ = path; }

@@ -88,6 +88,26 @@ TEST(PacketLinks, CompleteARoundTripSoonAfterTheNetworkOfASlowLinksConnectionFai
     }
 }
 
+TEST(PacketLinks, SpareCopiesDoNotBuildABacklogOnANarrowerTcpPath) {
+    LinkedPair pair(1, 2);
+    std::array<Nanos, 2> busy_until = {};
+    pair.network.route = [&](const Packet& packet) -> Nanos {
+        if (packet.lan == 1) return 3ms;
+        Nanos& busy = busy_until[packet.from];
+        busy = std::max(busy, pair.scheduler.now()) + Nanos(packet.bytes * 20us);  // 400 kbit/s
+        return busy - pair.scheduler.now() + 3ms;
+    };
+    const auto time_to_deliver = [&](std::uint64_t bytes) {
+        const Nanos start = pair.scheduler.now();
+        pair.send(0, bytes);
+        while (pair.received[1] < pair.sent[0] && pair.scheduler.now() < start + 60s)
+            pair.run_for(1ms);
+        return pair.scheduler.now() - start;
+    };
+    while (pair.scheduler.now() < 20s) time_to_deliver(800);
+    EXPECT_LT(time_to_deliver(20'000) / 1ms, 3000);  // too long for datagrams
+}
+
 TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     LinkedPair pair(1);
     pair.network.weather = {.delay_min = 40ms, .delay_max = 40ms};

@@ -190,6 +190,10 @@ TEST(Seeds, FramesMoveToTcpBeforeANarrowLinkBuildsAQueue) {
     expect_packet_seeds_pass({94000413});
 }
 
+TEST(Seeds, SpareCopiesBypassALossyLan) {
+    expect_packet_seeds_pass({121000597, 121001315});
+}
+
 TEST(Seeds, ProbesDoNotExhaustASharedPolicer) {
     expect_packet_seeds_pass({105000417});
 }
