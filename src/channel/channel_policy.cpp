@@ -1,0 +1,103 @@
+// Derives a Channel's route, window and timeouts from what it has measured.
+#include <algorithm>
+
+#include "channel/channel.h"
+#include "channel/channel_shared.h"
+
+namespace quorate::channel {
+
+namespace {
+
+/// Replaces most_in_flight under Route::tcp_first, where a burst of retransmitted datagrams would
+/// fill the slow link's queue.
+constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
+/// Under heavy loss, 1 + round_trip / round_trip_per_packet packets may be in flight. A fixed limit
+/// would starve a high-latency link that loses packets at random.
+constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
+/// From this heartbeat interval on, as in the `wan` profile, acknowledgements stay delayed under
+/// loss. Such a group gains little from faster repairs, and its link may have little capacity.
+constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
+
+}  // namespace
+
+bool Channel::is_lossy(Nanos now) const {
+    // A slow link does not count as lossy if it has a lossless path. Moving TCP to that path, or
+    // resending TCP's lost frames on it, takes less bandwidth than datagrams on all paths.
+    return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
+           !(speed_.is_slow(now) && paths_.has_lossless_alternative());
+}
+
+/// Returns whether TCP would probably deliver a frame much later than datagrams.
+bool Channel::is_stream_impaired(Nanos now) const {
+    return is_redialling_ || is_lossy(now) || size_.has_black_hole(now);
+}
+
+/// Returns whether even a short frame travels over TCP first.
+bool Channel::streams_new_frames(Nanos now) const {
+    return route(now) != Route::datagrams ||
+           (now < prefers_stream_until_ && !is_stream_impaired(now));
+}
+
+Route Channel::route(Nanos now) const {
+    if (!breaker_.is_closed()) return Route::tcp_only;
+    return speed_.is_slow(now) && !is_stream_impaired(now) ? Route::tcp_first : Route::datagrams;
+}
+
+/// Returns whether packets are acknowledged immediately, to detect losses sooner. The extra packets
+/// pay off only on a lossy LAN with tight timing and little queueing delay, and not before
+/// backs_off_until_.
+bool Channel::is_hurried(Nanos now) const {
+    const Path& path = paths_.fastest();
+    return is_lossy(now) && now >= backs_off_until_ && heartbeat_ < wan_heartbeat &&
+           path.least_round_trip <= LinkSpeed::lan_round_trip && path.round_trip < 4 * ack_delay_;
+}
+
+bool Channel::may_send_data(Nanos now) const {
+    return in_flight_bytes_ < window(now) && paths_.has_tokens(&Path::bucket);
+}
+
+/// Returns the congestion window: a further packet may be sent while fewer bytes are in flight.
+std::size_t Channel::window(Nanos now) const {
+    const std::size_t usual = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
+    // Send less under heavy loss: if a rate limiter drops the packets, resending a whole window
+    // would raise the loss, for TCP as well. A LAN is exempt until a segment is lost repeatedly
+    // (backs_off_until_), because a short burst of losses may be random.
+    if (!breaker_.has_heavy_loss() || is_hurried(now)) return usual;
+    const auto packets =
+        static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
+    return std::min(usual, packets * max_packet_bytes + 1);
+}
+
+/// Returns how long the receiver may delay the acknowledgement of a frame from TCP.
+Nanos Channel::ack_delay_for(Route route) const {
+    return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
+}
+
+/// Returns how long to wait for an acknowledgement before probing. The interval backs off (RFC
+/// 9002, section 6.2) only up to a fifth of a heartbeat, or 1/64 of the outage if that is more. The
+/// end of a short outage is thus detected before the lease expires.
+Nanos Channel::probe_interval(Nanos now) const {
+    const Nanos silence = age_of(silent_since_, now);
+    if (!breaker_.is_closed()) return keepalive_interval;
+    // Probe slowly while TCP alone carries the frames: no frame waits for the probe, and the round
+    // trip of a new link is still unknown.
+    if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
+    // The peer responds, and TCP is merely slow.
+    if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
+    const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
+    const Nanos timeout =
+        (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
+        (is_hurried(now) ? Nanos{} : delay);
+    // Without recent loss, the peer is more likely busy than unreachable.
+    Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
+    if (now < backs_off_until_) back_off = std::max(silence, 2 * timeout);
+    return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
+}
+
+/// Returns how long datagrams may go without progress before they count as stalled.
+Nanos Channel::stall_time(Nanos now) const {
+    return 2 * paths_.timeout() + 3 * ack_delay_ + ack_delay_for(route(now)) +
+           (now < backs_off_until_ ? heartbeat_ : Nanos{});
+}
+
+}  // namespace quorate::channel
