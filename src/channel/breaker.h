@@ -23,7 +23,8 @@ public:
 
     /// Returns whether the hold-off is over, so that the next probe must have the full size.
     bool wants_trial(base::Nanos now) const { return !is_closed() && now >= trial_at_; }
-    /// Records whether a trial has arrived. Several successes in a row close the breaker.
+    /// Records whether a trial (a full-size probe) has arrived. Several arrivals in a row close the
+    /// breaker, so that the channel sends data as datagrams again.
     void note_trial(bool has_arrived, base::Nanos now);
 
 private:

@@ -11,7 +11,8 @@ namespace quorate::channel {
 
 using base::Nanos;
 
-/// The Channel is not reentrant: these functions may call only its const functions.
+/// The callbacks through which a Channel sends and delivers data. Channel is not reentrant, so a
+/// callback may call only the const functions of its Channel.
 class Carrier {
 public:
     virtual ~Carrier() = default;

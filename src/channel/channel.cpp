@@ -11,7 +11,8 @@ namespace {
 
 /// If more bytes than this are unacknowledged, send() passes the frames to TCP.
 constexpr std::size_t largest_backlog = 32 << 10;
-/// A shorter queueing delay does not stop spare copies: on a narrow link, one burst can cause it.
+/// send_spare_copies() treats a path as overloaded only if its queueing delay exceeds this value.
+/// On a low-bandwidth link, a single burst can cause a shorter delay.
 constexpr Nanos least_overload_delay = std::chrono::milliseconds(200);
 constexpr std::size_t max_sent_packets = 512;
 /// A batch that needs more datagrams than this goes over TCP to save CPU time, unless the link is
@@ -93,7 +94,8 @@ void Channel::stream_failed(Nanos now) {
         breaker_.trip(now);
         follow_breaker(now);
     }
-    // The link will try its other networks, and spare copies could then take the failed one.
+    // Send the frames as datagrams on all paths while TCP reconnects. Spare copies are not enough:
+    // they avoid TCP's path, so once TCP tries another network, they could take the failed one.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -256,19 +258,21 @@ void Channel::send_segment(Segment segment, Nanos now) {
     ++in_flight_segments_;
 }
 
-/// Sends spare copies of the frames that were queued since the last call. Repairs alone would be
-/// too slow here: with delayed acknowledgements, detecting a failed network outlasts the lease.
+/// On a slow link, copies the frames queued since the last call into datagrams on a path that TCP
+/// does not use. Resending only after a loss would be too late: this link's acknowledgements are
+/// delayed, so the leader's lease would expire before a network failure was detected.
 void Channel::send_spare_copies(Nanos now) {
     Position position = std::max({std::exchange(copied_, queue_.end()), queue_.begin(), routed_});
-    // The limit on the backlog also excludes every frame that is too long for datagrams.
+    // The check of kept_bytes() also ensures that no single frame is too long for datagrams.
     if (!is_up() || route(now) != Route::tcp_first || kept_bytes() > max_repaired_frame) return;
     const auto is_overloaded = [this](const Path& path) {
         return LinkSpeed::has_queue(path) &&
                path.round_trip > path.least_round_trip + std::max(heartbeat_, least_overload_delay);
     };
     while (position < queue_.end()) {
-        // Copies must not overload the spare path. Nor may they hide an overload of TCP's path,
-        // because the sender would then never slow down, and TCP's backlog would keep growing.
+        // Stop copying if either path is overloaded. On the spare path, copies would add to the
+        // load. If TCP's path is overloaded, copies would get the frames acknowledged anyway, so
+        // the sender would never slow down, and TCP's backlog would keep growing.
         const auto spare = paths_.beside_stream();
         if (!spare || is_overloaded(paths()[*spare]) || is_overloaded(paths_.of_stream())) return;
         std::array<char, max_packet_bytes> bytes;
@@ -280,8 +284,9 @@ void Channel::send_spare_copies(Nanos now) {
         packet.data = {bytes.data(), size};
         fill_header(packet);
         emit(packet, spare, now).copied_bytes = size;
-        // Copies request no acknowledgement. If the spare path would be declared down before the
-        // peer's delayed one arrives, schedule an empty packet, which requests one.
+        // Spare copies request no acknowledgement, so the peer acknowledges them late. If the spare
+        // path could be declared down in the meantime, set ack_at_ to send an empty packet, which
+        // requests an earlier acknowledgement.
         if (paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first))
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -292,8 +297,9 @@ void Channel::send_probe_or_ack(Nanos now) {
     std::array<char, max_packet_bytes> padding;
     const bool is_trial = now >= probe_at_ && breaker_.wants_trial(now);
     if (is_trial) {
-        // The padding is sent as data at position 0, which the peer drops as a duplicate. A peer
-        // that has just reset its channel reads 0xffff as a frame length, and delivers nothing.
+        // Pad the probe, to test whether full-size packets arrive. The padding is data at position
+        // 0, which the peer drops as a duplicate. A peer that has just reset its channel instead
+        // reads 0xffff as the length of a still incomplete frame, so it delivers nothing either.
         padding.fill('\xff');
         packet.data = {padding.data(), static_cast<std::size_t>(std::min<Position>(
                                            size_.data_bytes(now), reported_delivered_))};

@@ -41,8 +41,8 @@ public:
 
     /// Scales the timers to the interval at which heartbeats must arrive: a third of a lease.
     void set_heartbeat(Nanos heartbeat);
-    /// Limits the size of packets to what a segment of the TCP connection can carry. If only
-    /// packets above the new limit were being lost, the link no longer counts as lossy.
+    /// Limits packets to `bytes`, which the caller derives from the TCP connection's segment size.
+    /// If only packets above this limit were being lost, the link no longer counts as lossy.
     void set_packet_limit(std::size_t bytes, Nanos now);
     /// Resets the channel for a new process of the peer. That process has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
@@ -69,13 +69,14 @@ public:
     /// Returns whether TCP keeps failing at the same frame while datagrams work. send_ahead() then
     /// refuses heartbeats, so that followers replace a leader that cannot replicate.
     bool is_blocked() const { return stream_failures_ > 1 && paths_.any_is_up(); }
-    /// Queues a marker with the current position.
+    /// Queues a marker on the TCP link, to give the peer the Position of the next TCP frame.
     void mark() { carrier_.stream_marker(queue_.take_marker()); }
 
     // ---- sending ----
     void send(base::OutgoingFrame frame, Nanos now);
-    /// If is_held_up(), sends a heartbeat as a datagram that overtakes the queued frames, and may
-    /// arrive twice. Returns false if the caller must still send the frame itself.
+    /// Sends `frame`, such as a heartbeat, as a datagram that overtakes the queued frames, if those
+    /// frames would delay it (see is_held_up()). Returns false if the caller must still pass the
+    /// frame to send(). The peer may receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
     void transmit(Nanos now);
@@ -99,14 +100,14 @@ public:
     bool is_up() const { return keeps_frames_ && paths_.any_is_up(); }
     /// Returns whether a new frame would wait noticeably behind earlier ones.
     bool is_held_up(Nanos now) const;
-    /// Like is_held_up(), but also returns true if a burst or long frame is unacknowledged on TCP
-    /// and not yet overdue.
+    /// Like is_held_up(), but also returns true while a burst or long frame on TCP awaits its
+    /// acknowledgement, even before that acknowledgement is overdue.
     bool may_be_held_up(Nanos now) const;
     /// Returns whether long datagrams vanish while short ones arrive. Full TCP segments then
     /// probably vanish too. Becomes false once set_packet_limit() rules out long datagrams.
     bool loses_only_long_packets(Nanos now) const { return size_.loses_only_long_packets(now); }
-    /// Returns whether every unacknowledged frame is kept, so that a new connection could resend
-    /// it.
+    /// Returns whether the channel still has a copy of every unacknowledged frame, so that it could
+    /// resend all of them on a new connection.
     bool keeps_all() const { return queue_.begin() == queue_.acknowledged(); }
     /// Returns whether any unacknowledged frames rely on TCP for their retransmission.
     bool waits_for_stream() const;
@@ -182,12 +183,12 @@ private:
     PacketSize size_;
     Nanos deadline_ = base::never;
     Nanos lossy_until_ = base::long_ago;
-    /// Repairs are slowed until this time, because one segment was lost repeatedly. The likely
-    /// cause is a rate limiter that drops packets without queueing them. Frequent probes and
-    /// acknowledgements would use up the rate that it allows.
+    /// Until this time, the channel probes less often and lets acknowledgements be delayed. Set
+    /// when one segment is lost repeatedly, which suggests that a rate limiter drops packets.
+    /// Frequent probes and acknowledgements would use up the rate that the limiter allows.
     Nanos backs_off_until_ = base::long_ago;
-    /// TCP carries new frames until this time, because the recent losses may affect only UDP. A
-    /// stall of TCP disproves that, and clears this field.
+    /// Until this time, new frames go over TCP. Set after a datagram is lost, in case the network
+    /// drops only UDP. Cleared if TCP stalls too.
     Nanos prefers_stream_until_ = base::long_ago;
     Nanos may_prefer_stream_at_ = base::long_ago;  ///< the earliest time for another such attempt
 
@@ -202,9 +203,9 @@ private:
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// The last heartbeat that send_ahead() declined because the link had no backlog. If
-    /// is_held_up() becomes true or a long frame follows, a copy is sent as a datagram and this
-    /// field is cleared.
+    /// The last heartbeat that send_ahead() left for send() because the link had no backlog. It is
+    /// saved so that a copy can still be sent as a datagram, if is_held_up() becomes true or a long
+    /// frame follows. Sending the copy clears this field.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
@@ -220,9 +221,9 @@ private:
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// The value of sent_at_ when a TCP frame last arrived while acknowledgements were overdue.
-    /// Such a frame suggests that UDP is blocked, and counts towards the breaker at most once per
-    /// sent packet.
+    /// The value of sent_at_ when receive_frame() last reported losses to the breaker, because a
+    /// TCP frame arrived while datagrams went unacknowledged (a sign that UDP is blocked).
+    /// Comparing this field with sent_at_ limits these reports to one per sent packet.
     Nanos outrun_ = base::long_ago;
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
     Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding

@@ -14,8 +14,9 @@ constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 /// Under heavy loss, 1 + round_trip / round_trip_per_packet packets may be in flight. A fixed limit
 /// would starve a high-latency link that loses packets at random.
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
-/// From this heartbeat interval on, as in the `wan` profile, acknowledgements stay delayed under
-/// loss. Such a group gains little from faster repairs, and its link may have little capacity.
+/// If heartbeat_ is at least this long, as in the `wan` profile, is_hurried() is always false. A
+/// group with such long timeouts gains little from immediate acknowledgements, and its link may
+/// have little capacity for them.
 constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 
 }  // namespace
@@ -43,9 +44,9 @@ Route Channel::route(Nanos now) const {
     return speed_.is_slow(now) && !is_stream_impaired(now) ? Route::tcp_first : Route::datagrams;
 }
 
-/// Returns whether packets are acknowledged immediately, to detect losses sooner. The extra packets
-/// pay off only on a lossy LAN with tight timing and little queueing delay, and not before
-/// backs_off_until_.
+/// Returns whether packets are acknowledged immediately, to detect losses sooner. This costs extra
+/// packets, so it is done only on a lossy LAN with a short heartbeat interval and little queueing
+/// delay, and never while a rate limiter is suspected (backs_off_until_).
 bool Channel::is_hurried(Nanos now) const {
     const Path& path = paths_.fastest();
     return is_lossy(now) && now >= backs_off_until_ && heartbeat_ < wan_heartbeat &&
@@ -82,13 +83,14 @@ Nanos Channel::probe_interval(Nanos now) const {
     // Probe slowly while TCP alone carries the frames: no frame waits for the probe, and the round
     // trip of a new link is still unknown.
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
-    // The peer responds, and TCP is merely slow.
+    // Probe less often if the peer has acknowledged a probe since delivery stalled: the peer is
+    // reachable, and TCP is merely slow.
     if (silent_since_ == base::never && stall_probe_ != 0) return stall_time(now);
     const Nanos delay = silent_since_ == base::never ? ack_delay_for(route(now)) : ack_delay_;
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
-    // Without recent loss, the peer is more likely busy than unreachable.
+    // Back off faster if the link is not lossy: a silent peer is then probably just busy.
     Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
     if (now < backs_off_until_) back_off = std::max(silence, 2 * timeout);
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});

@@ -11,8 +11,8 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// The most losses that one burst adds to the breaker. This many are also added if TCP delivers a
-/// frame after its datagrams have stalled.
+/// The maximum number of losses that one burst counts for in Breaker::note_losses(). A frame that
+/// TCP delivers after its datagrams have stalled counts as this many losses too.
 constexpr int max_losses_per_event = 8;
 /// How long a link counts as lossy after a loss, and how long retransmissions stay slowed after
 /// repeated losses (backs_off_until_).
@@ -79,7 +79,8 @@ bool Channel::is_new(std::uint64_t number) const {
 void Channel::record_arrival(const Packet& packet, Nanos now) {
     if (packet.number > newest_) {
         const std::uint64_t step = packet.number - newest_;
-        // Spare copies take a single path, so a gap among them does not show that TCP's is lossy.
+        // A gap in the packet numbers marks the link as lossy, unless the peer sends spare copies.
+        // These take only a path that TCP does not use, so their loss does not affect TCP.
         const bool expects_copies = peer_route_ == Route::tcp_first && paths_.peer_uses_several();
         if (step > 1 && !expects_copies && newest_ != 0 && now >= reorders_until_) {
             lossy_until_ = now + loss_memory;
@@ -91,7 +92,8 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (expects_copies && packet.ack == Packet::Ack::not_needed) {
-            // This is a spare copy. Its acknowledgement takes all paths, and so tests TCP's too.
+            // The packet is a spare copy of a TCP frame, so acknowledge it like that frame. The
+            // acknowledgement is sent on all paths, and thus also tests whether TCP's path works.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -130,7 +132,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
     if (was_silent) outage_ended_at_ = now;
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
-    // While TCP is stalled, other traffic must not postpone the probe that starts the repair.
+    // Cancel the scheduled probe, since the peer has responded. Keep it if frames wait for TCP and
+    // no probe has followed them yet: that probe is needed to detect their loss (is_overtaken).
     if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames_) probe_at_ = base::never;
     if (breaker_.is_closed()) keeps_frames_ = !is_suspended_;
 
@@ -192,12 +195,14 @@ bool Channel::may_be_queued(const Sent& sent) const {
 /// Handles the loss of the packet that carried `segment` at `sent_at`.
 void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     lossy_until_ = now + loss_memory;
-    // A stalled process also delays a segment, so require several losses. A back-off must not renew
-    // itself: it slows the repairs so much that random loss would then seem persistent.
+    // Back off if `segment` is long overdue and was lost several times. Delay alone could be due to
+    // a stalled process. Never extend a running back-off: it slows retransmissions so much that
+    // even random loss would meet this condition.
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;
-    // Delayed acknowledgements make repairs slow, so find out whether TCP loses packets too.
+    // Send new frames over TCP for a while, in case the network drops only UDP. Do so only while
+    // acknowledgements are delayed (!is_hurried()), because lost datagrams are then resent slowly.
     if (!is_hurried(now) && !speed_.is_slow(now) && sent_at >= outage_ended_at_ &&
         now >= may_prefer_stream_at_)
         prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;

@@ -35,13 +35,14 @@ public:
     }
     /// Returns whether the link has recently been slower than a LAN, or has shown queueing delay.
     bool is_slow(Nanos now) const { return now < slow_.until; }
-    /// Returns whether the link has a standing queue, so that losses indicate overload.
+    /// Returns whether has_queue() has recently been true for 100 ms on end. Packet loss on a link
+    /// with such a lasting queue indicates overload.
     bool is_congested(Nanos now) const { return now < congested_.until; }
 
 private:
-    /// A condition with hysteresis. It takes effect once it has held for 100 ms (CoDel's interval,
-    /// RFC 8289), or by activate(). It then lasts 10 s, because switching to TCP may itself lower
-    /// the round trip.
+    /// A condition with hysteresis. It becomes active once `holds` has been true for 100 ms
+    /// (CoDel's interval, RFC 8289), or at once by activate(). It stays active for 10 s: switching
+    /// to TCP may itself lower the round trip, and the channel must not switch straight back.
     struct Condition {
         Nanos since = base::never;
         Nanos until = base::long_ago;

@@ -18,9 +18,10 @@ inline constexpr std::size_t max_paths = 4;
 inline constexpr std::size_t datagram_overhead = 24;
 /// With datagram_overhead, a packet takes 1,200 bytes, which fit any IPv6 path.
 inline constexpr std::size_t max_packet_bytes = 1176;
-/// A packet starts with its number and path. The pair is unique in a channel, so it is the nonce.
+/// The size of a packet's first two fields, `number` and `path`. They serve as the encryption
+/// nonce, because a channel never uses the same pair twice.
 inline constexpr std::size_t nonce_bytes = 8;
-/// A longer frame is bulk data, and travels only over TCP.
+/// The size of the longest frame that datagrams may carry. Longer frames travel only over TCP.
 inline constexpr std::size_t max_repaired_frame = 16 << 10;
 /// The size of the length prefix before each frame. Positions count these bytes too.
 inline constexpr std::size_t length_bytes = 2;

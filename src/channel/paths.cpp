@@ -51,7 +51,8 @@ void apply_report(Path& path, const PathReport& report, Nanos now) {
     sample = std::min(sample, 2 * path.timeout());
     path.variation += (std::chrono::abs(sample - path.round_trip) - path.variation) / 4;
     path.round_trip += (sample - path.round_trip) / 8;
-    // Old minima expire, because the route may have become longer.
+    // Once per minimum_period, reset least_round_trip to the minimum of the period just ended. An
+    // older minimum would be too low if the network route has become longer.
     if (now >= path.period_ends_at) {
         path.period_ends_at = now + minimum_period;
         path.least_round_trip = std::exchange(path.least_in_period, base::never);

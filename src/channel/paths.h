@@ -38,8 +38,8 @@ struct Path {
 
 class Paths {
 public:
-    /// After this many packets without a report, the sender must request an acknowledgement.
-    /// Otherwise a working path would count as down.
+    /// The sender must request an acknowledgement once this many packets are unacknowledged.
+    /// Otherwise the peer might send no PathReport, and a working path would be declared down.
     static constexpr std::uint32_t doubtful_after = 5;
 
     explicit Paths(std::size_t count = 0) : count_(count) {}
@@ -54,8 +54,8 @@ public:
     void set_stream_path(std::size_t path) { stream_path_ = path; }
     /// Returns the path of the TCP connection, or fastest() if that path is not up.
     const Path& of_stream() const;
-    /// Returns whether a path that is not known to be down has sent more than one packet after
-    /// Path::confirmed.
+    /// Returns whether any path that is not down has sent at least two packets since the last one
+    /// that the peer reported receiving (Path::confirmed).
     bool any_is_unconfirmed() const;
     /// Returns the timeout of the fastest path, preferring paths that are up.
     Nanos timeout() const;

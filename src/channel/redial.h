@@ -17,9 +17,10 @@ struct DialHistory {
     /// True if datagrams have worked on the connection's path. The link clears it when it dials.
     bool path_was_up = false;
     Nanos left_lossy_path_at = base::long_ago;
-    /// The TCP maximum segment size for later connections. It is set when a connection stalls
-    /// because the path drops long packets. It is never cleared, because datagrams could not detect
-    /// the fault again while the channel waits for a frame that is too long for them to carry.
+    /// The TCP maximum segment size for later connections. Set when a connection stalls because the
+    /// path drops long packets. Never cleared, because the fault might not be detected a second
+    /// time: detection relies on losing long datagrams, and the channel sends none while it is
+    /// stalled at a frame that only TCP can carry.
     std::optional<std::size_t> segment_limit;
 };
 

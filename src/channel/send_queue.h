@@ -23,8 +23,9 @@ public:
     bool is_all_streamed() const { return streamed_frames_ == frames_.size(); }
     /// Returns when the first kept frame was passed to TCP, or base::never if it was not.
     Nanos streaming_since() const;
-    /// Returns the end of the unacknowledged frames that datagrams may carry. They stop before a
-    /// frame that was discarded, is longer than max_repaired_frame, or ends beyond receive_window.
+    /// Returns the position up to which datagrams may carry the unacknowledged frames. This is the
+    /// start of the first frame that was discarded, is longer than max_repaired_frame, or ends
+    /// beyond receive_window. Returns end() if there is no such frame.
     Position repairable_end() const;
     /// Copies kept bytes, from `position` on, until `into` is full.
     void read(Position position, std::span<char> into) const;
