@@ -75,8 +75,8 @@ public:
     // ---- sending ----
     void send(base::OutgoingFrame frame, Nanos now);
     /// Sends `frame`, such as a heartbeat, as a datagram that overtakes the queued frames, if those
-    /// frames would delay it (see is_held_up()). Returns false if the caller must still pass the
-    /// frame to send(). The peer may receive the frame twice.
+    /// frames would delay it (see is_held_up()). Returns false if the caller must still send the
+    /// frame itself. The peer may receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
     void transmit(Nanos now);
