@@ -158,7 +158,9 @@ std::string next_command() {
 Json possessions() {
     const auto descriptors =
         std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
-    return {{"event", "counted"}, {"descriptors", descriptors}, {"bytes", mallinfo2().uordblks}};
+    // malloc maps large blocks at first, and later takes them from the heap, so count both kinds.
+    const std::size_t bytes = mallinfo2().uordblks + mallinfo2().hblkhd;
+    return {{"event", "counted"}, {"descriptors", descriptors}, {"bytes", bytes}};
 }
 
 }  // namespace
