@@ -22,10 +22,11 @@ void Breaker::note_losses(int count, base::Nanos now) {
     if (excess_losses_ >= max_excess_losses) trip(now);
 }
 
-void Breaker::trip(base::Nanos now) {
+void Breaker::trip(base::Nanos now, base::Nanos least_hold_off) {
     if (is_closed())
         hold_off_ = now < closed_at_ + longest_hold_off ? std::min(2 * hold_off_, longest_hold_off)
                                                         : first_hold_off;
+    hold_off_ = std::max(hold_off_, least_hold_off);
     is_closed_ = false;
     trial_at_ = now + hold_off_;
     excess_losses_ = successful_trials_ = 0;

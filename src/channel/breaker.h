@@ -19,7 +19,8 @@ public:
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
-    void trip(base::Nanos now);
+    /// Opens the breaker. Trials begin after the hold-off, which lasts at least `least_hold_off`.
+    void trip(base::Nanos now, base::Nanos least_hold_off = {});
 
     /// Returns whether the hold-off is over, so that the next probe must have the full size.
     bool wants_trial(base::Nanos now) const { return !is_closed() && now >= trial_at_; }

@@ -24,6 +24,13 @@ constexpr int persistent_losses = 3;  ///< that segment must also have been lost
 /// How long TCP carries the frames of a fast link whose datagrams are being lost.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
+/// This many outages, less than collapse_gap apart and at a loss rate of at least collapse_loss,
+/// count as congestion collapse.
+constexpr int collapse_outages = 2;
+constexpr Nanos collapse_gap = std::chrono::milliseconds(250);
+constexpr double collapse_loss = 0.3;
+/// How long TCP alone then carries the frames: time to drain the backlog and elect a leader.
+constexpr Nanos collapse_hold_off = std::chrono::seconds(8);
 
 }  // namespace
 
@@ -130,7 +137,7 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     confirmed_ = packet.newest;
     const Nanos silence = age_of(silent_since_, now);
     const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
-    if (was_silent) outage_ended_at_ = now;
+    if (was_silent) end_outage(silence, now);
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
     // Cancel the scheduled probe, since the peer has responded. Keep it if frames wait for TCP and
     // no probe has followed them yet: that probe is needed to detect their loss (is_overtaken).
@@ -155,6 +162,23 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     }
     if (breaker_.wants_trial(now) && confirmed_ >= awaited_) probe_at_ = now;
     if (was_silent) carrier_.restored(silence);
+}
+
+/// Records that the peer responds again after a silence of `length`, and trips the breaker if the
+/// network shows signs of congestion collapse.
+///
+/// An outage longer than a lease can start an election, in which all members contact each other. On
+/// a shared medium, the probes and retransmissions of that many links can sustain an overload
+/// forever, at a loss rate below the breaker's usual threshold.
+void Channel::end_outage(Nanos length, Nanos now) {
+    const bool is_lossy_everywhere = std::ranges::all_of(paths(), [](const Path& path) {
+        return path.state != PathState::up || path.loss >= collapse_loss;
+    });
+    if (now - length > std::exchange(outage_ended_at_, now) + collapse_gap) outages_in_series_ = 0;
+    const Nanos lease = 3 * heartbeat_;
+    if (outages_in_series_ > 0 || length >= lease) ++outages_in_series_;
+    if (outages_in_series_ >= collapse_outages && is_lossy_everywhere)
+        breaker_.trip(now, collapse_hold_off);
 }
 
 /// Records the packets that `packet` acknowledges.

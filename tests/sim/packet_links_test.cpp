@@ -108,6 +108,28 @@ TEST(PacketLinks, SpareCopiesDoNotBuildABacklogOnANarrowerTcpPath) {
     EXPECT_LT(time_to_deliver(20'000) / 1ms, 3000);  // too long for datagrams
 }
 
+TEST(PacketLinks, DoNotMistakeBlackoutsAndRandomLossForCongestionCollapse) {
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+        LinkedPair pair(seed);
+        base::Random random(seed);
+        const bool is_idle = seed % 2 == 0;
+        const bool is_lossy = seed % 4 < 2;
+        bool is_dark = false;
+        pair.network.route = [&](const Packet&) -> std::optional<Nanos> {
+            if (is_dark || (is_lossy && random.one_in(5))) return std::nullopt;
+            return 100us;
+        };
+        for (Nanos time{}; time < 20s; time += 10ms) {
+            is_dark = time % 5s < 300ms || time % 1s < 70ms;
+            if (!is_idle && time % 50ms == 0ms) pair.send(0);
+            pair.run_for(10ms);
+            if (time % 1s != 900ms) continue;
+            ASSERT_EQ(pair.ends[0]->paths(pair.ends[1]->endpoint())[0].state, PathState::up)
+                << "seed " << seed << ", after " << time / 1ms << " ms";
+        }
+    }
+}
+
 TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     LinkedPair pair(1);
     pair.network.weather = {.delay_min = 40ms, .delay_max = 40ms};

@@ -3,6 +3,7 @@
 
 #include "tests/sim/rules/rule_broken.h"
 #include "tests/sim/world/tcp_comparison.h"
+#include "tests/sim/world/world.h"
 
 namespace quorate::sim {
 namespace {
@@ -55,6 +56,34 @@ TEST(NoWorseThanTcp, TwelveMembersKeepCommittingBehindASharedPolicer) {
     // TCP alone also fails one of the 150 requests in some runs.
     for (std::uint64_t seed = 1; seed <= 3; ++seed)
         EXPECT_LE(measure_links(profile, seed, true, Story(false)).failed, 1U) << "seed " << seed;
+}
+
+TEST(SharedPolicer, TwelveMembersRecoverFromAnOutage) {
+    Profile profile;
+    profile.machines = profile.spec.size = 12;
+    profile.lans = 1;
+    profile.weather.delay_min = 1ms;
+    profile.weather.delay_max = 2ms;
+    const Story story(false);
+    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+        Counters counters;
+        World world(profile, seed, story, counters);
+        world.dismiss_referee();
+        for (Node node = 0; node < world.machines(); ++node) world.start(node);
+        world.run_for(3s);
+        const LinkModel links(world.network(),
+                              {.bits_per_second = 7'680'000, .shared = true, .reorders = true},
+                              seed);
+        world.run_for(1s);
+        world.network().cut_lan(0);
+        world.run_for(1500ms);
+        world.network().mend_lan(0);
+        const auto has_lease = [&] {
+            const auto leader = world.leader();
+            return leader && world.process(*leader)->holds_lease();
+        };
+        EXPECT_TRUE(world.run_until(15s, has_lease)) << "seed " << seed;  // TCP alone needs 5 s
+    }
 }
 
 TEST(NoWorseThanTcp, FifteenMembersWithWanTimingShareAPolicedLan) {
