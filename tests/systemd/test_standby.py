@@ -25,6 +25,12 @@ def restart_controller(machine):
     machine.run(guide.command("restart quorate-run@pump"))
 
 
+def restarts_of(plant, machine):
+    metrics = until(lambda: plant.network.get(f"http://{machine.address}:9464/metrics"), bool)
+    return sum(float(line.split()[-1]) for line in metrics.splitlines()
+               if line.startswith("quorate_program_restarts_total"))
+
+
 def history(plant):
     lines = plant.third.run(guide.command("quorate history") + " --json").splitlines()
     return [json.loads(line) for line in lines]
@@ -202,7 +208,11 @@ def test_two_broken_programs_turn_the_page_red_and_raise_alerts(plant):
     plant.await_health("good")
     for machine in plant.controllers:
         machine.write("/etc/pump.set-point", "not a number")
+    restarts = [restarts_of(plant, machine) for machine in plant.controllers]
     plant.bert.run(guide.command("reload quorate-run@pump"))
+    # A member is ready again after one failure. The second one starts a crash loop.
+    for machine, before in zip(plant.controllers, restarts):
+        until(lambda: restarts_of(plant, machine), lambda count: count >= before + 2)
     plant.await_health("critical")
     writes = plant.writes()
 
