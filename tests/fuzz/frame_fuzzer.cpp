@@ -66,7 +66,13 @@ struct Promised {
         if (const auto* append = std::get_if<raft::Append>(&m.message)) {
             require(append->entries.size() <= limits.entries, "entries are within their limit");
             for (const raft::Entry& entry : append->entries) {
-                payload(entry.data);
+                // The decoder builds a no-op's data from an integer field of the frame.
+                if (entry.token() != 0) {
+                    require(entry.data.view() == raft::noop_data(entry.token()).view(),
+                            "a no-op holds only its token");
+                } else {
+                    payload(entry.data);
+                }
                 if (entry.configuration) configuration(*entry.configuration);
             }
         }
