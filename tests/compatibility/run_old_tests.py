@@ -15,6 +15,8 @@ TREE = ROOT / "build/compatibility"
 # The tests also compile the code in the manual.
 FROM_RELEASE = ["tests", "examples", "docs", "README.md"]
 SUITES = ["api", "kit", "c", "examples", "python"]
+# Later commits that remove a race from one of the release's tests, and change no expectation.
+TEST_FIXES = ["4ce7c7fd"]
 
 
 def assemble_tree() -> None:
@@ -26,6 +28,9 @@ def assemble_tree() -> None:
     for name in FROM_RELEASE:
         shutil.rmtree(TREE / name, ignore_errors=True)
     subprocess.run(["tar", "-x", "-C", TREE], input=archive.stdout, check=True)
+    for commit in TEST_FIXES:
+        fix = subprocess.check_output(["git", "-C", ROOT, "diff-tree", "-p", commit, "--", "tests"])
+        subprocess.run(["patch", "-p1", "-d", TREE], input=fix, check=True)
     for entry in ROOT.iterdir():
         if entry.name not in (*FROM_RELEASE, "build", ".git") and not (TREE / entry.name).is_symlink():
             (TREE / entry.name).symlink_to(entry)
