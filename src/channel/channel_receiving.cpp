@@ -25,9 +25,11 @@ constexpr int persistent_losses = 3;  ///< that segment must also have been lost
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 /// This many outages, less than collapse_gap apart and at a loss rate of at least collapse_loss,
-/// count as congestion collapse.
-constexpr int collapse_outages = 2;
-constexpr Nanos collapse_gap = std::chrono::milliseconds(250);
+/// count as congestion collapse. After a long outage, one more is enough.
+constexpr int collapse_outages = 5;
+constexpr Nanos collapse_gap = std::chrono::milliseconds(500);
+/// Random loss alone causes shorter outages than this with tight timing, so they do not count.
+constexpr Nanos least_counted_outage = std::chrono::milliseconds(25);
 constexpr double collapse_loss = 0.3;
 /// How long TCP alone then carries the frames: time to drain the backlog and elect a leader.
 constexpr Nanos collapse_hold_off = std::chrono::seconds(8);
@@ -175,8 +177,10 @@ void Channel::end_outage(Nanos length, Nanos now) {
         return path.state != PathState::up || path.loss >= collapse_loss;
     });
     if (now - length > std::exchange(outage_ended_at_, now) + collapse_gap) outages_in_series_ = 0;
-    const Nanos lease = 3 * heartbeat_;
-    if (outages_in_series_ > 0 || length >= lease) ++outages_in_series_;
+    if (length < least_counted_outage) return;
+    const bool is_long = length >= 3 * std::max(heartbeat_, 2 * least_counted_outage);
+    outages_in_series_ =
+        std::min(outages_in_series_ + (is_long ? collapse_outages - 1 : 1), collapse_outages);
     if (outages_in_series_ >= collapse_outages && is_lossy_everywhere)
         breaker_.trip(now, collapse_hold_off);
 }

@@ -194,6 +194,10 @@ TEST(Seeds, SpareCopiesBypassALossyLan) {
     expect_packet_seeds_pass({121000597, 121001315});
 }
 
+TEST(Seeds, ASharedPolicerRecoversFromCongestionCollapse) {
+    expect_packet_seeds_pass({123000714});
+}
+
 TEST(Seeds, ProbesDoNotExhaustASharedPolicer) {
     expect_packet_seeds_pass({105000417});
 }
