@@ -49,8 +49,8 @@ int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacit
         const Mirror& source = required(mirror, "mirror")->mirror;
         if (capacity != 0) required(data, "data");
         std::optional<MirrorInfo> info;
-        // read() fails if there is no block or if the block is too large; info() distinguishes the
-        // two. If info() finds a block that fits, it arrived between the calls, so retry.
+        // read() fails if the mirror has no data yet, or if the data exceeds `capacity`. info()
+        // shows which. If info() finds data that fits, it arrived between the calls, so retry.
         while (!(info = source.read({static_cast<std::byte*>(data), capacity}))) {
             info = source.info();
             if (!info) return QUORATE_OK;

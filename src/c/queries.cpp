@@ -1,7 +1,8 @@
 // Implements the C functions for Group's queries.
 //
-// A control loop wakes with cold caches, so the main cost of these wrappers is an instruction cache
-// miss. gnu::hot makes the linker group the functions that such a loop calls in every cycle.
+// An application's control loop sleeps between cycles and wakes with cold caches, so the main cost
+// of these wrappers is an instruction cache miss. The functions that it calls in every cycle are
+// marked gnu::hot, so that the linker places them next to each other.
 #include "c/boundary.h"
 
 using namespace quorate;

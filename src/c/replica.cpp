@@ -15,9 +15,9 @@ struct quorate_buffer {
 
 namespace quorate::c {
 
-/// A StateMachine that forwards to C callbacks. It throws if a callback fails, as Replicated
-/// expects. A callback may destroy the replica and this object with it, so the methods must not
-/// access any field after the callback returns.
+/// A StateMachine that forwards to C callbacks. Replicated expects errors as exceptions, so a
+/// method throws if its callback fails. A callback may destroy the replica and this object with it,
+/// so the methods must not access any field after the callback returns.
 class CallbackMachine : public StateMachine {
 public:
     CallbackMachine(const quorate_machine& machine, void* context)

@@ -11,10 +11,12 @@ namespace quorate::channel {
 class Breaker {
 public:
     bool is_closed() const { return is_closed_; }
-    /// Returns whether recent losses exceed twice the deliveries by at least three packets.
+    /// Returns whether over two thirds of the recent packets were lost. One or two losses alone are
+    /// not enough.
     bool has_heavy_loss() const { return excess_losses_ >= 3; }
 
-    /// Reports that a packet with data has arrived.
+    /// Reports that the peer has acknowledged a packet. The channel reports packets without data
+    /// only while it sends new frames over TCP.
     void note_delivery();
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.

@@ -12,7 +12,7 @@ namespace {
 /// If more bytes than this are unacknowledged, send() passes the frames to TCP.
 constexpr std::size_t largest_backlog = 32 << 10;
 /// send_spare_copies() treats a path as overloaded only if its queueing delay exceeds this value.
-/// On a low-bandwidth link, a single burst can cause a shorter delay.
+/// The value is high so that a single burst on a low-bandwidth link does not count as overload.
 constexpr Nanos least_overload_delay = std::chrono::milliseconds(200);
 constexpr std::size_t max_sent_packets = 512;
 /// A batch that needs more datagrams than this goes over TCP to save CPU time, unless the link is
@@ -88,14 +88,16 @@ void Channel::suspend(Nanos now) {
 void Channel::stream_failed(Nanos now) {
     // Count the failure only while datagrams work. Otherwise the network is down, not just TCP.
     if (!is_up() || age_of(silent_since_, now) >= keepalive_interval) return;
-    // After three failures without progress, stop retransmitting: tripping the breaker discards the
-    // kept frames, as a failed plain TCP connection would.
+    // After three failures without progress, stop resending the same frames on each new connection.
+    // Tripping the breaker frees the channel's copies, so frames in transit are lost with the
+    // connection, as with plain TCP.
     if (++stream_failures_ > 2) {
         breaker_.trip(now);
         follow_breaker(now);
     }
-    // Send the frames as datagrams on all paths while TCP reconnects. Spare copies are not enough:
-    // they avoid TCP's path, so once TCP tries another network, they could take the failed one.
+    // Send the frames as datagrams on all paths while TCP reconnects. Spare copies are not enough,
+    // because they take a path that TCP does not use. Once TCP moves to a working path, the copies
+    // could take the path that has just failed.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -119,7 +121,8 @@ bool Channel::may_be_held_up(Nanos now) const {
 void Channel::send(base::OutgoingFrame frame, Nanos now) {
     const bool is_bulk = frame.size() > max_repaired_frame;
     // On a slow link, bulk data fills the network's queues, so the next heartbeat may be late or
-    // lost. Resend the last heartbeat first, to restart the peer's election timer.
+    // lost. First repeat the last heartbeat, although it has arrived. The duplicate restarts the
+    // peer's election timer, which gives the next heartbeat more time.
     const Nanos heartbeat_age = now - heartbeat_at_;
     if (is_bulk && queued_heartbeat_.size > 0 && queued_heartbeat_.position < queue_.begin() &&
         is_up() && heartbeat_age > ack_delay_ && heartbeat_age < oldest_repeated_heartbeat) {
@@ -138,8 +141,8 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
-    // On a slow link, is_held_up() takes over a heartbeat interval to notice a backlog, so also
-    // check the backlog's size.
+    // On a slow link, is_held_up() needs more than a heartbeat interval to notice a backlog, so
+    // also check the backlog's size.
     const bool has_slow_backlog =
         route(now) == Route::tcp_first && kept_bytes() > max_repaired_frame;
     if (!is_held_up(now) && !has_slow_backlog) {
@@ -191,9 +194,9 @@ void Channel::choose_route(Nanos now) {
         if (is_burst && !is_stream_impaired(now)) return stream_all(now);
         routed_ = queue_.end();
     }
-    // Without recent loss, the datagrams are probably just queued in the network, and a copy over
-    // TCP would lengthen that queue, so wait a little longer. The margin must be short, or the
-    // lease would expire if UDP has just been blocked.
+    // Resend stalled frames over TCP. Wait a little longer if there was no recent loss: the
+    // datagrams are then probably queued in the network, and a copy would lengthen that queue. The
+    // margin must be short, or the lease would expire if UDP has just been blocked.
     const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 5;
     if (age_of(stalled_since_, now) >= stall_time(now) + margin) stream_all(now);
 }
@@ -259,8 +262,8 @@ void Channel::send_segment(Segment segment, Nanos now) {
 }
 
 /// On a slow link, copies the frames queued since the last call into datagrams on a path that TCP
-/// does not use. Resending only after a loss would be too late: this link's acknowledgements are
-/// delayed, so the leader's lease would expire before a network failure was detected.
+/// does not use. On such a link, the peer deliberately delays acknowledgements by up to a heartbeat
+/// interval. Resending only after a detected loss would thus be too late for the leader's lease.
 void Channel::send_spare_copies(Nanos now) {
     Position position = std::max({std::exchange(copied_, queue_.end()), queue_.begin(), routed_});
     // The check of kept_bytes() also ensures that no single frame is too long for datagrams.
@@ -284,9 +287,10 @@ void Channel::send_spare_copies(Nanos now) {
         packet.data = {bytes.data(), size};
         fill_header(packet);
         emit(packet, spare, now).copied_bytes = size;
-        // Spare copies request no acknowledgement, so the peer acknowledges them late. If the spare
-        // path could be declared down in the meantime, set ack_at_ to send an empty packet, which
-        // requests an earlier acknowledgement.
+        // The peer may wait a heartbeat interval before it acknowledges a spare copy, but a path
+        // with too many unconfirmed packets is declared down at `down_at`. If that could come
+        // first, schedule an empty packet. send_packet() makes it request a prompt acknowledgement
+        // (see Paths::doubtful_after).
         if (paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first))
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -297,9 +301,10 @@ void Channel::send_probe_or_ack(Nanos now) {
     std::array<char, max_packet_bytes> padding;
     const bool is_trial = now >= probe_at_ && breaker_.wants_trial(now);
     if (is_trial) {
-        // Pad the probe, to test whether full-size packets arrive. The padding is data at position
-        // 0, which the peer drops as a duplicate. A peer that has just reset its channel instead
-        // reads 0xffff as the length of a still incomplete frame, so it delivers nothing either.
+        // Pad the probe, to test whether full-size packets arrive. The peer must not deliver the
+        // padding, so send it at position 0, where it is dropped as a duplicate. A peer that has
+        // just reset its channel does accept position 0. It reads the first two bytes as a frame
+        // length of 0xffff, and the padding is too short to complete that frame.
         padding.fill('\xff');
         packet.data = {padding.data(), static_cast<std::size_t>(std::min<Position>(
                                            size_.data_bytes(now), reported_delivered_))};
@@ -319,9 +324,10 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     if (packet.is_ahead || packet.data.empty()) packet.position = static_cast<Position>(route(now));
     fill_header(packet);
     const bool is_probe = now >= probe_at_;
-    // A response to a waiting peer need not request an acknowledgement: if it is lost, the peer
-    // probes, and the reply to that probe requests one. On an idle link, a heartbeat and its
-    // response therefore take only two datagrams.
+    // A packet that carries an acknowledgement requested by the peer need not request one in turn.
+    // If it is lost, the peer probes. The reply to that probe requests an acknowledgement, which
+    // reveals the loss. On an idle link, a heartbeat and its response therefore take only two
+    // datagrams.
     const bool is_response = peer_waits_ && !is_hurried(now);
     // Request an acknowledgement at most once per segment. Otherwise the two sides would
     // acknowledge each other's acknowledgements forever.
@@ -357,7 +363,8 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
 /// Sends `packet` on `only_path`, or else on all paths, and returns its new record.
 Channel::Sent& Channel::emit(Packet& packet, std::optional<std::size_t> only_path, Nanos now) {
     paths_.send(packet, carrier_, now, only_path);
-    // Drop the records of packets without a segment, because probes accumulate in an outage.
+    // Records of unacknowledged probes accumulate in an outage. To bound memory, drop the records
+    // without a segment: they have no data to retransmit.
     if (sent_packets_.size() >= max_sent_packets)
         std::erase_if(sent_packets_, [](const Sent& sent) { return sent.segment.size == 0; });
     return sent_packets_.emplace_back(

@@ -46,7 +46,8 @@ public:
     void set_packet_limit(std::size_t bytes, Nanos now);
     /// Resets the channel for a new process of the peer. That process has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
-    /// Requests an acknowledgement, and repeats the request until it arrives or times out.
+    /// Requests an acknowledgement, and repeats the request until the peer responds or has been
+    /// silent for longest_outage.
     void probe(Nanos now);
     /// Schedules probes on an idle channel, to keep each path's state and round trip up to date.
     /// Call it several times a second.
@@ -66,8 +67,9 @@ public:
     void suspend(Nanos now);
     /// Reports that the connection was abandoned because its retransmissions went unanswered.
     void stream_failed(Nanos now);
-    /// Returns whether TCP keeps failing at the same frame while datagrams work. send_ahead() then
-    /// refuses heartbeats, so that followers replace a leader that cannot replicate.
+    /// Returns whether TCP keeps failing at the same frame while datagrams work. Heartbeats may
+    /// then no longer overtake that frame, so followers time out and replace a leader that cannot
+    /// replicate.
     bool is_blocked() const { return stream_failures_ > 1 && paths_.any_is_up(); }
     /// Queues a marker on the TCP link, to give the peer the Position of the next TCP frame.
     void mark() { carrier_.stream_marker(queue_.take_marker()); }
@@ -96,7 +98,7 @@ public:
 
     // ---- state ----
     std::span<const Path> paths() const { return paths_.all(); }
-    /// Returns whether frames currently travel as datagrams.
+    /// Returns whether datagrams are available to carry frames, even if TCP is currently preferred.
     bool is_up() const { return keeps_frames_ && paths_.any_is_up(); }
     /// Returns whether a new frame would wait noticeably behind earlier ones.
     bool is_held_up(Nanos now) const;
@@ -136,7 +138,8 @@ private:
         Nanos at{};
         Segment segment = {};   ///< of size 0 if the packet has no data
         bool is_trial = false;  ///< true for a full-size probe
-        /// The size of `segment` when the packet was declared lost.
+        /// Declaring the packet lost clears `segment`. This field saves its size, which is reported
+        /// to size_ if the packet arrives after all.
         std::size_t lost_bytes = 0;
         /// For a packet that took only one path: that path, and its Packet::sequence there.
         std::optional<std::size_t> only_path = std::nullopt;
@@ -204,9 +207,9 @@ private:
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// The last heartbeat that send_ahead() left for send() because the link had no backlog. It is
-    /// saved so that a copy can still be sent as a datagram, if is_held_up() becomes true or a long
-    /// frame follows. Sending the copy clears this field.
+    /// The last heartbeat that send_ahead() declined because there was no backlog to overtake. The
+    /// caller then queues it with send(). This copy is sent as a datagram if is_held_up() becomes
+    /// true or a long frame follows. Sending the copy clears this field.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;

@@ -22,8 +22,9 @@ constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 }  // namespace
 
 bool Channel::is_lossy(Nanos now) const {
-    // A slow link does not count as lossy if it has a lossless path. Moving TCP to that path, or
-    // resending TCP's lost frames on it, takes less bandwidth than datagrams on all paths.
+    // A lossy link sends its frames as datagrams on all paths, which costs bandwidth. A slow link
+    // with a lossless path therefore does not count as lossy: it is cheaper to move TCP to that
+    // path, or to resend TCP's lost frames on it.
     return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
@@ -60,9 +61,9 @@ bool Channel::may_send_data(Nanos now) const {
 /// Returns the congestion window: a further packet may be sent while fewer bytes are in flight.
 std::size_t Channel::window(Nanos now) const {
     const std::size_t usual = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
-    // Send less under heavy loss: if a rate limiter drops the packets, resending a whole window
-    // would raise the loss, for TCP as well. A LAN is exempt until a segment is lost repeatedly
-    // (backs_off_until_), because a short burst of losses may be random.
+    // Shrink the window under heavy loss. A rate limiter may be the cause, and resending a whole
+    // window would make it drop more packets, including TCP's. Keep the usual window if
+    // is_hurried(): on a LAN, losses count as random until one segment is lost repeatedly.
     if (!breaker_.has_heavy_loss() || is_hurried(now)) return usual;
     const auto packets =
         static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
@@ -80,8 +81,9 @@ Nanos Channel::ack_delay_for(Route route) const {
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
-    // Probe slowly while TCP alone carries the frames: no frame waits for the probe, and the round
-    // trip of a new link is still unknown.
+    // Probe slowly while TCP alone carries the frames, because their delivery does not depend on
+    // probes. A new link starts in this state, and its timeout() may be far too short until a round
+    // trip has been measured.
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // Probe less often if the peer has acknowledged a probe since delivery stalled: the peer is
     // reachable, and TCP is merely slow.
@@ -90,7 +92,8 @@ Nanos Channel::probe_interval(Nanos now) const {
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
-    // Back off faster if the link is not lossy: a silent peer is then probably just busy.
+    // Lengthen the interval faster if the link is not lossy: a silent peer is then probably just
+    // busy, and more probes would not help.
     Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
     if (now < backs_off_until_) back_off = std::max(silence, 2 * timeout);
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});

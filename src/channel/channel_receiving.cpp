@@ -11,11 +11,11 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// The maximum number of losses that one burst counts for in Breaker::note_losses(). A frame that
-/// TCP delivers after its datagrams have stalled counts as this many losses too.
+/// The maximum number of losses reported to the breaker for one burst. The same number is reported
+/// if a frame's datagrams stall but its copy over TCP arrives, which suggests that UDP is blocked.
 constexpr int max_losses_per_event = 8;
-/// How long a link counts as lossy after a loss, and how long retransmissions stay slowed after
-/// repeated losses (backs_off_until_).
+/// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
+/// repeated losses (see backs_off_until_).
 constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment by three timeouts plus this margin. A longer delay counts as
 /// persistent congestion, much as in RFC 9002, section 7.6.
@@ -55,9 +55,9 @@ void Channel::schedule_stream_ack(bool is_due, Nanos now) {
     const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
     if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
     if (ack_at_ != base::never && !is_due) return;
-    // Halve the delay on an idle link, so that the acknowledgement arrives before the peer probes,
-    // even if it is queued in the network. Otherwise a large group's hundreds of idle links would
-    // all probe at once, and add to the congestion.
+    // The peer probes if the acknowledgement is late. On an idle link, halve the delay to leave
+    // time for queueing in the network. Otherwise congestion would make a large group's hundreds of
+    // idle links probe at once, which would add to the congestion.
     const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
     ack_at_ = is_due || is_hurried(now) ? now : now + delay;
     deadline_ = std::min(deadline_, ack_at_);
@@ -102,7 +102,8 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (expects_copies && packet.ack == Packet::Ack::not_needed) {
             // The packet is a spare copy of a TCP frame, so acknowledge it like that frame. The
-            // acknowledgement is sent on all paths, and thus also tests whether TCP's path works.
+            // acknowledgement goes out on all paths. If TCP's path has failed, unconfirmed packets
+            // thus accumulate on it, and it is declared down.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -141,8 +142,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
     if (was_silent) end_outage(silence, now);
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
-    // Cancel the scheduled probe, since the peer has responded. Keep it if frames wait for TCP and
-    // no probe has followed them yet: that probe is needed to detect their loss (is_overtaken).
+    // The peer has responded, so cancel the scheduled probe, unless it is the first one after
+    // unacknowledged TCP frames. That probe shows whether TCP has lost them (is_overtaken below).
     if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames_) probe_at_ = base::never;
     if (breaker_.is_closed()) keeps_frames_ = !is_suspended_;
 
@@ -223,21 +224,22 @@ bool Channel::may_be_queued(const Sent& sent) const {
 /// Handles the loss of the packet that carried `segment` at `sent_at`.
 void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     lossy_until_ = now + loss_memory;
-    // Back off if `segment` is long overdue and was lost several times. Delay alone could be due to
-    // a stalled process. Never extend a running back-off: it slows retransmissions so much that
-    // even random loss would meet this condition.
+    // Suspect a rate limiter (see backs_off_until_) if `segment` is long overdue and was lost
+    // several times. Delay alone could be due to a stalled process. Never extend a running
+    // back-off: it delays retransmissions itself, so random loss could keep it going forever.
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;
-    // Send new frames over TCP for a while, in case the network drops only UDP. Do so only while
-    // acknowledgements are delayed (!is_hurried()), because lost datagrams are then resent slowly.
+    // Send new frames over TCP for a while, in case the network drops only UDP. This is unnecessary
+    // if is_hurried(): the peer then acknowledges at once, so lost datagrams are resent quickly.
     if (!is_hurried(now) && !speed_.is_slow(now) && sent_at >= outage_ended_at_ &&
         now >= may_prefer_stream_at_)
         prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
 }
 
-/// Declares a packet lost if a later one has arrived, and 9/8 of a round trip have passed (RFC
-/// 9002, section 6.1.2). On a link that reorders, it waits for a whole timeout.
+/// Declares a packet lost if the peer has received a later one, and the packet was sent at least
+/// 9/8 of a round trip ago (RFC 9002, section 6.1.2). On a link that reorders packets, the packet
+/// may just be late, so it must be older than Path::timeout().
 void Channel::detect_losses(Nanos now) {
     const Path& path = paths_.fastest();
     const Nanos threshold = now < reorders_until_
@@ -263,8 +265,8 @@ void Channel::detect_losses(Nanos now) {
         --in_flight_segments_;
         adapt_to_loss(segment, sent.at, now);
         ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
-        // Losses during an outage or congestion are no evidence of an MTU black hole. A full queue
-        // also drops long packets first.
+        // size_ infers an MTU black hole from the loss of long packets. Skip losses with another
+        // cause: an outage drops all packets, and a full queue drops long packets first.
         if (sent.at >= outage_ended_at_ &&
             !(speed_.is_congested(now) && LinkSpeed::has_queue(path)))
             size_.note_loss(segment.size, now);

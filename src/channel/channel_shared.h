@@ -5,8 +5,8 @@
 
 namespace quorate::channel {
 
-/// The limit on bytes in flight as datagrams. It is well below the size of Path::bucket, so that
-/// tokens remain for retransmissions after an outage.
+/// The limit on bytes in flight as datagrams. It is well below the capacity of a path's token
+/// bucket (Path::bucket). If an outage loses all these bytes, enough tokens remain to resend them.
 inline constexpr std::size_t most_in_flight = 12 << 10;
 /// The number of packets that one acknowledgement describes.
 inline constexpr std::uint64_t replay_window = 64;

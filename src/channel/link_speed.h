@@ -1,9 +1,9 @@
 // Classifies a link by its round-trip time, so that a channel can choose whether to send frames as
 // datagrams or over TCP first.
 //
-// Datagrams have longer headers than TCP and no congestion window, so they help only where capacity
-// is plentiful or packets are lost at random. Misclassifying a link as slow costs little: frames
-// then use TCP, and are still resent as datagrams if TCP stalls.
+// Datagrams have longer headers than TCP, and their window does not adapt to the link's capacity.
+// They thus help only where capacity is plentiful or packets are lost at random. Misclassifying a
+// link as slow costs little: frames then use TCP, and are still resent as datagrams if TCP stalls.
 #pragma once
 
 #include "channel/paths.h"
@@ -23,9 +23,9 @@ public:
     /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
     void measure(const Path& path, Nanos now) {
         using namespace std::chrono_literals;
-        // Skip the update if the latest sample is fast but the smoothed round trip is slow. Either
-        // may mislead: a traffic shaper does not delay the first packet of a burst, and a stalled
-        // process raises the smoothed round trip.
+        // Skip the update if the latest sample is fast but the smoothed round trip is slow, since
+        // either may be wrong. The sample is too low if a traffic shaper let the first packet of a
+        // burst pass undelayed. The smoothed value is too high if a process has stalled.
         const bool exceeds_lan = path.round_trip > lan_round_trip;
         if (!exceeds_lan || path.latest_round_trip > lan_round_trip) slow_.update(exceeds_lan, now);
         // If a queue is building, switch to TCP at once: more datagrams would lengthen it.
