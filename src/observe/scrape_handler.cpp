@@ -16,7 +16,7 @@ namespace {
 constexpr std::chrono::seconds quantile_window{60};
 constexpr std::size_t max_recent_scrapes = 256;
 
-/// Compresses the body, or leaves the response unchanged if zlib fails or was not found.
+/// Compresses the body. Leaves the response unchanged if that fails or the build lacks zlib.
 void apply_gzip([[maybe_unused]] http::Response& response) {
 #ifdef QUORATE_HAS_ZLIB
     constexpr int gzip_window = MAX_WBITS + 16;

@@ -10,24 +10,21 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// How long the leader stops postponing commit notices once they appear to stall a proposer. A
-/// proposer that waits for a follower to apply each entry is stalled until the notice is sent. So a
-/// proposal that arrives max_delay or more after a commit counts as a stall, and two stalls within
-/// this period start the pause. Two stalls per 20 * max_delay cost the proposer a tenth of its
-/// time.
+/// Postponed notices stall a proposer that waits for a follower to apply each entry. While it
+/// postpones notices, the leader therefore counts a proposal as stalled if it arrives max_delay or
+/// more after a commit. After two stalls within this period, the leader stops postponing for the
+/// same period.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
-/// While commit notices are postponed, an Append with entries repeats the previously reported
-/// commit index until this long after the last notice. A follower thus applies several entries at
-/// once.
+/// While notices are postponed, an Append with entries carries a new commit index only if the last
+/// notice is at least this old. A follower thus applies several entries at once.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
 /// Once this many committed entries are unreported, the leader does not wait for notice_interval.
 /// Applying a larger batch would delay the follower's next acknowledgement.
 constexpr Index entries_per_notice = 100;
 
-/// Returns the longest gap between a commit of `entries` entries and the next proposal for which
-/// that proposal counts as prompt. A prompt proposal suggests that the proposer was waiting only
-/// for the leader's commit, so postponing the notice to the followers would not slow the proposer
-/// down.
+/// Returns how soon a proposal must follow a commit of `entries` entries to count as prompt. A
+/// prompt proposal suggests that the proposer waits only for the leader's commit. Postponing the
+/// notice to the followers would then not slow it down.
 Nanos prompt_within(Index entries) {
     return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
 }

@@ -19,8 +19,8 @@ public:
 
     void note_commit(Nanos now, Index entries);
     void note_proposal(Nanos now);
-    /// Stops postponing notices, at least until `awaited` is reported. Call it if a follower may be
-    /// waiting for that entry.
+    /// Stops postponing notices, at least until index() reaches `awaited`. Call it if a follower
+    /// may be waiting to learn that this entry is committed.
     void interrupt(Index awaited);
 
     /// Advances index() to `commit`, unless the notice can be postponed. `has_new_entries` is true

@@ -1,8 +1,9 @@
 // Records the terms in a log, so that diverged logs can be detected even after compaction.
 //
 // Raft assumes that an index and a term identify an entry. Members that are restored from backups
-// can elect a second leader for a past term, which breaks that assumption. So each term also
-// records its leader's random start token (base/start.h).
+// can elect a second leader for a past term, which breaks that assumption. To distinguish such
+// leaders, each term also records its leader's *start token*: a random number that a durable member
+// generates each time it starts (base/start.h).
 #pragma once
 
 #include <cstddef>
@@ -47,7 +48,7 @@ struct TermHistory {
     /// Returns true if the two histories disagree on the term at index `committed`, or on the
     /// leader of any term. Both logs must be committed at least up to `committed`.
     bool conflicts_with(const TermHistory& other, Index committed) const;
-    /// Returns the last max_terms spans of the entries up to `index`.
+    /// Returns the spans that begin at or before `index`, limited to the newest max_terms.
     TermHistory up_to(Index index) const;
     bool has_tokens() const;
     /// Returns whether `term` and `first` increase strictly in `spans`. Use it to validate a

@@ -63,9 +63,9 @@ std::optional<std::string> find_property(const Registry& registry, std::string p
     return std::nullopt;
 }
 
-/// Finds the first segment of `path` that names no node. If it names a symbolic link, returns
-/// `path` with that link resolved. Returns nullopt if it names no link, or if the whole path
-/// exists.
+/// Returns `path` with its first symbolic link resolved. A link is not a node but a property of its
+/// parent, so this checks the first segment that names no node. Returns nullopt if that segment is
+/// not a link, or if the whole path exists.
 std::optional<std::string> replace_first_link(const Registry& registry, const std::string& path) {
     Node parent = registry.find("/");
     for (std::size_t slash = 0; slash < path.size();) {

@@ -1,5 +1,6 @@
-// Records the timed actions that a member performs while its disk is full, so that a restart does
-// not report them as missed. Each marker is an empty file, which needs no data block.
+// A timed action is one that the members agree to perform together at a scheduled time. If the disk
+// is too full to log that this member performed it, a marker records that instead, so that a
+// restart does not report it as missed. Each marker is an empty file, which needs no data block.
 #pragma once
 
 #include <string>

@@ -57,7 +57,8 @@ public:
     /// Returns true if the machine has rebooted since the last executed timed action or, if there
     /// was none, since the previous run; see LogEnd::is_before().
     bool rebooted() const { return rebooted_; }
-    /// Returns the timed actions that earlier runs performed while the disk was full.
+    /// Returns the timed actions (see action_markers.h) that this member performed before it
+    /// restarted, but could not log because the disk was full.
     const std::vector<PollId>& marked_actions() const { return marked_actions_; }
 
 private:

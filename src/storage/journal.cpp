@@ -232,8 +232,9 @@ void Journal::close_entries() {
 
 Result<> Journal::add(const Identity& identity) {
     // The member id must not become durable without the snapshot that follows it. Starting a
-    // segment syncs the log, so no segment may start between the two. Make room now for the id (2
-    // words), the hard state (3), the snapshot's base block (4) and a sync marker.
+    // segment syncs the log, so no segment may start between the two. Make room now for four
+    // blocks: the id (2 words), the hard state (3 words), the snapshot's base block (4 words) and
+    // an empty sync marker.
     constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;

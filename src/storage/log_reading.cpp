@@ -18,8 +18,9 @@ std::shared_ptr<raft::Snapshot> place_of(const SavedState& state) {
 }  // namespace
 
 Result<> LogReading::read(const raft::MakeStateReader& read) {
-    // Read the manifest before the log. Otherwise a running member could advance both between the
-    // two reads, and the log would appear to lack blocks that the manifest records as synced.
+    // Read the manifest before the log, because inspect_data() may read a directory while a member
+    // writes to it. A manifest read later could record synced blocks that the log did not yet hold
+    // when it was read, so the log would appear damaged.
     auto manifest = read_manifest(folder_, owner_);
     if (auto found = find_files(); !found) return found;
     skip_covered();

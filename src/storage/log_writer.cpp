@@ -26,8 +26,8 @@ Result<> LogWriter::start_empty_log() {
     if (writer_) drop_state();
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
-    // Carry the run number (the count of this member's starts) and the start tokens over to the new
-    // log, because this process already uses the run number in its request numbers. Subtract 1
+    // Keep the run number (the count of this member's starts) and the record of recent starts.
+    // Request numbers contain the run number, so resetting it could make them repeat. Subtract 1
     // because Journal::begin() increments the run number.
     LogState empty;
     empty.end.run = run() - 1;

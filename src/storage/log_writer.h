@@ -17,7 +17,8 @@ namespace quorate::storage {
 
 class LogWriter {
 public:
-    /// Moves the member's files out of the folder, and returns the directory's new id.
+    /// Moves the member's files into a subdirectory, for an automatic repair. Then initializes the
+    /// data directory again under a new id, and returns that id.
     using SetAside = std::function<Result<MemberId>()>;
 
     /// `set_aside` may be empty if no write has the flag io::LogStore::Write::sets_aside.

@@ -1,4 +1,5 @@
-// The manifest holds the facts about a data directory that must survive the loss of its log's end
+// The manifest is a file that records, among other facts, how far the log is known to be synced. It
+// is separate from the log, so that recovery can detect that the log's tail is missing
 // (docs/internals/disk_format.md, The manifest).
 //
 // The file has two slots, which updates overwrite in turn. An update therefore needs one sync and
@@ -25,12 +26,14 @@ struct Manifest {
 };
 
 /// Reads the file's two slots and returns the newer valid one, or an error if neither is valid.
-/// Returns an empty Manifest if the file is missing or its directory id is not `owner`. These two
-/// cases are not errors, because older versions of Quorate neither create nor update the file.
+/// Returns an empty Manifest if the file is missing or its directory id is not `owner`. Older
+/// versions of Quorate can cause both cases: they never create the file, and they leave it
+/// unchanged when they give the directory a new id.
 Result<Manifest> read_manifest(Folder& folder, MemberId owner);
 /// Replaces the file atomically, with `manifest` in both slots.
 Result<> create_manifest(Folder& folder, Manifest& manifest);
-/// Overwrites and syncs the older slot. This process must have called create_manifest().
+/// Overwrites and syncs the older slot. This process must have called create_manifest(), so that
+/// the other slot is known to be valid if this write is torn.
 Result<> update_manifest(Folder& folder, Manifest& manifest);
 
 }  // namespace quorate::storage

@@ -35,9 +35,8 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
     // Restore the default timeouts if they were changed at run time and election_min is below its
-    // default: the group may have failed because they were too short to elect a leader. Keep the
-    // current timeouts if the spec's refound_after would be too short to be valid with the
-    // defaults.
+    // default: the group may have failed because they were too short to elect a leader. Skip this
+    // if it would make the spec invalid: GroupSpec::refound_after must be at least election_max.
     GroupSpec with_default = founding.spec;
     with_default.timing = {};
     if (founding.retimings > 0 && !find_problem(with_default) &&

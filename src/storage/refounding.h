@@ -12,9 +12,9 @@ namespace quorate::storage {
 /// does not know which of its last entries were committed.
 std::optional<consensus::StateMachine> apply_all(const io::LogStore::Stored& stored);
 
-/// Returns the log write that initializes the recovered data directory, or an error if `found` is
-/// not the readable data of a full member. `realtime` determines the new epoch. `path` is used in
-/// error messages.
+/// Returns the log write that initializes the recovered data directory. Fails if `found` is
+/// unreadable, or belongs to a witness, an observer or a former member. `realtime` is used to
+/// choose the epoch (the new incarnation's number). `path` is used in error messages.
 Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string& path,
                                           base::Nanos realtime, base::Random& random);
 

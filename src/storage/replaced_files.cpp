@@ -194,8 +194,8 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     if (!names) return names.error();
 
     // Delete the files of the previous repair, unless that repair was interrupted and now resumes.
-    // A repair moves the metadata file aside first and the manifest last, so the locations of these
-    // two files show whether it was interrupted.
+    // A repair moves the metadata file first, so its absence suggests an interruption. But if both
+    // directories hold a manifest, the previous repair finished and began a new log.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

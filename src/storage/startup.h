@@ -18,10 +18,10 @@ Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOp
 /// Salvages what is readable in a damaged or copied directory, for an automatic repair. The result
 /// is read-only, and describes the salvaged data in `stored.remains`.
 ///
-/// Returns the error `problem` instead if a repair would be unsafe: `quorate recover` has
-/// superseded the directory, or neither the manifest nor a snapshot is readable. Without those
-/// files the group's incarnation is unknown, so the member could accept the leader of an unrelated
-/// incarnation.
+/// Returns the error `problem` instead if a repair would be unsafe:
+/// - `quorate recover` has rebuilt the group from another member's directory.
+/// - Neither the manifest nor a snapshot is readable. The member then does not know its group's
+///   incarnation (lifetime), and could accept the leader of an unrelated one.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);
 
 }  // namespace quorate::storage

@@ -57,7 +57,8 @@ Finding judge_further_endpoint(const std::string& endpoint, std::uint16_t listen
     return {"also_advertise", Verdict::ok, what, "", ""};
 }
 
-/// Warns if the interface of `endpoint` shares its subnet with another interface.
+/// Warns if the interface of `endpoint` shares its subnet with another interface. The kernel then
+/// sends through only one of the two, so they provide no redundancy.
 void judge_subnet(const std::string& endpoint, std::vector<Finding>& findings) {
     const auto address = numeric_address(base::parse_endpoint(endpoint).value_or(HostPort{}));
     const auto all = assigned_addresses();

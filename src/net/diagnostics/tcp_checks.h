@@ -72,8 +72,8 @@ struct EndpointCheck {
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 
-    /// Returns whether the peer is another `quorate doctor` process, and short TCP packets have
-    /// arrived in both directions.
+    /// Returns whether the peer is another `quorate doctor` process, and TCP works in both
+    /// directions. The later test with long packets need not have passed.
     bool is_connected_doctor() const { return peer.examination && long_asked && !itself; }
 };
 

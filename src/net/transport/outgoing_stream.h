@@ -48,7 +48,8 @@ public:
         waiting_bytes_ += frame.size();
         waiting_.push_back(std::move(frame));
     }
-    /// Empties the queue, and returns its frames. Call it only before a connection's first write().
+    /// Empties the queue, and returns its frames. Call it only before a connection's first write(),
+    /// because afterwards the first queued frame may be partly sent.
     base::RecyclingDeque<io::OutgoingFrame> take_queue() {
         waiting_bytes_ = 0;
         return std::exchange(waiting_, {});

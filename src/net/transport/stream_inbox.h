@@ -22,9 +22,9 @@ namespace quorate::net {
 
 class StreamInbox {
 public:
-    /// Starts listening. `curve` is null for plaintext, and otherwise must outlive the inbox.
-    /// `share` is null if the port is not shared with other groups; only then is `dscp` used.
-    /// Fails as listen_on() does.
+    /// Starts listening. `curve` is null for plaintext, and otherwise must outlive the inbox. If
+    /// other groups use the same port, `share` provides the listening socket, and `dscp` is
+    /// ignored. Fails as listen_on() does.
     Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
                   std::unique_ptr<PortShare> share = {}, std::uint8_t dscp = 0);
     /// Makes each handshake announce that this listener supports channels (ordered flows of frames

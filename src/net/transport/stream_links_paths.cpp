@@ -14,8 +14,8 @@ constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 }  // namespace
 
 /// After a handshake, attaches `link` to the peer's channel if the peer supports channels and
-/// `link` is the main link to that peer (the one in `links_`). Otherwise removes stale control
-/// frames from the link's queue.
+/// `link` is the main link to that peer (the one in `links_`). Otherwise the new connection has no
+/// channel, so this drops any control frames that were queued for an earlier connection.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);
@@ -28,8 +28,9 @@ void StreamLinks::attach_channel(Link& link) {
     }
     detach_channel(link);
     std::vector<io::OutgoingFrame> frames = take_data_frames(link.stream);
-    // On a temporary link opened by knock() (`only_key` is set), first send this member's addresses
-    // on its other networks. The peer can then reply even if the primary address is unreachable.
+    // `only_key` marks a temporary link that delivers a single frame (see knock()). Send this
+    // member's addresses on its other networks before that frame, so that the peer can reply even
+    // if the primary address is unreachable.
     if (link.only_key && link.stream.peer_has_channels()) {
         if (auto addresses = channels_->address_frame()) link.stream.push(std::move(*addresses));
     }

@@ -11,8 +11,9 @@ namespace quorate::sim {
 
 class PacketTransport;
 
-/// A simulated process's link to one peer. The process's id (Life) stands in for the channel id and
-/// the datagram key of the real transport.
+/// A simulated process's link to one peer. The real transport distinguishes a restarted peer from
+/// its predecessor by a channel id and a net::DatagramKey. This class uses the simulated process's
+/// id (Life) in place of both.
 class PacketLink final : channel::Carrier {
 public:
     PacketLink(PacketTransport& owner, std::string endpoint);

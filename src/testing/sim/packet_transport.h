@@ -8,8 +8,8 @@
 namespace quorate::sim {
 
 /// Returns a PacketTransport if `network` carries packets, and otherwise a plain SimTransport.
-/// While `is_stopped` returns true, a PacketTransport neither reads nor sends, but its host still
-/// acknowledges and retransmits TCP segments.
+/// `is_stopped` returns true while the process is paused, as by SIGSTOP. A PacketTransport then
+/// neither reads nor sends, but its host still acknowledges and retransmits TCP segments.
 std::unique_ptr<SimTransport> make_transport(Network& network, Life life, std::string endpoint,
                                              std::function<bool()> is_stopped);
 
@@ -35,12 +35,12 @@ public:
     Node node() const { return network().node_of(life()); }
     const Timing& timing() const { return timing_; }
     std::map<std::string, PacketLink>& links() { return links_; }
-    /// Schedules PacketLink::serve() on all links after `delay`, unless it is scheduled earlier.
+    /// Schedules PacketLink::serve() on all links after `delay`, unless a call is due by then.
     void wake(Nanos delay = {});
-    /// Calls `input` with the link to `sender`. The call is deferred while this process is stopped.
+    /// Calls `input` with the link to `sender`. The call is deferred while this process is paused.
     void receive(Life sender, Input input);
     /// Returns true if incoming datagrams must be dropped. This models the socket's receive buffer,
-    /// which fills up while the process is stopped.
+    /// which fills up while the process is paused.
     bool drops_datagrams() const { return unread_.size() >= 256; }
     void deliver(Life sender, io::FrameArrived frame);
     void post(io::TransportEvent event) { network().post(life(), std::move(event)); }

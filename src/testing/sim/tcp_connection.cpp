@@ -125,7 +125,8 @@ void TcpConnection::send(Segment& segment) {
                    std::bind_front(&TcpConnection::receive, shared_from_this(), segment));
 }
 
-/// Runs on the receiver's host. An ACK covers all segments that have arrived so far.
+/// Handles `packet` on the receiver's host, and sends an ACK. The ACK covers all segments that have
+/// arrived so far, including those after a gap (SACK).
 void TcpConnection::receive(const Segment& packet) {
     if (!network_.accepts(receiver_)) return reject();
     if (packet.begin <= received_ && received_ <= packet.end)
@@ -197,7 +198,8 @@ void TcpConnection::adapt_window(std::int64_t delivered, bool may_grow) {
     } else if (window_ < threshold_) {
         if (window_ < 2 * used_) window_ = std::min(window_ + delivered, threshold_);
     } else if (used_ >= window_) {
-        // On a LAN, CUBIC grows the window by one segment per two round trips, at most every 32 ms.
+        // On a LAN, CUBIC adds one segment to the window after two round trips or 32 ms, whichever
+        // is longer.
         if (growth_ == 0) grows_at_ = now() + 32ms;
         growth_ += delivered;
         if (growth_ < 2 * window_ || now() < grows_at_) return;
