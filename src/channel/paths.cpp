@@ -9,8 +9,9 @@ namespace {
 
 /// Allows for the time that the peer's worker needs to wake up and respond.
 constexpr Nanos least_timeout_margin = std::chrono::milliseconds(1);
-/// A path is down once this many packets are unconfirmed (not covered by a PathReport), and at
-/// least `least_outage` has passed since their number reached Paths::doubtful_after.
+/// A packet is unconfirmed until a PathReport covers it. At Paths::doubtful_after unconfirmed
+/// packets, a path starts a timer of at least `least_outage`. The path is down once that timer has
+/// expired and `down_after` packets are unconfirmed.
 constexpr std::uint32_t down_after = 2 * Paths::doubtful_after;
 constexpr Nanos least_outage = std::chrono::milliseconds(100);
 constexpr Nanos down_path_interval = std::chrono::milliseconds(100);

@@ -1,8 +1,9 @@
 // Measures the state, round-trip time and loss of each network path between two members.
 //
-// A path leads to one endpoint of the peer. Every packet from the peer carries a report
-// (PathReport) on each path over which the peer has received packets. The two members therefore
-// need not have the same networks, or list them in the same order.
+// A path leads to one endpoint of the peer. Every packet from the peer carries a PathReport about
+// each path over which the peer has received packets. Reports use this member's path numbers and
+// can return over any path. The two members therefore need not have the same networks, or list them
+// in the same order.
 #pragma once
 
 #include <array>
@@ -32,7 +33,8 @@ struct Path {
     /// Lets heartbeats, acknowledgements and probes be sent while `bucket` is empty.
     TokenBucket reserve{8 << 10};
 
-    /// Returns the time within which an immediate acknowledgement is expected.
+    /// Returns how long to wait for an acknowledgement, excluding any time for which the peer
+    /// deliberately delays it.
     Nanos timeout() const;
 };
 
@@ -69,9 +71,9 @@ public:
     /// Returns whether any path that is up has tokens in `source`: Path::bucket or Path::reserve.
     bool has_tokens(TokenBucket Path::*source) const;
 
-    /// Adds the reports to `packet`, and sends a copy on each path. While one path is up, a path
-    /// that is down gets only an occasional copy. A path without tokens gets none.
-    /// If `only_path` is set, no other path gets a copy.
+    /// Adds a PathReport about each incoming path to `packet`, and sends a copy on each outgoing
+    /// path. While any path is up, a path that is down gets only an occasional copy. A path without
+    /// tokens gets none. If `only_path` is set, no other path gets a copy.
     void send(Packet& packet, Carrier& carrier, Nanos now,
               std::optional<std::size_t> only_path = std::nullopt);
     /// Returns the least lossy path that is up, has tokens and does not carry TCP, or nullopt.

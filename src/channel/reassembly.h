@@ -19,8 +19,8 @@ public:
     /// Delivers a frame from TCP at once, unless it is a duplicate. No earlier frame needs to be
     /// awaited, because the sender passes all unacknowledged frames to TCP in order.
     void add_frame(Position position, Payload frame, Carrier& carrier);
-    /// Stops waiting for the frames before `position`, which the sender no longer has. If an older
-    /// connection still brings them, they are delivered late.
+    /// Stops waiting for the frames before `position`, which the sender no longer has. If they
+    /// still arrive on an older TCP connection, they are delivered, possibly after later frames.
     void skip_to(Position position, Carrier& carrier);
 
 private:

@@ -43,7 +43,8 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     // A new connection resends a long frame from its start. Require progress between redials, or
     // frequent outages could keep that frame from ever completing.
     const bool has_progressed = history.redialled_at_position != channel.acknowledged();
-    // Rate-limit moves off a lossy path, because a firewall may block TCP on the better one.
+    // Rate-limit moves off a lossy path. If a firewall blocks TCP on the better path, the link ends
+    // up on the lossy one again, and would otherwise redial constantly.
     const bool is_lossy = now >= history.left_lossy_path_at + least_time_on_spare &&
                           state == PathState::up && connection.is_open &&
                           is_much_worse(paths[connection.path], paths[best_path]);
@@ -55,8 +56,8 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // Leave a path that is down. If datagrams have never worked on this path, first wait for
-    // least_time_on_spare: the link may be using it because a firewall blocks TCP on `best_path`.
+    // Leave a path that is down. "Down" refers to datagrams, so a path that was never up may only
+    // block UDP, while `best_path` may block TCP. Stay on such a path for least_time_on_spare.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

@@ -18,9 +18,9 @@ struct DialHistory {
     bool path_was_up = false;
     Nanos left_lossy_path_at = base::long_ago;
     /// The TCP maximum segment size for later connections. Set when a connection stalls because the
-    /// path drops long packets. Never cleared, because the fault might not be detected a second
-    /// time: detection relies on losing long datagrams, and the channel sends none while it is
-    /// stalled at a frame that only TCP can carry.
+    /// path drops long packets. Never cleared, because a second stall might go undetected. Only
+    /// lost long datagrams reveal the fault, and a channel sends no long datagrams while it waits
+    /// for a frame that only TCP can carry.
     std::optional<std::size_t> segment_limit;
 };
 
@@ -30,8 +30,9 @@ struct ConnectionState {
     bool is_open = false;       ///< ZMTP's handshake is complete too
     Nanos open_since{};
     bool is_restored = false;  ///< an outage that makes TCP back off has just ended
-    /// True if TCP's retransmission timer has expired. The caller needs to set this field only if
-    /// `is_restored` or Channel::loses_only_long_packets() is true.
+    /// True if TCP's retransmission timer has expired. decide_redial() ignores this field unless
+    /// `is_restored` or Channel::loses_only_long_packets() is true. In other cases, the caller can
+    /// skip the system call that determines it.
     bool is_retransmitting = false;
 };
 

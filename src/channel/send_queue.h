@@ -1,8 +1,8 @@
-// Keeps a channel's ordered frames until the peer has acknowledged them, and tracks which of them
-// were passed to TCP.
+// Keeps a channel's ordered frames until the peer acknowledges them or discard() drops them, and
+// tracks which of them were passed to TCP.
 //
-// Invariant: frames are passed to TCP in order, omitting only those that are acknowledged or no
-// longer kept. The receiver therefore never holds back a frame from TCP to wait for a datagram.
+// Invariant: frames are passed to TCP in order, omitting only those that are acknowledged or
+// discarded. The receiver therefore never holds back a frame from TCP to wait for a datagram.
 #pragma once
 
 #include <span>
@@ -21,7 +21,7 @@ public:
     /// Returns the end of the last frame that was passed to TCP.
     Position streamed() const { return streamed_; }
     bool is_all_streamed() const { return streamed_frames_ == frames_.size(); }
-    /// Returns when the first kept frame was passed to TCP, or base::never if it was not.
+    /// Returns when the first frame in this queue was passed to TCP, or base::never if it was not.
     Nanos streaming_since() const;
     /// Returns the position up to which datagrams may carry the unacknowledged frames. This is the
     /// start of the first frame that was discarded, is longer than max_repaired_frame, or ends
@@ -34,15 +34,15 @@ public:
     void acknowledge(Position position);
     /// Passes to TCP each kept frame that has not been passed yet.
     void stream_all(Carrier& carrier, Nanos now);
-    /// Drops all frames, although they are unacknowledged. The caller must have called
-    /// stream_all().
+    /// Drops all frames without waiting for their acknowledgement, leaving their delivery to TCP
+    /// alone. The caller must have called stream_all().
     void discard();
     /// Returns the position of the next frame for TCP. The caller must send this position to the
     /// peer with Carrier::stream_marker().
     Position take_marker();
     /// Prepares to pass all kept frames to a new connection. `unsent` lists the last frames that
-    /// were passed to the old connection but never written to its socket. They return to this
-    /// queue, unless they are acknowledged.
+    /// were passed to the old connection but never written to its socket. If discard() dropped any
+    /// of them, they are put back into this queue, unless they are acknowledged.
     void rewind(std::span<base::OutgoingFrame> unsent);
 
 private:

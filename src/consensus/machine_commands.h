@@ -112,8 +112,9 @@ struct ReplicaNote {
     /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if this replica's Replicated::common_version() includes the versions of replicas that
-    /// have stopped and may return (UserMachine::Control::absent). False before Quorate 0.3.0.
+    /// True if this replica's Replicated::common_version() is the minimum over both the running
+    /// replicas and the stopped ones that may return (UserMachine::Control::absent). False if the
+    /// replica runs a Quorate release older than 0.3.0.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };
@@ -162,14 +163,14 @@ struct ControlMachine {
     std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
     std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
     /// If set, limits how many missing replicas the group still expects. The list of stopped
-    /// replicas (UserMachine::Control::absent) is truncated to this size, and the count of replicas
-    /// that never started (Control::unseen) is set to 0.
+    /// replicas (UserMachine::Control::absent) is truncated to this size, keeping the lowest
+    /// versions. The count of replicas that never started (Control::unseen) is set to 0.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
     /// Returns whether applying this entry creates the machine if it does not exist. From protocol
-    /// level 5, only these entries create machines. That keeps any other entry that was in flight
-    /// during a machine's removal from recreating the machine.
+    /// level 5, only an `attach` or `open` for checkpoint 0 does so. Other entries that were in
+    /// flight during a machine's removal therefore cannot recreate it.
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }

@@ -25,7 +25,8 @@ void describe_machines(const StateMachine& state, std::vector<MachineStatus>& ma
             replica.version = note.version;
             replica.current = note.current && is_connected(note.replica);
             replica.lag_bytes = end - std::min(end, note.cursor.value_or(end));
-            // Cursor 0 marks a new replica, which needs only the commands since the snapshot.
+            // Cursor 0 marks a new replica. It starts from the snapshot, so its lag must not
+            // include the commands that were already compacted.
             if (note.cursor == std::uint64_t{0}) replica.lag_bytes = status->command_bytes;
             replica.problem = note.problem;
         }

@@ -22,8 +22,8 @@ inline constexpr std::size_t ordered_head_bytes = 88;
 /// Writes only the header to `at`, for a caller that has already placed the data after it.
 void write_ordered_head(const OrderedMessage& message, char* at);
 
-/// Encodes a *run* of consecutive messages into one buffer, which their log entries then share.
-/// That saves an allocation for each message, and keeps the entries adjacent in memory.
+/// Encodes consecutive messages into one buffer, which their log entries then share. That saves an
+/// allocation for each message, and keeps the entries adjacent in memory.
 class RunEncoder {
 public:
     /// Returns the size of a message's encoding.

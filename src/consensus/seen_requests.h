@@ -40,7 +40,8 @@ public:
         std::uint64_t count = 1;
     };
     struct OfMember {
-        /// Returns the number of serial numbers from `base` up to the highest applied one.
+        /// Returns the length of the interval [base, highest applied serial number], or 0 if
+        /// `applied` is empty.
         std::uint64_t span() const {
             return applied.empty() ? 0 : applied.back().serial - base + applied.back().count;
         }
@@ -59,8 +60,8 @@ public:
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
     /// Records all requests of `range` as apply() would, and returns true. Returns false and
-    /// changes nothing unless `member` is known, and `range.serial` is at least the member's `base`
-    /// and above all its recorded serial numbers. `settled_below` must not exceed the last serial
+    /// changes nothing if `member` is unknown, or if `range` starts below the member's `base` or at
+    /// or below its highest recorded serial number. `settled_below` must not exceed the last serial
     /// number in `range`.
     bool apply_range(MemberId member, const Range& range, std::uint64_t settled_below);
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected

@@ -60,8 +60,8 @@ void finish_if_uploaded(UserMachine& machine) {
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
     // Forget the stopped replicas (`absent`) whose version is below the new snapshot's. The group
-    // was keeping the previous snapshot for them to restore on their return. Now that it has been
-    // replaced, there is no reason to wait for them.
+    // tracked them in order to keep a snapshot that they can restore, and that snapshot is now
+    // gone.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -167,7 +167,8 @@ void set_claim(UserMachine& machine, const ReplyClaim& claim) {
     claims.push_back(claim);
 }
 
-/// Returns the indexes of the stored commands of `sender`, starting at the index `first`.
+/// Returns each CommandRecord::index that is at least `first` among the stored commands of
+/// `sender`.
 std::vector<std::uint64_t> commands_of(const UserMachine& machine, MemberId sender,
                                        std::uint64_t first) {
     std::vector<std::uint64_t> indexes;

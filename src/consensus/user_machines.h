@@ -40,11 +40,12 @@ struct Checkpoint {
 /// The state machine versions (ReplicatedOptions::version) that a replica needs in order to compact
 /// or to apply a range of stored commands.
 struct CommandVersions {
-    /// The highest version among the replicas that submitted these commands. A snapshot from a
-    /// replica of a lower version must not replace the commands.
+    /// The highest version among the replicas that submitted these commands. A replica of a lower
+    /// version may not understand them, so its snapshot must not replace them.
     std::uint32_t submitter = 0;
-    /// The version that a replica needs to apply these commands. Each command requires the lowest
-    /// version that any replica had when it was stored; this is the maximum over the commands.
+    /// The version that a replica needs to apply these commands. A command may rely on the common
+    /// (lowest) version of the replicas at the time the command is stored. This field is the
+    /// maximum of that version over the commands.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
@@ -72,8 +73,8 @@ struct UserMachine {
         /// The sorted indexes of the stored commands that their submitters will never report as
         /// successful (ControlMachine::waived).
         std::vector<std::uint64_t> waived = {};
-        /// Distinguishes this machine from a removed one of the same name. It is 0 if the machine
-        /// was created below protocol level 5.
+        /// The log index, counted across incarnations, at which this machine was created; 0 if that
+        /// was below protocol level 5. Distinguishes it from a removed machine of the same name.
         std::uint64_t created_at = 0;
         CommandVersions before_checkpoint = {};
         CommandVersions after_checkpoint = {};
@@ -84,16 +85,17 @@ struct UserMachine {
         /// Observers do not count. A restarted member may have a new id, so the group assumes that
         /// each new replica is a returning one, and removes one version from this list.
         std::vector<std::uint32_t> absent = {};
-        /// The number of full members that are expected to run a replica, but have not announced
-        /// one since the machine was created.
+        /// The number of full members (neither witnesses nor observers) that are expected to run a
+        /// replica, but have not announced one since the machine was created.
         std::uint32_t unseen = 0;
 
         bool has_replica(MemberId id) const;
         /// Returns null if the member has announced no replica.
         const ReplicaNote* note_of(MemberId id) const;
-        /// Returns the lowest version in `absent` that is at least required_version(), or
-        /// UINT32_MAX if there is none. Returns 0 if `unseen` is nonzero and no version is
-        /// required, because a replica that has not started yet may have any version.
+        /// Returns the lowest version with which a missing replica may return, or UINT32_MAX if
+        /// there is none. Ignores versions in `absent` below required_version(), which cannot apply
+        /// the stored commands anyway. An `unseen` replica may have any version, so it counts as 0
+        /// and is likewise ignored if a version is required.
         std::uint32_t oldest_absent() const;
         /// Returns the lowest version among the present replicas, or 0 if there is none.
         std::uint32_t common_version() const;

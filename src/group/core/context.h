@@ -64,8 +64,9 @@ struct Context {
     bool joined = false;  ///< True if this member is in the roster and has posted the Joined event.
     bool was_joined = false;  ///< True if this member has ever posted the Joined event.
     bool leaving = false;     ///< True once the component has requested to leave the group.
-    /// True if this member may join an incarnation but must not take part in founding one, because
-    /// of MemberOptions::join_only, or because `quorate repair` or auto_repair set its data aside.
+    /// True if this member may join an incarnation but must not take part in founding one. Set by
+    /// MemberOptions::join_only. Also set if `quorate repair` or auto_repair replaces this member's
+    /// unusable data, which it must then get from the other members.
     bool only_joins = false;
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
     /// options.spec.max_voters cannot show this, because the default there is overwritten with the
@@ -83,12 +84,13 @@ struct Context {
     Nanos uses_hubs_until = base::never;  ///< when this member stops using hubs (hubs.h)
     struct {
         base::MajorityTime majority_time;
-        /// The time until which this member waits for its first measurement of the majority time.
-        /// It is base::never while no leader is known, and long_ago if no measurement is awaited.
+        /// Until this time, requests and votes that need the majority time wait for its first
+        /// measurement. It is base::never while no leader is known, and long_ago if no measurement
+        /// is awaited.
         Nanos pending_until = base::never;
-        /// When this member first requested or saw a timed action. A seccomp filter might kill the
-        /// process for calling adjtimex(), so under a filter the worker thread does not make that
-        /// call until a timed action needs it.
+        /// When this member first requested or saw a timed action. Under a seccomp filter, the
+        /// worker thread does not call adjtimex() before then. The filter might kill the process
+        /// for that call, so the worker risks it only once an action needs it.
         Nanos first_action_at = base::never;
 
         void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }

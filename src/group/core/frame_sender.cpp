@@ -9,8 +9,8 @@ namespace {
 /// has_bulk_for() returns false if fewer bytes of bulk data (see note_bulk()) than this are queued.
 /// So small a backlog delays the next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
-/// An Append bypasses the send queue only if at least this much bulk data is queued. Otherwise the
-/// backlog may consist of earlier Appends: the follower would reject the Append that overtook them,
+/// An Append bypasses the send queue only if at least this much bulk data is queued. With less, the
+/// backlog may consist of earlier Appends. The follower would reject an Append that overtook them,
 /// and Raft would resend all entries in flight.
 constexpr std::size_t least_overtaken_bytes = 64 << 10;
 

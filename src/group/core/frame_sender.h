@@ -39,8 +39,8 @@ public:
     /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
     /// lost or arrive twice.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Works like send_ahead(), but uses TCP, so frames sent by this function usually stay in
-    /// order.
+    /// Works like send_ahead(), but never uses a datagram. On a congested link, the frame takes a
+    /// second TCP connection. Frames that take the same connection stay in order.
     bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
         return note(transport_.stream_ahead(endpoint, std::move(frame)));
     }
@@ -50,8 +50,8 @@ public:
     /// Returns whether queued bulk data may delay the next frame to `to`.
     bool has_bulk_for(MemberId to) const;
     /// Returns whether so much bulk data is queued for `to` that `append` should overtake it
-    /// through stream_ahead(). Call it once before sending each Append, because it also lowers the
-    /// estimate of queued bulk data by the size of the entries.
+    /// through stream_ahead(). Call it exactly once per Append: each call assumes that the link
+    /// sends as much bulk data as `append` carries, and lowers the estimated backlog by that much.
     bool weigh_against_bulk(MemberId to, const raft::Append& append);
     /// Resets the count of bulk data for each link that has drained. Call it once per heartbeat.
     void forget_sent_bulk();

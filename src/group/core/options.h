@@ -46,8 +46,9 @@ struct CompactionLimits {
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
     /// How long compaction of a user state machine waits for a member that submitted commands and
-    /// then disappeared before their results were compared across replicas. The commands are kept
-    /// so that the member can replay them if it returns (machines/compaction_pin.h).
+    /// then disappeared before their results were compared across replicas. The other replicas'
+    /// snapshots might lack an effect that this member reported as successful, so the commands are
+    /// kept for it to replay if it returns (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 
@@ -65,8 +66,8 @@ inline CompactionLimits compaction_for(const MemberOptions& member) {
     return limits;
 }
 
-/// The settings that a component changes at run time, and that survive leaving and rejoining. Each
-/// GroupLoop of a Group inherits them from the previous one. Only the running loop accesses them.
+/// The settings that the application changes at run time, and that survive leaving and rejoining. A
+/// rejoin creates a new GroupLoop, which inherits them. Only the running loop accesses them.
 struct RetainedSettings {
     std::set<std::string, std::less<>> topics;  ///< The subscribed topic prefixes.
     std::vector<Property> properties;           ///< Sorted by name.

@@ -56,8 +56,9 @@ struct Peer {
     /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
     /// after that.
     bool sent_farewell = false;
-    /// True if the peer left the roster voluntarily, or abandoned the incarnation expecting its
-    /// registry to survive. Not set in a leaderless group.
+    /// True if the peer's departure does not count as a crash when deciding whether the registry
+    /// survives: it left the roster voluntarily, or sent a Farewell with `clean` set. Not set in a
+    /// leaderless group.
     bool left_cleanly = false;
     /// The time when this member learned the durable peer's latest run (start number), or
     /// base::never if it has learned none.
@@ -86,8 +87,8 @@ struct HelloTarget {
         Nanos at{};
     };
     /// The Hellos for which a reply is still accepted, oldest first. There can be several, because
-    /// the round-trip time may exceed `interval`. Invariant: none was sent before a Hello that has
-    /// been answered.
+    /// the round-trip time may exceed `interval`. A reply to one Hello removes all that were sent
+    /// earlier.
     base::RecyclingVector<Sent> hellos;
     Nanos sent_at = base::long_ago;  ///< The time of the last Hello.
     Nanos added_at{};

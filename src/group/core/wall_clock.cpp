@@ -22,10 +22,10 @@ std::optional<Deviation> WallClock::deviation() const {
     const base::Nanos error =
         median.error + own.error +
         base::GroupTime::grown(own.now.raw - majority.since, majority.drift_ppm);
-    // `uncorrected` is a lower bound on how wrong the wall clock is: its deviation at the last
-    // measurement, minus any adjustment of the clock since. The other lower bound, computed from
-    // `offset` and `error`, is not enough: without new measurements, as in a partition, `error`
-    // keeps growing and that bound falls to zero.
+    // Deviation::proven is the greater of two lower bounds on how wrong the wall clock is. The
+    // first uses `offset` and `error`. It falls to zero without new measurements, as in a
+    // partition, because `error` keeps growing. The second, `uncorrected`, does not use `error`: it
+    // is the deviation at the last measurement, minus any adjustment of the clock since.
     const base::Nanos uncorrected =
         majority.own_distance - abs(own.offset - majority.own_offset) - own.error;
     return Deviation{own.now.raw + median.offset, offset, error + median.spread,

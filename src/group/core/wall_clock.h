@@ -1,6 +1,6 @@
 // Reads a host's wall clock and computes its error bound from the kernel's estimate,
-// MemberOptions::clock_error and the majority time. Both the worker and the action thread use
-// WallClock. No call blocks.
+// MemberOptions::clock_error and the majority time (the median of the voters' wall clocks). Both
+// the worker and the thread that runs timed actions use WallClock. No call blocks.
 //
 //   const WallClock wall{host, ActionClock::realtime, options.clock_error, majority_time};
 //   if (const auto error = wall.error(false); error && *error <= tolerance) act();
@@ -48,9 +48,9 @@ struct WallClock {
     /// bound. Returns nullopt if neither is available.
     std::optional<base::Nanos> reported_error() const;
     /// Returns whether error() may use the measured distance from the majority time
-    /// (Deviation::bound()) as the clock's error bound. This requires that `stated_error` is unset,
-    /// and that either the clock is synchronised or the timed action was scheduled as a delay from
-    /// now (`is_relative`).
+    /// (Deviation::bound()) as the clock's error bound. Returns false if `stated_error` is set.
+    /// Clocks can agree and all be wrong, so this clock must also be synchronised. An action that
+    /// was scheduled as a delay from now (`is_relative`) is exempt: it needs only agreement.
     bool may_use_agreement(bool is_relative) const;
     /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
     /// least Deviation::proven.
