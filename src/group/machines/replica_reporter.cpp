@@ -21,9 +21,10 @@ constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
 constexpr std::size_t max_waivers_per_entry = 8192;
-/// The minimum time between proposals of this member's reply digest (consensus::ReplyClaim). It is
-/// half of a checkpoint's normal timeout, so that if this member's replica stalls, the digest can
-/// arrive before the checkpoint stops waiting for the replica.
+/// The minimum time between proposals of this member's reply digest (consensus::ReplyClaim). If
+/// this member's replica stalls, the other replicas check their replies against that digest during
+/// a checkpoint. The interval is half of a checkpoint's normal timeout, so that the digest can
+/// arrive in time.
 constexpr Nanos claim_interval = std::chrono::milliseconds(500);
 
 /// Returns `text` as a valid ReplicaNote::problem. An exception's message can hold any bytes.
@@ -84,8 +85,8 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
             continue;
         // The proposal below waives this member's unapplied commands: it declares that they will
         // never be reported as successful. Skip it if the member has restarted and its replica has
-        // not caught up, because the previous process may have acknowledged commands beyond the
-        // current value of `restarted_at`.
+        // not caught up. Until then, `restarted_at` may be just the last applied index, and the
+        // previous process may have acknowledged later commands.
         if (restarted_at != 0 && !replica.ready) continue;
         if (replica.signals->rest_taken.exchange(true)) continue;
         const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
@@ -126,8 +127,9 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
         follows && (replica.restoring || (replica.valid && cursor < tracked.restored_at));
     if (restoring && !note.restoring) tracked.note_due = base::long_ago;
     note.restoring = restoring;
-    // Propose a change of `unverified` at once: the other replicas need it to evaluate this
-    // replica's next checkpoint report.
+    // A replica is unverified if its snapshot() did not reproduce the bytes that it restored.
+    // Propose a change of that flag at once: the other replicas need it to evaluate this replica's
+    // next checkpoint report.
     if (std::exchange(note.unverified, replica.is_unverified()) != replica.is_unverified())
         tracked.note_due = base::long_ago;
     note.current = follows && replica.ready && !note.cursor;

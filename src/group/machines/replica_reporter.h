@@ -51,10 +51,11 @@ private:
         Nanos target_due = base::long_ago;
         std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
         Nanos claim_due = base::long_ago;
-        /// The time since which the group has been waiting for replicas that may not exist, or
-        /// `never`. The group is waiting if a member has yet to announce a replica
-        /// (Control::unseen), or if Control::absent lists more replicas than there are members
-        /// missing from the roster.
+        /// The time since which the group has expected replicas that may not exist, or `never`.
+        /// Such replicas keep the machine's common version from rising, until limit_absent() drops
+        /// them. The time runs while a member has yet to announce a replica (Control::unseen), or
+        /// while more replicas have stopped (Control::absent) than members are missing from the
+        /// roster.
         Nanos expects_too_many_since = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;

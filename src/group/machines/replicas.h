@@ -26,8 +26,9 @@ public:
     std::shared_ptr<MachineReplica> add(std::string name, StateMachine& machine,
                                         const ReplicatedOptions& options);
     void remove(MachineReplica& replica);
-    /// Calls remove() for every replica. A leaving worker then *waives* this member's unapplied
-    /// commands: it announces that the member will never acknowledge them.
+    /// Calls remove() for every replica. When the member then leaves the group, the worker thread
+    /// *waives* the member's unapplied commands: it records in the log that they will never be
+    /// reported as successful.
     void remove_all();
     /// Removes all replicas. None of them calls its machine or its handlers again.
     void stop_all();
@@ -53,9 +54,9 @@ private:
     MachineReplica* find(std::string_view name) const;
     void publish();
     void prune_closed();
-    /// Takes over this member's commands that the destroyed replica `closed` has not applied, so
-    /// that the machine's next replica can complete them. This races with a leaving worker, which
-    /// waives those commands (see remove_all()). If the worker came first, adds the machine to
+    /// Reserves this member's commands that the destroyed replica `closed` has not applied, so that
+    /// the machine's next replica can complete them. If the member is leaving, the worker thread
+    /// may already have waived them (see remove_all()). In that case, adds the machine to
     /// `waived_on_leave_` instead.
     void take_rest(const io::LocalReplica& closed);
     /// Records that this member will never acknowledge a command to its user, because the replica
@@ -68,7 +69,8 @@ private:
     /// The destroyed replicas, by machine name. An entry is kept until a new replica of that
     /// machine is added, or the group no longer has the machine.
     std::map<std::string, io::LocalReplica> closed_;
-    /// The machines whose unapplied commands the worker has waived, because the member is leaving.
+    /// The machines for which this member's unapplied commands must not be reported as successful,
+    /// because the worker thread waived them when the member began to leave (see remove_all()).
     std::set<std::string, std::less<>> waived_on_leave_;
     bool was_used_ = false;   ///< true once a replica has been added
     bool due_ = false;        ///< true if run() has work even without a newer view

@@ -31,10 +31,10 @@ public:
     void rebase(std::uint64_t snapshot);
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
-    /// Returns the digest of the replies to this member's commands, which the member publishes for
-    /// other replicas to check, or 0 if there are none. Also returns 0 if replaying the commands
-    /// gave different replies. A published digest can delay the compaction of the commands, and
-    /// keeping them is useless if a replay cannot reproduce the replies that the user received.
+    /// Returns the digest of the replies to this member's commands, or 0 if there are none. The
+    /// member publishes it. A replica that disagrees may then delay compaction, so that a replay of
+    /// the commands can reproduce those replies. Also returns 0 if a replay has already given
+    /// different replies, because that delay would be useless.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;
@@ -49,8 +49,9 @@ private:
     Sums marked_sums_;
     std::uint64_t marked_ = 0;
     std::uint64_t last_failure_ = 0;
-    /// The index of this member's last command, and this member's digest up to that command. If
-    /// applying the commands again gives another digest, `is_reproducible_` becomes false.
+    /// `last_own_` is the index of this member's last command, and `first_sum_` is this member's
+    /// digest up to that command. If the replay after a restart() gives another digest at that
+    /// index, `is_reproducible_` becomes false.
     std::uint64_t last_own_ = 0;
     std::uint64_t first_sum_ = 0;
     bool is_reproducible_ = true;

@@ -257,9 +257,10 @@ bool Admission::may_seat_all() const {
     return context_.all_vote && supports_level(group_, peers_, consensus::level_of_fleets);
 }
 
-/// Returns the most seats that the group may have now. Without an explicit max_voters, the limit
-/// rises to the group's size once all members support that, and more than half of the planned
-/// members are alive. If that many seats need a higher protocol level, proposes the level first.
+/// Returns the most seats (places for voters) that the group may have now. Without an explicit
+/// max_voters, the limit rises to the group's size once all members support protocol level 6
+/// (level_of_fleets), and more than half of the planned members are alive. If the group must adopt
+/// that level to have so many seats, proposes the level first.
 std::uint32_t Admission::max_seats(const std::function<bool(MemberId)>& is_alive) {
     const consensus::StateMachine& machine = *group_.machine;
     if (!context_.all_vote) return machine.spec().max_voters;

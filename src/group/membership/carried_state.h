@@ -22,9 +22,10 @@ bool holds_state(const GroupState& group);
 /// as alive here. This member must be in an incarnation.
 bool majority_has_crashed(const GroupState& group, const Peers& peers);
 
-/// Returns whether the next incarnation should start from this one's registry. Returns false only
-/// if majority_has_crashed(), the quorum was lost at most refound_after ago, keep_state_on_reset is
-/// off, and no peer offers a competing registry. This member must be in an incarnation.
+/// Returns whether the next incarnation should start from this one's registry. Normally it should,
+/// unless majority_has_crashed(). Even then, the registry survives if keep_state_on_reset is set,
+/// if there has been no quorum for refound_after, or if a peer offers a competing registry. This
+/// member must be in an incarnation.
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
 
 /// Returns the epoch, last term and last index of the log whose registry this member would carry

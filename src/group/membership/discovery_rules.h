@@ -54,8 +54,8 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-/// Returns whether a peer that lacks protocol level 6 (level_of_fleets) was heard recently. The
-/// group would refuse that peer if it adopted the level.
+/// Returns whether a peer that lacks protocol level 6 (level_of_fleets) was heard recently. If so,
+/// the caller must not raise the group to that level, because the peer could then no longer join.
 inline bool hears_older_peer(const Context& context, const Peers& peers) {
     const Nanos since =
         context.now() - fresh_for(context, peers) - 2 * context.timing().peer_timeout;

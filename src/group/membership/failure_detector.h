@@ -74,8 +74,8 @@ public:
     /// Returns the time of the last frame of any kind from `id`, or long_ago if there was none.
     Nanos last_heard_at(MemberId id) const;
 
-    /// Stops probing `id`, which has left the roster. Keeps probing if `id` still has a seat,
-    /// because its death could make a quorum impossible.
+    /// Stops probing `id`, which has left the roster. Keeps probing if Raft's configuration still
+    /// lists `id` as a voter, because its death could make a quorum impossible.
     void forget(MemberId id);
     void forget_all() { suspects_.clear(); }
     Nanos next_deadline() const;

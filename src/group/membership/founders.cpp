@@ -54,8 +54,9 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
             if (peer.answered_at - uptime > latest_start) newest = id;
             latest_start = std::max(latest_start, peer.answered_at - uptime);
         }
-        // Look for evidence that the peer has (re)started: it is outside this incarnation, or it is
-        // not a voter although the group has a seat for every member.
+        // Look for evidence that the peer has (re)started. Either it is outside this incarnation,
+        // or it is not a voter although the group is small enough for every member to vote. The
+        // latter suggests that it has only just joined, and has not been promoted yet.
         has_evidence |= !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) &&
                                      !configuration.is_voter(id));
     }

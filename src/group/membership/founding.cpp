@@ -64,9 +64,9 @@ void Founding::note_data(const wire::Header& from, const wire::Introduction& sen
     }
 }
 
-/// Returns whether this member must not found the group, because a peer stores the group's data. If
-/// that peer is silent and all planned members are visible without data, the peer is assumed to
-/// have been replaced, and is ignored.
+/// Returns whether this member must not found the group, because a peer stores the group's data. A
+/// silent peer is ignored once spec.size members, including this one, are reachable and in no
+/// incarnation. The group is then complete without that peer, so it has presumably been replaced.
 bool Founding::waits_for_data() const {
     if (data_holders_.empty()) return false;
     const auto is_running = [&](const auto& holder) {

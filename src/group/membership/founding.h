@@ -48,9 +48,10 @@ public:
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
     void may_try_after(Nanos delay) { retry_at_ = context_.now() + delay; }
-    /// For the next election_max, lets this member propose a founding without waiting for further
-    /// members. Call it if the member has already waited in its previous incarnation. Leases stay
-    /// safe, because choose_roster() still respects each peer's startup wait (election_hold_off.h).
+    /// For the next election_max, lets this member propose a founding without waiting for more
+    /// members to appear. Call it if the member already waited for them in its previous
+    /// incarnation. This does not shorten the wait for earlier leader leases to expire
+    /// (election_hold_off.h).
     void skip_wait() { skips_wait_until_ = context_.now() + context_.timing().election_max; }
 
     /// Records whether the sender of a Hello or HelloReply stores data of this group. While a peer

@@ -1,9 +1,10 @@
 // Keeps the connections of a large group proportional to its size while it has no leader
 // (docs/decisions/042-hubs.md).
 //
-// The *hubs* are the full members with the smallest ids. They found and campaign first, so it is
-// enough that each member contacts its seeds and the hubs. If that yields no leader, or if members
-// have restarted or moved, all members contact each other, as in a small group.
+// The *hubs* are the full members with the smallest ids. They are the first to propose a founding
+// or to start an election, so it is enough that each member contacts its seeds and the hubs. If
+// that yields no leader, or if members have restarted or moved, all members contact each other, as
+// in a small group.
 #pragma once
 
 #include <array>
@@ -40,8 +41,9 @@ int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
 /// Returns whether to dial `id`, the sender of `beacon`. True if `id` would become the hub with the
-/// smallest id. Also true if `id` ranks above every responsive peer that is in the same incarnation
-/// as `id`, where a lease ranks highest, then a quorum, then data.
+/// smallest id. Also true if the beacon shows something that a founding must not overlook: a lease,
+/// a quorum or data, in descending rank. That does not apply if a responsive peer in the sender's
+/// incarnation already ranks as high.
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 

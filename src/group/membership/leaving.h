@@ -24,9 +24,9 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
-    /// Makes a stopping member propose its own eviction instead of waiting for the leader to do so.
-    /// Only the member's own proposal reports what the member has sent (Leave::sent), which lets
-    /// the receivers detect that they have missed its last messages.
+    /// Makes a member that stops with `stays_member` propose its own eviction, instead of waiting
+    /// for the leader to evict it. Only the member's own proposal states how many messages it has
+    /// sent (Leave::sent), which lets the receivers detect that they have missed the last ones.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has

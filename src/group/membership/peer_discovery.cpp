@@ -517,7 +517,7 @@ bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& th
 
 /// Returns which of the beacon's endpoints to dial. Any of the sender's networks may be down, so
 /// this picks the endpoint that was dialled least recently. If the sender already replies, returns
-/// its first endpoint, because the transport then knows the others.
+/// its first endpoint, because a connected peer reports its other endpoints to the transport.
 const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beacon& beacon) {
     const Peer* peer = peers_.find(id);
     if (peer != nullptr && answers(context_, peers_, *peer)) return beacon.self.endpoint;

@@ -27,7 +27,8 @@ std::string in_ms(Nanos time) {
 /// member reaches a quorum, or if a peer reaches a voter that this member cannot reach yet.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
-    // Subtract a heartbeat, because the reply's latency makes `latest_start` too late.
+    // `latest_start` is the reply's arrival time minus the reported uptime, so it is later than the
+    // real start by the reply's latency. Subtract a heartbeat to allow for that.
     return founders.latest_start - timing.heartbeat <= since &&
            since <= founders.latest_start + timing.election_max && !founders.voter_is_returning &&
            !founders.include_quorum;
@@ -352,8 +353,8 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 /// incarnation.
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
-    // If every quorum includes a voter that has left without data, no data can have committed.
-    // Those voters are waiting for this member to found the group again.
+    // Data commits only if a quorum stores it. So none has committed if every quorum includes a
+    // voter that stored no data when it abandoned this incarnation.
     if (!may_have_committed_data(context_, group_, peers_, {})) return true;
     if (!is_empty()) return false;
     // Keep waiting for a while if a quorum still replies to Hellos. The first election takes
@@ -373,9 +374,9 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // This member has seen a commit, though of no application data. The other founders may have
-        // missed the commit and abandoned the incarnation. Count all visible peers that are in no
-        // incarnation, because they may be unable to found again until this member leaves too.
+        // If is_unused() is false here, this member has seen a commit, but not of application data.
+        // The other founders may have missed that commit and abandoned the incarnation. In that
+        // case, count only the peers that are in no incarnation, and not this member.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };

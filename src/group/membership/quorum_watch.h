@@ -33,9 +33,9 @@ public:
           failure_detector_(failure_detector),
           why_elected_(std::move(why_elected)) {}
 
-    /// Keeps sending Hellos to the members, or only to the hubs, however long they are silent. The
-    /// replies reveal restarted members and other incarnations, and revive members that were
-    /// wrongly declared dead.
+    /// Adds the members to the Hello targets, even if they have long been silent. While uses_hubs()
+    /// is true, adds only the hubs (hubs.h). The replies reveal restarted members and other
+    /// incarnations, and revive members that were wrongly declared dead.
     void greet_members();
 
     void entered();

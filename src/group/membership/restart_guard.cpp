@@ -13,9 +13,9 @@ namespace {
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
 /// The minimum wait for a peer's current process to reconnect and reply, before a process on
-/// another host may take over the peer's id. It is independent of the group's timing. If this host
-/// has just booted, the peer's SYN may have been lost, which delays the peer's dial by 1 s. The
-/// peer then pauses for up to 250 ms.
+/// another host may take over the peer's id. It is independent of the group's timing. It covers 1 s
+/// for TCP to resend a SYN that was lost while this host booted, plus the transport's backoff of up
+/// to 250 ms between dials.
 constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
 
 bool have_one_host(const std::string& one, const std::string& other) {
@@ -61,8 +61,8 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const base::Start accepted = peers_.start_of(from.sender);
     Contender* contender = find(from.sender, from.start());
     if (contender == nullptr && from.start() != accepted) {
-        // Let the frame pass if there is no start token to compare the sender's with. In that case,
-        // only the run number can reveal a copied data directory.
+        // The guard detects a copied data directory by comparing start tokens. So let the frame
+        // pass if there is no token to compare the sender's with.
         const base::Start logged = logged_start(from.sender);
         if (accepted.token == 0 && (logged.token == 0 || from.run < accepted.run))
             return wire::Objection::none;

@@ -1,10 +1,12 @@
 // Distinguishes the restart of a durable peer from the start of a copy of its data directory
 // (docs/internals/members.md, Restarts of a durable member).
 //
-// Invariant: for each id, this member handles the frames of one start (base/start.h), the
-// *accepted* start (Peers::start_of()). Any other start with that id is a *contender*. A contender
-// takes over only if its directory has recorded the accepted start, and the accepted start no
-// longer responds.
+// A *start* (base/start.h) identifies one process of a member by a run number and a random token. A
+// data directory records the recent starts that have used it.
+//
+// Invariant: for each id, this member handles the frames of one process, the *accepted* one
+// (Peers::start_of()). Any other process with that id is a *contender*. A contender takes over only
+// if its directory has recorded the accepted process's start, and that process no longer responds.
 //
 // Owned by a single GroupLoop.
 #pragma once
@@ -24,7 +26,8 @@ class RestartGuard {
 public:
     using Accept = std::function<void(MemberId, base::Start)>;
 
-    /// The callback `accept` must record the given start as the given member's accepted start.
+    /// The guard calls `accept(id, start)` when it accepts a new process as the member `id`. The
+    /// callback must make Peers::start_of(id) return `start`.
     RestartGuard(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
                  std::function<wire::Hello()> make_hello, Accept accept)
         : context_(context),
@@ -53,8 +56,8 @@ private:
         Nanos asked_at = base::long_ago;
         std::optional<wire::Introduction> introduction = {};
         bool has_replied = false;
-        /// The accepted start, if it replied after the contender had appeared. Such a reply proves
-        /// that two processes are running with this id.
+        /// Identifies the accepted process, if it replied to a Hello sent after the contender had
+        /// appeared. Such a reply proves that two processes are running with this id.
         std::optional<base::Start> twin = {};
         std::vector<io::FrameArrived> held = {};
         std::size_t held_bytes = 0;

@@ -55,10 +55,10 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
 
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // Count uncommitted entries as data only if they may have committed and the rival supports
-    // protocol level 6 (level_of_fleets). The level matters because a member with data never yields
-    // to a rival below it (see meet()). If the other founders have moved to such a rival, counting
-    // the entries would leave this member alone in its incarnation forever.
+    // Count uncommitted entries as data if they may have committed. Make an exception for a rival
+    // below protocol level 6 (level_of_fleets), because a member with data never yields to such a
+    // rival (see meet()). If the other founders had joined that rival, this member could then
+    // neither follow them nor regain a quorum.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -113,9 +113,9 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         // Never yield to a rival of an older Quorate version. It does not report whether
         // `quorate recover` created it, and never stops itself.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // Treat the lack of a leader as a loss only after 3 * peer_timeout of contact with the
-        // rival, and never if the rival has no data. The wait lets this incarnation elect a leader
-        // after a partition. Losing is costly: a member with data must stop until an operator
+        // Also yield to a rival that has data, if this member has heard no leader of its own during
+        // 3 * peer_timeout of contact with the rival. The wait lets this incarnation elect a leader
+        // after a partition. Yielding is costly: a member with data must stop until an operator
         // intervenes.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
