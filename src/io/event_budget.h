@@ -66,9 +66,9 @@ public:
         return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
     }
 
-    /// Charges `event` to the budget, or returns false if it does not fit. An EventsLost is always
-    /// accepted, even over the limit. Before adding an EventsLost, the caller must therefore check
-    /// has_room_for(), either for the EventsLost or for the event that will follow it.
+    /// Charges `event` to the budget, or returns false if it does not fit. An EventsLost is
+    /// accepted even over the limit, so that it can precede any event that fits. To keep the queue
+    /// bounded, add an EventsLost only if has_room_for() is true for it or for the next event.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;
@@ -109,8 +109,8 @@ private:
     std::size_t counted_bytes(const Event& event) const {
         return limits_.bytes == 0 ? 0 : payload_bytes(event);
     }
-    /// Returns whether `event` ends a lease that was reported to the component. Such an event must
-    /// never be dropped.
+    /// Returns whether `event` ends a lease that was reported to the application. Such an event
+    /// must never be dropped, or the application would believe that it still holds the lease.
     bool ends_lease(const Event& event) const {
         const auto* lease = std::get_if<LeaseChanged>(&event);
         return lease != nullptr && !lease->held && reported_lease_;

@@ -33,8 +33,9 @@ struct MachineView {
     /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
     bool supports_versions = true;
     bool is_observer = false;
-    /// Up to this log index, this member's commands may have been submitted before its restart, so
-    /// the application may already have received their replies.
+    /// This member's commands up to this log index may date from before its restart. The previous
+    /// process may have reported them as successful, so they must not be added to
+    /// LocalReplica::waived. 0 if the member has not restarted.
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -54,8 +55,9 @@ struct Dispute {
 };
 
 /// The result of checking a restore: the replica calls snapshot(), and compares the output with the
-/// bytes that it restored. With any value but `exact`, the replica is *unverified* until its
-/// checksum equals that of a stored snapshot (docs/internals/replicas.md, Unverified replicas).
+/// bytes that it restored. With any value but `exact`, the replica is *unverified*. It stays so
+/// until one of its snapshots has the same checksum as the snapshot that the group stores
+/// (docs/internals/replicas.md, Unverified replicas).
 enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
@@ -94,17 +96,18 @@ struct LocalSnapshot {
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
     /// The digest of the replies to this member's commands since the snapshot with the id
-    /// `claim_snapshot`. The worker thread proposes it as a consensus::ReplyClaim, against which
-    /// other replicas check their replies. It is 0 if there is nothing to propose, and while
-    /// `claim_snapshot` is being updated.
+    /// `claim_snapshot`, or 0 if there is nothing to propose. The worker proposes it as a
+    /// consensus::ReplyClaim, against which other replicas check their replies. Clear it before
+    /// changing `claim_snapshot`, so that the worker cannot pair the old digest with the new id.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// Decides which thread handles the commands from this member that a destroyed replica left
-    /// unapplied: the first thread to set the flag. The application's thread sets it to pass the
-    /// commands to a new replica. The worker sets it when the member leaves, to record in the log
-    /// that the commands will never be reported as successful (see LocalReplica::waived).
+    /// A destroyed replica may leave some of this member's commands unapplied. The first thread to
+    /// set this flag handles them. The application's thread sets it to pass them to a new replica.
+    /// The worker sets it when the member leaves, to record in the log that they will never be
+    /// reported as successful (see LocalReplica::waived).
     std::atomic<bool> rest_taken{false};
-    /// True once the worker or the component's thread has seen the machine's removal.
+    /// True once the worker or the replica has seen that the state machine was removed from the
+    /// group (Replicated::remove()).
     std::atomic<bool> removed{false};
 };
 
@@ -126,20 +129,22 @@ struct LocalReplica {
     std::shared_ptr<ReplicaSignals> signals = {};  ///< never null; also identifies the replica
     /// True while a call of restore() is pending or running, except for a retry after a failure.
     bool restoring = false;
-    /// True if is_current() has been true at some time since the replica's last fault or restore.
+    /// True if the replica has caught up with the group (Replicated::is_current()) at least once
+    /// since its last fault or restore.
     bool ready = false;
     std::uint64_t current_in = 0;  ///< MachineView::synced while the replica is current, or 0
     std::string problem = {};      ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;      ///< the number of problems so far
     std::optional<Error> last_error = {};
     /// The log indexes, ascending, of this member's *waived* commands: those that it will never
-    /// report to the application as successful. A snapshot is allowed to lack their effects.
+    /// report as successful, for example because apply() threw. The application cannot rely on
+    /// their effects, so a snapshot is allowed to lack them.
     std::vector<std::uint64_t> waived = {};
     /// The log index of the last command from `member` that this process has applied or waived. Set
     /// only if `closed`.
     std::uint64_t last_own = 0;
-    /// True if the replica has ended. The component still publishes this record, so that the worker
-    /// can propose `waived` and ReplicaSignals::claim.
+    /// True if the replica was destroyed, or its machine was removed from the group. This record is
+    /// still published, so that the worker can propose `waived` and ReplicaSignals::claim.
     bool closed = false;
     RoundTrip round_trip = RoundTrip::exact;
 

@@ -123,9 +123,9 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest epoch that discard_above() has discarded. Blocks with a higher epoch stay
-    /// usable: after a split brain, the surviving group may raise its epoch above the discarded
-    /// ones, and its new blocks must not be ignored.
+    /// The highest fencing token epoch among the blocks that discard_above() has discarded. Blocks
+    /// with a higher epoch stay usable, because the group that this member joined after the split
+    /// may later raise its epoch above this value.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

@@ -28,9 +28,9 @@ inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     return Done{};
 }
 
-/// Returns not_permitted unless the process can start `count` more threads with the default stack
-/// plus `spares` threads with Stack::small. The caller must have blocked signals
-/// (blocked_signals.h).
+/// Briefly starts `count` threads with the default stack and `spares` threads with Stack::small. If
+/// that fails, returns not_permitted with `user` in the message. The threads inherit the caller's
+/// signal mask, so the caller must have blocked signals (blocked_signals.h).
 inline Result<> try_threads(std::size_t count, const std::string& user, std::size_t spares = 0) {
     std::vector<std::thread> all;
     std::vector<Thread> small(spares);

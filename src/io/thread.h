@@ -87,8 +87,9 @@ private:
     Mapping stack_;  ///< null if glibc owns the stack
 };
 
-/// The name of the thread that logs to standard error. This thread starts no others, so
-/// is_only_application_thread() can ignore it.
+/// The name of the thread that logs to standard error. is_only_application_thread() skips the
+/// thread with this name when it checks for threads that might start others. The log thread must
+/// therefore never start one.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

@@ -58,8 +58,8 @@ inline std::size_t thread_local_bytes() {
     return bytes;
 }
 
-/// Returns the size for the given kind of stack. Stack::small and Stack::lookup scale with the
-/// process's default stack size once the default exceeds the usual 8 MiB.
+/// Returns the size for the given kind of stack. Raising the process's default stack size (`ulimit
+/// -s`) above the usual 8 MiB enlarges Stack::small and Stack::lookup too.
 inline std::size_t stack_bytes(Stack stack) {
     const ThreadAttributes defaults;
     std::size_t full = 0;

@@ -27,7 +27,7 @@ public:
                  const consensus::StateMachine& machine) const;
     void cancelled_by(PollId poll, MemberId member, const consensus::StateMachine& machine) const;
 
-    /// Logs this member's own vote, which was not counted.
+    /// Logs a vote of this member that came too late to be counted.
     void voted_late(PollId poll, PollAnswer answer) const;
     void closed(const VoteResult& result) const;
 

@@ -1,13 +1,14 @@
 // Determines whether an action was requested before or after a restart of the group clock. This is
 // needed only in a group with members of version 0.1.0.
 //
-// An action carries the clock's accumulated error (GroupTime::strayed) as its requester saw it. A
-// clock restart changes that value, so members can detect that the action's time is obsolete. But a
-// leader of version 0.1.0 overwrites the action's value with its own. If that leader has restarted
-// the clock, the restart goes undetected, and the action would run late by the group's uptime.
+// A new leader that does not know the group time restarts the clock at zero. An action scheduled on
+// the old clock would then run late. To detect this, an action carries the clock's accumulated
+// error (GroupTime::strayed) as its requester saw it, and a restart changes that value. But a
+// leader of version 0.1.0 overwrites the action's value with its own, which hides the restart.
 //
-// Each member restores the requester's value only in the copy of the action that it schedules
-// locally, because the replicated state must stay identical to the leader's.
+// Each member therefore takes the requester's value from the poll's result, or guesses it. It
+// corrects only the copy of the action that it schedules locally, because the replicated state must
+// stay identical to the leader's.
 #pragma once
 
 #include <map>
@@ -29,10 +30,10 @@ public:
         current_ = known;
     }
 
-    /// Call when `poll` opens. A requester of version 0.1.0 sends no accumulated error with its
-    /// action, so this stores a guess in `inferred_`. The guess is the value from before the
-    /// clock's restart (`former_`) if the clock has just restarted and the action is still in the
-    /// future on the old clock. Otherwise it is the current value.
+    /// Call when `poll` opens. A requester of version 0.1.0 sends no GroupTime::strayed with its
+    /// action, so this stores a guess in `inferred_`, normally the current value. But if the clock
+    /// has just been set back, and the action is in the future even on the old clock, the requester
+    /// probably used the old clock. The guess is then the value in `former_`.
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine,
                 const Moment& now) {
         if (!poll.action || poll.action->clock != ActionClock::group) return;
@@ -45,7 +46,8 @@ public:
         inferred_[poll.id] = is_stale ? former_.strayed : current_.strayed;
     }
 
-    /// Returns `action` with its requester's accumulated error, if that is known.
+    /// Returns `action` with `terms.strayed` set to the value that its requester sent, or else to
+    /// the guess from opened(). If neither exists, returns `action` unchanged.
     consensus::Action as_requested(consensus::Action action,
                                    const consensus::StateMachine& machine) const {
         const consensus::PollClosed* result = machine.find_result(action.poll);

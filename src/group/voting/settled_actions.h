@@ -60,7 +60,8 @@ public:
             context_.outbox.post(std::move(held_.front().outcome));
         }
     }
-    /// Posts all outcomes without waiting for the disk. Call it when the incarnation ends.
+    /// Posts all outcomes without waiting for the disk. Call it when this member stops or the group
+    /// must be reset, because written() may not be called again.
     void release_all() { written(unwritten); }
 
 private:

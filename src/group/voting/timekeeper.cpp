@@ -103,8 +103,8 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     const auto* append = std::get_if<raft::Append>(&frame.message);
     const bool answer = frame.raw > Nanos{0};
     if (!answer && (append == nullptr || !frame.tick)) return;
-    // Update the role first: a deposed leader must stop leading before it can learn the time from
-    // its successor.
+    // This frame may have made Raft step down. Pass that on to clock_ first, because it ignores the
+    // new leader's timestamps while it is the source of the group time itself.
     on_raft_step();
     // The sender's id may be forged. Record replies only from members of the Raft configuration, so
     // that the clock's table of replies stays bounded.

@@ -1,8 +1,9 @@
 // Connects a GroupClock and a WallClockMonitor to the group's loop: adds timestamps to Raft's
 // frames, reads them from incoming frames, and publishes the group time to other threads.
 //
-// With ActionClock::group, every Append and AppendReply has timestamps. With a wall clock, about
-// one in each heartbeat interval has them. With ActionClock::monotonic, none has.
+// MemberOptions::clock decides how many Appends and AppendReplies have timestamps: all with
+// `group`, about one per follower and heartbeat interval with `realtime` or `tai`, and none with
+// `monotonic`.
 #pragma once
 
 #include <functional>
@@ -59,8 +60,9 @@ private:
     base::RecyclingMap<MemberId, Follower> followers_;
     /// True if a wire::Tick has arrived, so that the next AppendReply must carry timestamps.
     bool owes_reply_ = false;
-    /// The term of the last log entry. Not updated while this member leads, so that it excludes the
-    /// entry that Raft appends on winning an election.
+    /// The term of the last log entry. GroupClock::consider() distrusts a voter's clock estimate
+    /// from an earlier term. Not updated while this member leads, because the entry that Raft
+    /// appends on winning an election would make every estimate look outdated.
     raft::Term last_term_ = 0;
 };
 

@@ -13,9 +13,9 @@ Nanos first_report_time(const Timing& timing) {
     return 2 * timing.heartbeat + timing.election_min;
 }
 
-/// Returns how long the leader uses a follower's wall clock report. The 100 ms floor keeps a report
-/// valid until the next one arrives: however short the heartbeat interval, Timekeeper limits the
-/// rate of reports after a follower's first few (shortest_tick_interval).
+/// Returns how long the leader uses a follower's wall clock report. A report must stay valid until
+/// the next one arrives. The 100 ms floor ensures this with very short heartbeat intervals, where
+/// reports are rarer than heartbeats (shortest_tick_interval in timekeeper.cpp).
 Nanos report_lifetime(const Timing& timing) {
     return 2 * timing.heartbeat +
            std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));
@@ -58,8 +58,8 @@ bool WallClockMonitor::trusts_own_clock() {
 
 /// Discards the stored median of the voters' wall clocks. Call this when the median cannot be
 /// refreshed, because the leader or too many voters run a version that does not measure wall
-/// clocks. Compared with a stale median, a later correction of all wall clocks would look like a
-/// fault of this member's clock.
+/// clocks. Otherwise, if all wall clocks were corrected later, this member's clock would differ
+/// from the stale median and appear faulty.
 void WallClockMonitor::forget_median() {
     mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
 }

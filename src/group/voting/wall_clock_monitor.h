@@ -23,8 +23,8 @@ public:
                      io::Mailbox& mailbox)
         : context_(context), group_(group), clock_(clock), mailbox_(mailbox) {}
 
-    /// Restarts the measurement if the leader or term has changed. Call it after each Raft step,
-    /// following GroupClock::lead() or rest().
+    /// Restarts the measurement if the leader or term has changed. Call it after each Raft step.
+    /// Update the GroupClock's role first, because this function depends on GroupClock::leads().
     void on_raft_step();
     /// Returns the offset of this member's wall clock from the group clock, or nullopt if the
     /// member is an observer, uses no wall clock or does not know the group time.
@@ -62,9 +62,9 @@ private:
     Nanos led_since_{};
     bool is_synchronised_ = false;  ///< the kernel's wall clock status; false while unknown
     Nanos queried_kernel_at_ = base::long_ago;
-    /// The value of GroupTime::strayed when this leader last computed the median, or 0 if the last
-    /// attempt failed. A change of `strayed` means that the group clock may have shifted. The
-    /// median is an offset from the group clock, so median() returns nullopt after such a change.
+    /// The group clock's accumulated error (GroupTime::strayed) when this leader last computed the
+    /// median, or 0 if the last attempt failed. If that error changes, the group clock may have
+    /// shifted. median() then returns nullopt, because the median is an offset from that clock.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;

@@ -20,8 +20,8 @@ using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
 /// Sets up a channel: the ordered flow of frames between two members over both TCP and UDP. The
-/// receiver assigns the TCP connection on which the offer arrived to its channel with `from`, and
-/// uses `key` for the datagrams that it sends to `from`.
+/// receiver looks up its channel by the endpoint `from`. That channel then handles the frames on
+/// the offer's TCP connection, and uses `key` for the datagrams that it sends.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's first endpoint
     /// The endpoint that the sender dialled. Empty if the offer only announces the endpoints in

@@ -122,8 +122,9 @@ bool DatagramSocket::send_by_overflow(std::size_t at, base::Nanos now) {
     const auto try_send = [&] {
         return sendmsg(overflow_.get(), &outgoing_.headers[at].msg_hdr, queued_flags_) >= 0;
     };
-    // Datagrams for a dead network fill the socket's send buffer while they wait seconds for ARP.
-    // Use a second socket, and replace it when it fills too, so that working paths are not blocked.
+    // The kernel holds datagrams to an unreachable host for seconds while it waits for an ARP
+    // reply. They fill the socket's send buffer, which blocks datagrams to reachable hosts. So use
+    // a second socket, and replace it when it fills too.
     if (overflow_ && try_send()) return true;
     if (errno != EAGAIN || now < replace_overflow_at_) return false;
     replace_overflow_at_ = now + overflow_socket_life;

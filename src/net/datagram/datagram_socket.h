@@ -24,7 +24,8 @@ public:
         std::shared_ptr<const Fd> socket;
         std::uint8_t index = 0;
     };
-    /// Returns an unused socket with the address of the TCP socket `listener`, or cannot_bind.
+    /// Returns a UDP socket that no other group is using, and opens one if needed. It has the same
+    /// address and port as the TCP socket `listener`. Fails with cannot_bind.
     Result<Slot> take_slot(int listener);
 
 private:

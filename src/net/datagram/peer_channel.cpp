@@ -20,7 +20,8 @@ constexpr std::size_t max_frames_before_offer = 1 << 15;
 constexpr base::Nanos stream_keepalive = std::chrono::seconds(1);
 constexpr base::Nanos least_outage_for_redial = std::chrono::milliseconds(100);
 
-/// Returns the size of the packets that fit the path MTU of a TCP connection.
+/// Returns the size limit for a channel's packets, such that their UDP datagrams fit the path MTU.
+/// The limit is derived from the maximum segment size of `socket`, a TCP connection to the peer.
 std::size_t packet_limit_of(int socket) {
     int segment = 0;
     socklen_t size = sizeof segment;

@@ -1,7 +1,8 @@
 // Connects the channel::Channel for one peer to its TCP link, its keys and the UDP socket.
 //
-// Invariant: datagrams flow only if the process that accepted this member's connection and the
-// process that sent the last ChannelOffer have authenticated with the same public key.
+// Invariant: datagrams flow only if the peer has authenticated with the same public key on both TCP
+// connections: the outgoing link, and the incoming one that carried the last accepted ChannelOffer.
+// A member thus cannot pose as another by naming the other's endpoint in an offer.
 #pragma once
 
 #include <array>
@@ -72,12 +73,12 @@ public:
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
     /// Handles the close of an incoming connection. If it carried the last accepted ChannelOffer,
-    /// and may_accept() has rejected another offer meanwhile, sends the peer a new offer to restart
-    /// the channel's setup.
+    /// and may_accept() has rejected another offer, restarts the setup by sending a new offer. The
+    /// rejected offer may have been the peer's current one.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
-    /// Processes a datagram. Returns false if `key_id` is in receive_keys_ but the datagram is
-    /// forged or invalid.
+    /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or
+    /// the channel is not set up, ignores the datagram and returns true.
     bool receive(std::uint64_t key_id, std::span<char> datagram);
     /// Discards the peer's offer and all keys.
     void revoke();

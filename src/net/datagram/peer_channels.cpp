@@ -164,8 +164,9 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     if (!peer.may_accept(frame)) return;
     learn(offer);
     // Use the connection for the channel only if the peer dialled this member's advertised
-    // endpoint, and not an alias such as a seed address. The offer must also have a channel id, and
-    // have a secret exactly if this member uses encryption.
+    // endpoint. The peer has one channel per endpoint, so a connection to an alias, such as a seed
+    // address, belongs to a different channel. The offer must also have a channel id, and have a
+    // secret if and only if this member uses encryption.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
         offer.key.secret.has_value() != host_.has_keys) {
         return;

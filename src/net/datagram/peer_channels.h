@@ -26,8 +26,8 @@ public:
     base::Nanos now() const { return host_.now; }
     void set_time(base::Nanos now) { host_.now = now; }
     void set_heartbeat(base::Nanos heartbeat);
-    /// Changes this member's advertised endpoint, and restarts the setup of every channel so that
-    /// the peers learn the new endpoint.
+    /// Changes this member's advertised endpoint. Discards every channel's keys, and sends a new
+    /// ChannelOffer on each open link so that the peers learn the endpoint.
     void move_to(const std::string& endpoint);
 
     /// Returns the channel for `endpoint`, creating it if needed. The channel exists as long as an
@@ -37,7 +37,8 @@ public:
     /// (MemberOptions::also_advertise), or nullopt if it has none.
     std::optional<Payload> address_frame() const;
     std::span<const std::string> further_endpoints_of(const std::string& endpoint) const;
-    /// Returns whether any peer's further endpoints have changed since the last call.
+    /// Returns whether any peer's additional endpoints (MemberOptions::also_advertise) have changed
+    /// since the last call.
     bool take_book_change() { return std::exchange(book_has_changed_, false); }
 
     /// Sends the packets that are due on all channels. Returns the deadline for the next call.
