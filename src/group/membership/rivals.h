@@ -16,15 +16,16 @@ namespace quorate::group {
 /// the newer one was created by `quorate recover` or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
-/// Returns `fresh` with its last 32 bits replaced by those of `former`. A durable member takes such
-/// an id when it abandons an incarnation without having stored data. The id proves to the remaining
-/// members that `former` acknowledged no write. An unrelated id would not, because the member might
-/// have lost acknowledged writes with a replaced disk.
+/// Returns `fresh` with its last 32 bits replaced by those of `former`. A durable member that
+/// abandons an incarnation derives its new id this way only if it stored no application data. So
+/// peers that see the matching bits know that `former` acknowledged no write. An unrelated id
+/// proves nothing: the member might have acknowledged writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
-/// Returns whether application data beyond this member's commit index may have committed. Returns
-/// false if every quorum includes a voter that abandoned `group` without data (see derive_id()) and
-/// is now in the incarnation `destination`. An empty `destination` means in no incarnation.
+/// Returns whether application data beyond this member's commit index may have committed. A commit
+/// needs a quorum that stored the data, so returns false if every quorum includes a voter that
+/// abandoned `group` without data (see derive_id()). Such a voter counts only if it is now in the
+/// incarnation `destination`. Pass an empty id to count those that are in no incarnation.
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 
@@ -41,7 +42,8 @@ public:
     bool has_stored_data(const Peer& rival) const;
 
     /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
-    /// Does nothing if that epoch is below this incarnation's, or if the rival is about to win.
+    /// Does nothing if that epoch is below this incarnation's. Also does nothing if the rival is
+    /// about to replace this incarnation, because the survivor must have the higher epoch.
     void note_epoch(const wire::Standing& theirs);
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
@@ -57,7 +59,8 @@ private:
     Peers& peers_;
     const QuorumWatch& watch_;
     std::set<IncarnationId> reported_splits_;
-    /// A rival whose leader replied while this member also had a leader; empty if there is none.
+    /// A rival whose leader replied while this member also had a leader; empty if there is none. If
+    /// both leaders persist, the group has split (see has_coexisted_with()).
     IncarnationId other_seen_;
     Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.
     /// The times of the first and the latest reply from a rival's lease holder. A gap longer than

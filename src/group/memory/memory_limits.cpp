@@ -221,7 +221,7 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 }
 
 void limit_malloc_arenas(const MemberOptions& member) {
-    // An arena reserves 64 MiB, but only 1 MiB on a 32-bit system.
+    // A 32-bit system needs no limit, because an arena reserves only 1 MiB there, not 64 MiB.
     if (sizeof(void*) < 8 || environment_limits_arenas()) return;
     // Make all threads share one arena if memory is tight, or if the member locks memory and has no
     // real-time thread. Real-time threads should avoid sharing, because an arena's mutex has no
@@ -242,7 +242,8 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     if (spare == ample_memory) return {};
     if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
         new_threads_create_arenas()) {
-        // Subtract one arena for each helper thread, but leave up to `arena_bytes` for the worker.
+        // Each helper thread may reserve an arena, so subtract those. Do not reduce `spare` below
+        // `arena_bytes`, because the worker can still allocate from its own arena.
         spare = std::max(std::min(spare, arena_bytes),
                          spare - std::min(spare, helper_threads * arena_bytes));
     }

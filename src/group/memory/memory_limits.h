@@ -18,14 +18,14 @@ struct MemoryDemand {
     bool starts_libzmq = false;
 };
 
-/// Returns not_permitted, with the amount needed, if a limit is too low for another member. `user`
-/// names the group in the message. Changes nothing.
+/// Returns not_permitted, with the amount needed, if a memory limit of this process leaves too
+/// little to start `member`. `user` names the group in the message. Changes nothing.
 Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& demand,
                              const std::string& user);
 
-/// Returns not_permitted if the calling thread cannot get a malloc arena or enough heap, because
-/// other threads' arenas have used up a limit. The worker calls it when it starts, because
-/// check_memory_limits() cannot predict which threads get an arena.
+/// Returns not_permitted if other threads' malloc arenas have used up a memory limit, leaving the
+/// calling thread no arena or too little heap. check_memory_limits() cannot predict which threads
+/// get an arena, so the worker thread calls this when it starts.
 Result<> check_worker_heap(const std::string& user);
 
 /// Stops malloc from reserving an arena for each new thread, if the member must save memory. This

@@ -34,8 +34,8 @@ public:
     bool acknowledge(MemberId from, std::uint64_t nonce);
     /// Returns whether every receiver has replied or is gone.
     bool is_complete() const { return pending_.empty(); }
-    /// Returns whether a heartbeat interval has passed since begin(). If so, a leaving leader
-    /// releases its lease without waiting for the drain.
+    /// Returns whether a heartbeat interval has passed since begin(). A leader that is leaving the
+    /// group then releases its lease, so that a slow receiver does not delay the next leader.
     bool is_slow() const { return context_.now() >= began_at_ + context_.timing().heartbeat; }
 
 private:

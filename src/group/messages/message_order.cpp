@@ -95,9 +95,9 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Require three frames, because two late duplicates can be consecutive by chance. Even a single
-    // message yields three: its sender follows it with two empty frames that report how many
-    // messages it has sent.
+    // Require a series of three frames, because two late duplicates can be consecutive by chance. A
+    // sender with only one message still sends three frames: the message, and then two empty frames
+    // that report its message count.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 

@@ -68,8 +68,8 @@ public:
     /// out-of-order) frame, and counts them as lost. The caller then drains next_held(). Returns
     /// false if no frame is held.
     bool skip_gap(MemberId sender);
-    /// Counts as lost those of the sender's first `count` messages that have not arrived. No frame
-    /// of the sender may be held.
+    /// Counts as lost those of the sender's first `count` messages that have not arrived. The
+    /// caller must first drain the sender's buffered frames with skip_gap() and next_held().
     void skip_to(MemberId sender, std::uint64_t count);
     /// Records whether the sender has left the roster voluntarily. If so, place() treats a lower
     /// message number as a late frame, and never as a restart of the sender's count.

@@ -159,8 +159,8 @@ std::vector<MemberId> Messages::evicted_receivers() const {
     std::vector<MemberId> evicted;
     for (const auto& [id, receiver] : sent_.all()) {
         const Peer* peer = peers_.find(id);
-        // Ignore `left_cleanly` in a durable group, where the peer may have returned with the same
-        // id.
+        // In a durable group, `left_cleanly` may be stale: the peer may since have rejoined with
+        // the same id and then been evicted.
         if (group_.has(id) || (peer != nullptr && (peer->dead || (peer->left_cleanly &&
                                                                   !context_.options.spec.durable))))
             continue;
@@ -307,9 +307,9 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // While this member is not joined, it reports losses only if the Leave entry lists it as a
-    // receiver. So an evicted member reports them, but a new member replaying an old entry does
-    // not.
+    // A member that is not joined is either evicted or new. An evicted member must report its
+    // losses, but a new member that replays an old Leave entry has lost nothing. To distinguish
+    // them, check whether the entry lists this process as a receiver.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };

@@ -27,9 +27,9 @@ std::size_t block_window(std::uint64_t bytes) {
 constexpr std::size_t backup_senders = 3;
 
 /// Returns whether this member is a follower that normally subscribes only to the leader's blocks.
-/// In a larger group, subscribing to all voters would cause bursts of requests that grow with the
-/// square of the group's size. Returns false if any member is too old to respond to version queries
-/// (MirrorRequest::query_term), because only a subscription reveals that member's newest block.
+/// Followers do so in a group of more than `crowd / 2` members, because subscribing to all voters
+/// takes a quadratic number of requests. They rely on version queries (MirrorRequest::query_term)
+/// to find newer blocks on other members, so every member must support those queries.
 bool relies_on_leader(const Context& context, const GroupState& group) {
     return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
            std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
@@ -37,10 +37,11 @@ bool relies_on_leader(const Context& context, const GroupState& group) {
            });
 }
 
-/// Returns how long a mirror waits for a block from the leader before it queries the voters for
-/// their newest versions. Only followers in a large group wait, because their queries would open a
-/// connection between each pair of members. The wait is shorter if the mirror has never been up to
-/// date (`was_complete` is false), because until it is, this member cannot take over quickly.
+/// Returns how long a mirror waits before it queries the voters for their newest versions. Only
+/// followers in a large group wait. Their queries would open a connection between each pair of
+/// members, and are unnecessary if a block of the current term arrives first. The wait is shorter
+/// if the mirror has never been up to date (`was_complete` is false), because this member would
+/// then be slow to take over from a failed leader.
 Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
     if (group.roster().size() <= context.options.crowd || !relies_on_leader(context, group))
         return {};
@@ -89,11 +90,10 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // The incarnation has changed, or the mirror is new (`before` is 0). Discard blocks
-            // with an epoch above `founded`: they are left from another incarnation, but would seem
-            // newer than this one's. For a new mirror, use the current epoch as the limit instead.
-            // Its blocks all belong to this incarnation, whose epoch may have risen above
-            // `founded`.
+            // If the incarnation has changed, discard blocks with an epoch above `founded`, the new
+            // incarnation's first epoch. They are left from another incarnation, but would seem
+            // newer than this one's blocks. A newly opened mirror (`before` is 0) has no such
+            // leftovers, so it keeps all blocks up to the current epoch.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
@@ -140,8 +140,9 @@ void Mirrors::update_current(OpenMirror& mirror) {
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
         mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
-            // `rejected_bytes` reports an oversized block. Clear it if that block came from a peer,
-            // but not if it came from this member's publish().
+            // No peer's oversized block is the newest now, so clear the error that
+            // Mirror::problem() reports for it. Keep any other value of `rejected_bytes`, which
+            // reports that this member's own publish() failed.
             std::size_t received = std::exchange(mirror.rejected_size, 0);
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
@@ -216,9 +217,10 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // A tombstone records the version of an oversized block, without its data. Count it as the
-    // preceding version. Peers send only blocks newer than the version returned here, so once
-    // `mirror.rejected` is cleared, they offer the oversized block again, but no older block.
+    // A tombstone records the version of an oversized block, without its data. Peers send only
+    // blocks newer than the version returned here, so count a tombstone as the preceding version.
+    // on_turn() can then clear `mirror.rejected` to learn whether a peer still has the oversized
+    // block, without receiving older blocks.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }

@@ -26,9 +26,10 @@ void ResizeTracker::agreed(std::uint32_t size) {
     context_.log_info("group size is now " + std::to_string(size));
 }
 
-/// Returns the number of seats that the Raft configuration needs before a pending larger size takes
-/// effect. That is one per planned member only if `may_seat_all` is true and the present members
-/// are a majority of the new size. Otherwise any further seats are added after new members join.
+/// Returns the number of seats (voter slots, filled or not) that the Raft configuration needs
+/// before a pending larger size takes effect. That is the new size, capped at max_voters. The cap
+/// is lifted if `may_seat_all` is true and the present members are a majority of the new size, so
+/// that they can still form a quorum.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;

@@ -6,9 +6,9 @@
 namespace quorate::group {
 
 namespace {
-/// The value of ChangeRegistry::visit in the proposals that remove lock nodes. That field normally
-/// holds an external client's nonce. Setting it makes a removal count as an external request, which
-/// uses none of the component's request numbers.
+/// An arbitrary nonzero value for ChangeRegistry::visit, which marks the removal of a lock node as
+/// an external client's request. Otherwise the removal would need a request number for duplicate
+/// detection, and those numbers belong to the component's own requests.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 

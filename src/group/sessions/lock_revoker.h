@@ -1,10 +1,12 @@
 // Releases the registry locks of a component that has exceeded MemberOptions::component_timeout.
 //
-// The revoker first publishes a bound on the revoked tokens, which makes Lock::held() false, and
-// only then proposes to remove the lock nodes. A revoked token stays invalid after the component
-// resumes, because its removal may still be in flight. The session and its other nodes remain.
+// The revoker first marks all lock tokens up to a limit as revoked in the component's mailbox,
+// which makes Lock::held() false. Only then does it propose to remove the lock nodes. A revoked
+// token stays invalid after the component resumes, because its removal may still be in flight. The
+// session and its other nodes remain.
 //
-// It also revokes the locks that predate a RaiseEpoch, so that their holders get higher tokens.
+// It also revokes the locks that predate a RaiseEpoch. Their holders must acquire them again, and
+// so get tokens of the new epoch.
 //
 // Each incarnation has its own instance. Used only by the loop's thread.
 #pragma once

@@ -123,8 +123,9 @@ public:
         return sources_.group_time.last_reading(sources_.host.now());
     }
     /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. A wall
-    /// clock uses the configured or the kernel's bound, because those refer to the true time of
-    /// day. Without either, it uses its distance from the majority time.
+    /// clock prefers the configured or the kernel's bound, which limits its distance from the true
+    /// time. The fallback is its distance from the majority time (the median of the voters'
+    /// clocks), which may itself be wrong.
     std::optional<base::Nanos> error() const {
         if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
         const std::optional<base::Nanos> reported = wall().reported_error();

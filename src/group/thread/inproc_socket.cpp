@@ -23,8 +23,9 @@ constexpr int most_sockets = 8192;
 /// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
 /// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-/// The number of extra threads to start when testing whether libzmq can start its own. This margin
-/// is needed because a test thread that has just exited may still count towards the thread limit.
+/// Before libzmq starts its thread, short-lived test threads check that the thread limit allows it.
+/// A test thread may still count towards the limit just after it exits. So the test requires room
+/// for this many more threads than libzmq needs.
 constexpr std::size_t spare_threads = 1;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).
@@ -100,8 +101,9 @@ Result<std::unique_ptr<InprocContext>> InprocContext::open(const std::string& us
     io::hold_standard_descriptors();
     try {
         // Create the context on the calling thread, not on the temporary thread below. If built
-        // with OpenPGM, libzmq may load a name service module here, which needs the dynamic
-        // loader's lock. If the caller holds that lock, waiting for another thread would deadlock.
+        // with OpenPGM, libzmq may load a shared library here, which needs the dynamic loader's
+        // lock. A caller inside dlopen(), such as a plugin's static constructor, holds that lock
+        // and would deadlock waiting for the temporary thread.
         auto context = std::make_unique<zmq::context_t>(0, most_sockets);
         // Use a temporary thread, so that the caller's scheduling policy is not changed.
         // libzmq's thread inherits its signal mask.

@@ -78,9 +78,10 @@ public:
     /// Returns a descriptor that is readable while the flag is raised. Any thread may call it.
     /// The descriptor then stays open. Returns -1 if it was released and cannot be opened again.
     int get() const;
-    /// Like get() for a flag in a WakeSet, but returns a duplicate that the caller must close, and
-    /// does not keep the original open. Once the original is closed, the duplicate never becomes
-    /// readable. Returns -1 if the original is closed, or if the process is out of descriptors.
+    /// Returns a duplicate of the descriptor, which the caller must close. The flag must be in a
+    /// WakeSet. Unlike get(), this does not prevent release_descriptor() from closing the original,
+    /// after which the duplicate never becomes readable. Returns -1 if the original is closed, or
+    /// if the process is out of descriptors.
     int duplicate() const;
     /// Closes the descriptor of a flag in a WakeSet as soon as the flag is lowered, unless get()
     /// has been called. The flag still wakes the set. Any thread may call it.
@@ -113,9 +114,11 @@ private:
 };
 
 /// A set of flags and descriptors that one thread waits for together. Other threads may only call
-/// get() and add a flag. An empty set stays usable in a forked child, because a program may
-/// construct its Coordinator before it daemonizes. If the process forks after the first add(), the
-/// set's epoll descriptor is closed in the child, like any other Descriptor.
+/// get() and add a flag.
+///
+/// A forked child can use the set only if it was empty at the fork. This lets a program construct
+/// its Coordinator before it daemonizes. After the first add(), a fork closes the set's epoll
+/// descriptor in the child.
 class WakeSet {
 public:
     explicit WakeSet(Descriptors descriptors = Descriptors::real);
@@ -136,9 +139,9 @@ public:
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
     /// Lowers `proxy_`, which stands in for the flags whose descriptors are closed, unless one of
-    /// those flags is still raised. WakeFlag::lower() calls this, and the waiting thread must too.
-    /// WakeFlag::raise() raises the flag before `proxy_`, so a lower() between those two steps
-    /// leaves `proxy_` raised although no flag is.
+    /// those flags is still raised. WakeFlag::lower() calls this, but a concurrent raise() may
+    /// raise `proxy_` just after its flag was lowered. So the waiting thread must also call this
+    /// before it waits again, or the stale `proxy_` would keep waking it.
     void refresh();
 
 private:

@@ -65,10 +65,10 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, delay a request that would fail for a clock deviation shortly after
-    // this member saw its first action. Only at that action does a filtered member start to ask the
-    // kernel whether its clock is synchronised. The answer may remove the deviation, because the
-    // majority time prefers synchronised clocks.
+    // A seccomp filter might kill the process for asking the kernel whether the clock is
+    // synchronised. So under a filter, a member starts to ask only at its first action. The answer
+    // may move the majority time, which prefers synchronised clocks. Shortly after the first
+    // action, therefore, delay a request that would fail for deviating from the majority time.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
@@ -134,9 +134,9 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
                 measured->majority_time + measured->error};
     if (!error) return {};
     const Nanos reading = read(clock);
-    // Omit `earliest` until the clock has been checked against the majority time. The group
-    // permanently drops an action once `earliest` shows that it is past, so a clock that is ahead
-    // would drop future actions.
+    // Omit the interval's lower bound until the clock has been checked against the majority time.
+    // The group permanently drops an action once that bound has passed the action's time. So a
+    // clock that is ahead would drop actions that are not yet due.
     if (is_own_wall_clock(clock) && !measured && is_comparison_pending())
         return {.latest = reading + *error};
     const Nanos strayed = clock == ActionClock::group ? group_clock_.known().strayed : Nanos{0};

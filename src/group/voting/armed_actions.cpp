@@ -13,10 +13,10 @@ namespace quorate::group {
 /// Returns true if the action was missed, performed or about to be performed before a restart.
 bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
     if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
-    // Version 0.1.0 stored no list of actions, only the time of the last one (`acted_before_`).
-    // Treat every action scheduled up to that time as settled. On the group clock, require the
-    // times to match within the tolerance: that clock may have restarted, so an action with an
-    // earlier time may be new.
+    // Version 0.1.0 stores no list of actions, only the time of the last one (`acted_before_`).
+    // Treat every action scheduled up to that time as settled. The group clock, however, may have
+    // restarted, so an earlier time may belong to a new action. On that clock, the action must also
+    // be within its tolerance of `acted_before_`.
     return terms.at <= acted_before_ &&
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
@@ -24,9 +24,10 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
 /// Returns true if the action may have run before the restart, because it is scheduled at or before
 /// `acted_before_`, the stored time of the last performed action.
 ///
-/// If the clock was far ahead when that time was stored, this test alone would block new actions.
-/// So the action must also be within its tolerance of `acted_before_`, except on the monotonic
-/// clock, or if no list of settled actions (`settled_before_`) was stored.
+/// If the clock has since been set back, this test alone would block new actions. So the action
+/// must also be within its tolerance of `acted_before_`; the list in `settled_before_` covers the
+/// earlier ones. That condition is omitted if no list was stored, and on the monotonic clock, which
+/// cannot be set.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&

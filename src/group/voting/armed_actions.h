@@ -47,8 +47,9 @@ public:
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time.
     void on_heartbeat();
-    /// Arms an action that the group has agreed on. First restores the requester's accumulated
-    /// clock error, which a leader of version 0.1.0 overwrites (see RequestClocks).
+    /// Arms an action that the group has agreed on. First restores the requester's value of
+    /// ActionTerms::strayed, which reveals whether the group clock has restarted since the request.
+    /// A leader of version 0.1.0 overwrites that value (see RequestClocks).
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
         if (poll.action) context_.wall_clocks.note_action(context_.now());
@@ -106,8 +107,8 @@ private:
         /// True if the alarm is not set yet, because the group time or the majority time is
         /// unknown.
         bool waits_for_time = false;
-        /// True if the action is due so soon that it is already listed as settled
-        /// (find_imminent()).
+        /// True if the action is almost due, and so is already listed among the actions that must
+        /// not be armed again after a restart (see find_imminent()).
         bool is_imminent = false;
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;

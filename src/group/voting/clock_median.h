@@ -10,13 +10,13 @@
 
 namespace quorate::group {
 
-/// Returns the median of the samples that have `is_trusted` set. Uses all samples instead if none
-/// is trusted, or if a majority agrees on a clearly different time. Reorders `samples`, which must
-/// not be empty.
+/// Returns the median of the trusted samples, whose clocks are believed to be synchronised. Uses
+/// all samples instead if none is trusted, or if a majority agrees on a clearly different time.
+/// Reorders `samples`, which must not be empty.
 ///
-/// An even count, or the unknown clocks of the `missing` voters, leave a range of possible medians.
-/// If that range is wide and one end is close to `previous`, returns that end, because the clock at
-/// the other end has presumably been stepped.
+/// With an even count, or with `missing` voters that have no sample, the median lies somewhere
+/// between two clocks. Normally returns their midpoint. If they are far apart and one is close to
+/// the `previous` median, returns that one, because the other has presumably been stepped.
 base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
                               const std::optional<base::ClockMedian>& previous);
 

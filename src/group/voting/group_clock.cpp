@@ -169,9 +169,9 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // Jump forward if this leader's clock lags the follower's by more than max_setback / 2. The
-    // follower rejects the clock only at the full max_setback (is_ahead_of()), but its report ages
-    // in transit, so the lag looks smaller here than it is.
+    // A follower rejects a leader's clock that lags its own by more than max_setback, so the leader
+    // must then jump forward. Use half that threshold here, because the report has aged in transit,
+    // which makes the lag look smaller than it is.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);
