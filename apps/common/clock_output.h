@@ -9,8 +9,9 @@
 
 namespace quorate::apps {
 
-/// Returns whether the member's clock offset, minus its measurement error, exceeds half the default
-/// ActionOptions::tolerance. The Prometheus alert QuorateClockOffset has the same threshold.
+/// Returns whether the member's wall clock is too far from the median of the voters' clocks, even
+/// allowing for the measurement error. The threshold is half the default ActionOptions::tolerance,
+/// to warn before timed actions fail. The Prometheus alert QuorateClockOffset uses the same value.
 inline bool is_clock_off(const GroupStatus& status) {
     return status.clock_offset &&
            std::chrono::abs(*status.clock_offset) - status.clock_offset_error >

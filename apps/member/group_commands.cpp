@@ -99,8 +99,8 @@ void GroupSession::execute(const CommandName& name, const command::RequestAction
     const ActionOptions options{
         .kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes};
     // request_action() takes an absolute time, and requires a known bound on the clock's error. If
-    // no bound is known (without NTP, for example), pass the delay to request_action_in() instead.
-    // In that case, the time `at` that this command reports is only approximate.
+    // no bound is known (without NTP, for example), use request_action_in(), which can fall back to
+    // the group's own clock. The time `at` that this command reports is then only approximate.
     expect({.name = name, .at = at},
            group_.action_time_error()
                ? group_.request_action(command.topic, at, options)

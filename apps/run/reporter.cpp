@@ -52,10 +52,9 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
-/// Returns whether another member is expected to run a standby copy of the program. If all planned
-/// members have joined and no other has published a ProgramStatus, the result becomes false, but
-/// only at `is_only_program_at_`. The delay gives a member that has just joined time to publish its
-/// status.
+/// Returns whether another member is expected to run a standby copy of the program. Members that
+/// run a program publish a ProgramStatus. If all `status.size` members have joined and no other has
+/// published one, they get until `is_only_program_at_` to do so. After that, the result is false.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();
@@ -86,9 +85,9 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
-    // Suppress the "degraded" alert until `before_alert` after `is_only_program_at_`. When a member
-    // restarts, expects_standby() is true for a while even if only one member is meant to run a
-    // program, so the group wrongly appears to have lost its standby.
+    // A group may be meant to run only one program. After any member restarts, such a group wrongly
+    // appears to lack a standby until `is_only_program_at_`. So count the delay of the "degraded"
+    // alert from that time.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

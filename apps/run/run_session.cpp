@@ -134,9 +134,9 @@ void RunSession::exit() {
     extend_stop_timeout();
 }
 
-/// Asks the service manager to extend its timeout by the longest duration of a planned stop. The
-/// request is repeated while the program runs, because the program can prolong the stop with
-/// EXTEND_TIMEOUT_USEC=.
+/// Asks the service manager to extend its stop timeout by the longest duration of a graceful
+/// shutdown. During the shutdown, the request is repeated every second until the program exits,
+/// because the program can ask for more time with EXTEND_TIMEOUT_USEC=.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
     // Count `shutdown_within` twice. With --warm, the program gets that long to read the line

@@ -146,10 +146,10 @@ void SharedState::merge_history() {
     history_ = std::move(merged);
 }
 
-/// Sets `awaits_orders_` if the registry may lack the operator's latest settings (the "orders").
-/// That is the case when this member, after a possible partition, joins a newly founded group that
-/// some members have yet to join. The missing members may have stored new orders during the
-/// partition, and need time to write them to the new registry.
+/// Sets `awaits_orders_` if this member has just rejoined after a group reset, some members are
+/// still missing, and a partition may have caused the reset. The missing members may then have
+/// accepted new settings from the operator (the "orders") on their side of the partition. They need
+/// time to join and to write those orders to the new registry.
 void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status) {
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
     if (status.lease || (status.quorum && status.leader && has_joined)) {
@@ -164,23 +164,23 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // This member lost its leader and its quorum too quickly for a timeout to be the cause. So
-        // the leader crashed or left, and there is no partition behind which the other members
-        // could accept new orders from the operator.
+        // A partition is detected only by a timeout, and this member lost its leader and its quorum
+        // sooner than that. So the leader crashed or left. There is no partition behind which the
+        // other members could accept new orders from the operator.
         may_miss_orders_ = false;
     }
 }
 
-/// Clears `awaits_orders_` once the other members have had time, after a group reset, to write back
-/// two registry nodes: the operator's settings (the "orders") and the switch-over history. The wait
-/// ends as soon as one of these conditions holds:
-/// - A member has activated its program in this epoch, and so has already finished the same wait.
-/// - All planned members have joined, and either node gets new data. New history suffices, because
-///   a member writes back the orders before the history.
-/// - Either node exists, and the group has had a leader and all planned members for `election_max`.
-///   The delay lets the member that joined last overwrite outdated data.
-/// - The group has had a leader for `time_to_restore` + `election_max`. A join may have to wait up
-///   to `election_max` until the new leader has its lease.
+/// Clears `awaits_orders_`, which keeps the program from being activated after a group reset. The
+/// wait lets the other members write back two registry nodes: the operator's settings (the
+/// "orders") and the switch-over history. It ends as soon as one of these conditions holds:
+/// - A member has activated its program since the reset, so that member is no longer waiting.
+/// - All `status.size` members have joined, and either node gets new data. New history suffices,
+///   because a member writes back the orders before the history.
+/// - Either node exists, and the group has had a leader and all its members for `election_max`. The
+///   delay lets the member that joined last overwrite outdated data.
+/// - The group has had a leader for `election_max` + `time_to_restore`. The first part allows for
+///   joins that must wait until the new leader has its lease.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;

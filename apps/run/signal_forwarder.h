@@ -27,8 +27,10 @@ public:
     void add(int number);
     /// Returns the time at which to call forward(), or Duration::max() if no signal is pending.
     Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
-    /// Sends each pending signal that would not terminate `process`, an unreaped child. Stops
-    /// reading /proc at the time `limit`. Returns the signals that it has discarded as unsafe.
+    /// Sends each pending signal that would not terminate `process`, and returns the signals that
+    /// it has discarded as unsafe. `process` must be an unreaped child, so that its pid cannot have
+    /// been reused. If the scan of its threads runs past the time `limit`, the scan stops and that
+    /// sample counts as unsafe.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:

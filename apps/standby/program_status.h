@@ -34,9 +34,9 @@ struct ProgramStatus {
     std::string last_exit = {};  ///< how it last ended unasked, such as "exit status 3"; or empty
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
-    /// Whether this member expects another member to run a standby program. A member that has just
-    /// joined has not published its ProgramStatus yet, so the roster alone cannot rule out a
-    /// standby. The flag becomes false once this member has waited for that status in vain.
+    /// Whether this member expects another member to run a standby program. A member without a
+    /// ProgramStatus either runs no program (a witness, for example) or has only just joined. So
+    /// the flag becomes false only after all members have joined and had time to publish a status.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };

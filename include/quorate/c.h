@@ -15,9 +15,9 @@
 //
 // Real time. Each function states one of these rules, which hold for valid arguments:
 // - lock-free: it neither allocates nor waits.
-// - real-time: it does not allocate for up to 4,000 bytes of data and 4,096 outstanding requests, and locks
-//   only mutexes with priority inheritance. A request that fails at once may allocate, except with
-//   QUORATE_WOULD_BLOCK or QUORATE_LEFT.
+// - real-time: it locks only mutexes with priority inheritance. It does not allocate if the data is
+//   at most 4,000 bytes and at most 4,096 requests are outstanding. However, a request may allocate
+//   if it fails at once with an error other than QUORATE_WOULD_BLOCK or QUORATE_LEFT.
 // - allocates: it may also lock a mutex, but does not wait for the network or the disk.
 // - blocks: it may wait.
 #ifndef QUORATE_C_H
@@ -103,7 +103,8 @@ typedef struct quorate_id {
     uint64_t low;
 } quorate_id;
 
-/// A fencing token, which identifies one leader's term in a group.
+/// A fencing token, which identifies one leader's term in a group. `term` is the Raft term. Terms
+/// start over when the group bootstraps again with a new log, so `epoch` distinguishes those logs.
 typedef struct quorate_token {
     uint64_t epoch;
     uint64_t term;
@@ -165,9 +166,9 @@ enum quorate_event_kind {
     QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
     QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
     QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate's size), index, request, error
-    /// A timed action's scheduled time has come. Sets id, topic and scheduled_ns. A late call of
-    /// quorate_dispatch() still delivers this event, even if the delay exceeds the action's
-    /// `tolerance_ns`.
+    /// A timed action's scheduled time has come. Sets id, topic and scheduled_ns. The library
+    /// checks the action's `tolerance_ns` before it queues this event. quorate_dispatch() does not
+    /// check again, so it delivers the event however late you call it.
     QUORATE_EVENT_ACTION_DUE = 27,
     QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
     QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
@@ -247,8 +248,8 @@ int quorate_join(quorate_coordinator* coordinator, const char* type, const char*
                  const quorate_options* options, quorate_group** group);
 /// Stores in `*group` the handle that quorate_join() will return, but does not join. Use this
 /// function to set the callbacks on the dispatch thread before another thread joins. That thread
-/// passes NULL as the `group` argument of quorate_join(). The coordinator owns the handle.
-/// Any thread; allocates.
+/// should pass NULL as `group` to quorate_join(), so that it does not write a variable that the
+/// dispatch thread reads. The coordinator owns the handle. Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
@@ -273,12 +274,14 @@ int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
 int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 /// Gets whether this member holds the lease. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
-/// Gets the CLOCK_MONOTONIC time until which the lease lasts, or fails with QUORATE_NOT_LEADER. Without the
-/// option "keeps_lease", a leadership transfer can end it earlier. Any thread; allocates.
+/// Gets the CLOCK_MONOTONIC time until which the lease lasts, or fails with QUORATE_NOT_LEADER. A
+/// leadership transfer can end the lease earlier. With the option "keeps_lease", no other member
+/// gets the lease before that time, unless this member resigns or leaves. Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);
-/// Gets this member's id, which changes after a group reset or a new join. Any thread; lock-free.
+/// Gets this member's id. The id changes when the member joins again, and when the group resets
+/// (bootstraps again with a new log). Any thread; lock-free.
 int quorate_own_id(const quorate_group* group, quorate_id* id);
 /// Gets whether this member is in contact with a quorum. Any thread; lock-free.
 int quorate_has_quorum(const quorate_group* group, bool* quorum);
@@ -346,7 +349,8 @@ int quorate_sync(quorate_group* group, quorate_callback done, void* context);
 int quorate_resign(quorate_group* group, int64_t pause_ns, quorate_callback done, void* context);
 /// Transfers leadership from this member to another voter. Any thread; real-time.
 int quorate_transfer_leadership(quorate_group* group, quorate_id member, quorate_callback done, void* context);
-/// Changes this member's election priority (0 to 255). Any thread; real-time.
+/// Changes this member's election priority (0 to 255). A leader transfers leadership to a member
+/// that has a higher value and keeps up with the log. Any thread; real-time.
 int quorate_set_priority(quorate_group* group, int priority, quorate_callback done, void* context);
 
 /// The options of a vote or an action. A field that is 0 has its default. Later releases may append fields.
@@ -397,8 +401,9 @@ typedef struct quorate_block {
 int quorate_mirror_create(quorate_group* group, const char* name, size_t capacity, quorate_mirror** mirror);
 /// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
 void quorate_mirror_destroy(quorate_mirror* mirror);
-/// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease, and with
-/// QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity. Any thread; real-time for any size.
+/// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease,
+/// and with QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity.
+/// Any thread; real-time, even above the usual limit of 4,000 bytes.
 int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
 /// Copies the newest block to `data`, and describes it in `block`, which is all zero if there is none. If the newest
 /// block exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
@@ -406,8 +411,9 @@ int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
 /// Gets whether this member has the newest published block, or knows that none exists. After a
 /// leader change, the result is false for at least a round trip.
-/// Call quorate_fencing_token() before this function. Otherwise the leader could change between the
-/// two calls, and you could act on an outdated block with the new token.
+/// Call quorate_fencing_token() before this function. If the leader changes between the two calls,
+/// you then hold the old token, which fencing rejects. In the opposite order, you could act on an
+/// outdated block with a valid new token.
 /// Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
@@ -436,7 +442,8 @@ typedef struct quorate_machine {
     int (*apply)(void* context, const quorate_command* command, quorate_buffer* reply);
     /// Writes the whole state. Equal states must give equal bytes, so leave out the padding of structs.
     int (*snapshot)(void* context, quorate_buffer* state);
-    /// Replaces the whole state with a snapshot, which is not aligned.
+    /// Replaces the whole state with a snapshot. The pointer `state` may be unaligned, so copy the
+    /// bytes instead of casting it to a struct.
     int (*restore)(void* context, const void* state, size_t size);
     /// Reports a change of quorate_replica_is_current().
     void (*on_current)(void* context, bool current);
@@ -458,10 +465,10 @@ enum quorate_machine_flag {
 /// Dispatch thread, in the callback that received `buffer`; allocates.
 int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
 
-/// Creates this member's replica of the state machine `name`, and copies `*machine`. The
-/// application's state must still be the initial state. The caller must destroy the replica (before
-/// or after destroying the coordinator), and keep `context` valid as long as the replica exists.
-/// Dispatch thread; allocates.
+/// Creates this member's replica of the state machine `name`, and copies `*machine`. The state that
+/// its callbacks manage must have its initial value, because all replicas must start out equal. The
+/// caller must destroy the replica (before or after destroying the coordinator), and keep `context`
+/// valid as long as the replica exists. Dispatch thread; allocates.
 int quorate_replica_create(quorate_group* group, const char* name, const quorate_machine* machine, void* context,
                            quorate_replica** replica);
 /// Stops and frees the replica. Its pending requests still complete. Ignores NULL. Dispatch thread; allocates.
@@ -470,10 +477,11 @@ void quorate_replica_destroy(quorate_replica* replica);
 /// the state machine's reply in quorate_event.data. Any thread; real-time.
 int quorate_replica_submit(quorate_replica* replica, const void* data, size_t size, quorate_callback done,
                            void* context);
-/// Repeats a command after QUORATE_UNKNOWN_OUTCOME, without applying it twice. Any thread; real-time.
+/// Repeats a command after QUORATE_UNKNOWN_OUTCOME, without applying it twice. Take `request` from
+/// the event that reported that error. Any thread; real-time.
 int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_callback done, void* context);
-/// Completes when this replica has applied every earlier command, so a read in `done` is linearizable.
-/// Any thread; real-time.
+/// Completes when this replica has applied every command that was committed before the call, so a
+/// read in `done` is linearizable. Any thread; real-time.
 int quorate_replica_sync(quorate_replica* replica, quorate_callback done, void* context);
 /// Deletes the machine from the group. The caller must still destroy the replica. Any thread; allocates.
 int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void* context);

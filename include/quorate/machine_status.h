@@ -18,7 +18,8 @@ struct ReplicaStatus {
     std::string name;           ///< the member's name
     std::uint32_t version = 0;  ///< ReplicatedOptions::version
     bool current = false;       ///< true if the replica has a valid state and keeps up
-    /// The size of the commands that the replica has yet to apply; 0 unless the replica lags by over 2 s.
+    /// The size of the commands that the replica has yet to apply. Reported only once a command has
+    /// waited for over 2 s; otherwise 0.
     std::uint64_t lag_bytes = 0;
     std::string problem = {};  ///< describes the replica's error; empty if it has none
 };

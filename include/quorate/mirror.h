@@ -69,11 +69,13 @@ public:
     std::optional<MirrorInfo> info() const;
     /// Returns true if this member has the newest block that any reachable member holds, or knows
     /// that no block exists. After construction and after each leader change, the result is false
-    /// for a round trip (longer on a follower in a group of over 16 members). It is also false
+    /// while this member queries the others. That takes a round trip, or longer on a follower in a
+    /// group of over 16 members, which delays its query to limit traffic. The result is also false
     /// without a leader, and while the newest block exceeds the capacity. Lock-free.
     ///
-    /// Call Group::fencing_token() before this function. Otherwise the leader could change between
-    /// the two calls, and you could act on an outdated block with the new token.
+    /// Call Group::fencing_token() before this function. If the leader changes between the two
+    /// calls, you then hold the old token, which fencing rejects. In the opposite order, you could
+    /// act on an outdated block with a valid new token.
     bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in

@@ -12,7 +12,8 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 enum class PathState : std::uint8_t {
-    /// The path has not been measured yet, or datagrams are unavailable and TCP uses another path.
+    /// The path has not been measured yet, or cannot be: without datagrams, only the path that
+    /// carries the TCP connection has a known state.
     unknown,
     up,        ///< the peer acknowledges datagrams on this path
     tcp_only,  ///< TCP works, but UDP is blocked, a UDP port is taken, or the peer's version has no datagrams

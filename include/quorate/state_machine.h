@@ -63,9 +63,10 @@ public:
     virtual std::string snapshot() const = 0;
     /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
     ///
-    /// If ReplicatedOptions::compare_snapshots is set, the library then checks that snapshot()
-    /// returns the restored bytes. The effect of a mismatch depends on ReplicatedOptions::version:
-    /// - If the version is nonzero and the same version wrote the snapshot, the replica is faulty.
+    /// If ReplicatedOptions::compare_snapshots is set, and a replica with the same
+    /// ReplicatedOptions::version wrote the snapshot, then snapshot() must return the restored
+    /// bytes. The library checks this. On a mismatch:
+    /// - If the version is nonzero, the replica is faulty.
     /// - If the version is 0, the replica keeps running as "unverified": when the group chooses a
     ///   snapshot to store, it prefers one from a replica without a mismatch.
     virtual void restore(std::string_view snapshot) = 0;
@@ -91,9 +92,9 @@ struct ReplicatedOptions {
     /// highest version. A nonzero value is refused while any member runs Quorate 0.1.0. Once a
     /// nonzero value is in use, members that run 0.1.0 cannot join.
     std::uint32_t version = 0;
-    /// If true, this member holds the lease only while Replicated::is_current() is true. A leader whose
-    /// replica is not current transfers leadership to a member that can hold the lease. Create the replica
-    /// before you first use the lease.
+    /// If true, this member holds the lease only while Replicated::is_current() is true. A leader
+    /// whose replica is not current transfers leadership to a member that can hold the lease. The
+    /// rule applies only once the replica exists, so create the replica before you use the lease.
     bool required_for_lease = false;
 };
 
@@ -150,9 +151,10 @@ public:
     /// its member is in contact with a quorum. A current replica can still lack the newest commands;
     /// sync() waits for them. Lock-free.
     bool is_current() const;
-    /// Returns the lowest ReplicatedOptions::version among the replicas, including those of absent
-    /// members, or 0 while a replica's version is unknown. If version N adds a kind of command,
-    /// submit that command only once the result is at least N, so that every replica can apply it.
+    /// Returns the lowest ReplicatedOptions::version among the replicas, or 0 while a replica's
+    /// version is unknown. Replicas that have stopped and may return also count. If version N adds
+    /// a kind of command, submit that command only once the result is at least N, so that every
+    /// replica can apply it.
     std::uint32_t common_version() const;
     /// Returns the last error passed to the handler of on_error(), unless it concerns another replica or
     /// this one has since recovered.

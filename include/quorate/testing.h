@@ -68,9 +68,10 @@ struct ClusterOptions {
     /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
     /// instead of hanging it. At most one year.
     Duration time_limit = std::chrono::hours(1);
-    /// Connects each host to this many networks (at most 4), which are simulated packet by packet, including
-    /// retransmissions over TCP and UDP. Set it to predict the effect of loss and outages. With 0, the
-    /// simulation is faster: one network carries whole frames, and a dropped frame is not retransmitted.
+    /// Connects each host to this many networks (at most 4), which are simulated packet by packet.
+    /// That includes retransmissions, both by TCP and by Quorate's protocol over UDP. Set it to
+    /// predict the effect of loss and outages. With 0, the simulation is faster: one network
+    /// carries whole protocol messages ("frames"), and does not retransmit those that it drops.
     std::size_t networks = 0;
 };
 
@@ -92,8 +93,8 @@ struct FaultOptions {
 
 /// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of these
 /// daemons reports a tight bound on the clock's error. For example, chrony's bound grows by 0.5 ms
-/// per second since it last queried its server, and the simulated chrony starts with its last query
-/// 512 s in the past.
+/// per second until it next queries its server. The simulated chrony starts 512 s after a query, so
+/// its bound starts at about 256 ms.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.
@@ -226,8 +227,9 @@ public:
     void set_clock_drift(Coordinator& host, double rate);
     /// Steps the host's wall clock, on which timed actions run by default.
     void step_clock(Coordinator& host, Duration by);
-    /// Starts or stops the host's time service, which runs by default. Without it, the host's wall clock has
-    /// no error bound, so request_action() needs ActionClock::group or MemberOptions::clock_error.
+    /// Starts or stops the host's simulated clock synchronisation (such as NTP), which is initially
+    /// on. Without it, the wall clock has no error bound. request_action() then works only if you
+    /// use ActionClock::group, or state a bound in MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
     /// Makes the host report the clock error that `service` would report. step_clock() then does
     /// not affect the reported error. By default, a host reports its clock's true error.

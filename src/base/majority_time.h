@@ -8,8 +8,8 @@ namespace quorate::base {
 
 /// The result of comparing the voters' wall clocks.
 struct ClockMedian {
-    /// The majority time minus a reference clock: the group clock in a wire::Tick, and Moment::raw
-    /// in a MajorityTime.
+    /// The majority time minus a reference clock. If this struct is part of a wire::Tick, the
+    /// reference is the group clock. If it is part of a MajorityTime, the reference is Moment::raw.
     Nanos offset{};
     Nanos error = never;  ///< bounds the measurement error; `never` if nothing was measured
     /// If the number of voters is even, or some voters' clocks were not sampled, the median is only
