@@ -56,8 +56,8 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    // Whether all replicas with `required_for_lease` are ready (io::LocalReplica::ready), and
-    // whether all of them are current.
+    // Whether all replicas with `required_for_lease` have caught up at some time since their last
+    // fault or restore (ready), and whether all of them are caught up now (current).
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
     /// True if the component is hung or has resigned, or if `replicas_ready_` is false.

@@ -78,7 +78,7 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 /// A durable group queues all commands but Join and Leave in `early_` until its first commit, which
 /// shows that the founding (bootstrap) has succeeded. If the founding fails, the members must
-/// abandon the log, and any other command in the log would prevent that. After the first commit,
+/// discard the log, and they do so only if it holds no application data. After the first commit,
 /// new commands are still queued until `early_` is empty, to preserve their order.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);

@@ -350,11 +350,10 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
-        // Fail the request if the outcome belongs to another request with the same number. That is
-        // the case if this is a first attempt, yet the number was applied before or the result has
-        // the wrong shape (`done.parts` contradicts `has_parts`). A process on a copy of this
-        // member's data directory can reuse a number if some members are too old to detect the copy
-        // by its start token.
+        // Fail the request if the outcome belongs to another request with the same number. A
+        // process on a copy of this member's data directory can reuse a number, if some members run
+        // a Quorate version that cannot detect the copy. On a first attempt, either of two signs
+        // reveals this: the number was applied before, or `done.parts` contradicts `has_parts`.
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

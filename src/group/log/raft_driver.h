@@ -162,7 +162,8 @@ private:
     void apply(const raft::Entry& entry);
     void apply_all(const raft::Entries& entries);
     void compact_log(raft::Index applied);
-    /// Frees `count` compacted entries, and further ones until their data totals `bytes`.
+    /// Frees compacted entries until both `count` entries and `bytes` of data have been freed. May
+    /// stop earlier, to keep the call short.
     void free_compacted(std::size_t count, std::size_t bytes);
 
     Context& context_;
@@ -174,7 +175,8 @@ private:
     consensus::OrderedRun run_;  ///< Empty between calls, and kept to reuse its memory.
     bool was_in_run_ = false;    ///< Whether the last entry was applied in an OrderedRun.
     raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
-    /// The bytes that this loop iteration may still apply, weighted by `cost_outside_runs`.
+    /// The bytes of entries that this loop iteration may still apply. An entry that is applied
+    /// alone counts `cost_outside_runs` times its size.
     std::size_t may_apply_ = 0;
     /// The bytes of entries and snapshots that this loop iteration may still send.
     std::size_t may_send_ = 0;

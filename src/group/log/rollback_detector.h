@@ -30,8 +30,8 @@ public:
             acknowledged_in = std::max(acknowledged_in, from.run);
             return false;
         }
-        // A follower that rejects an Append for its stale term leaves these fields zero. Such a
-        // reply is no evidence about the follower's log.
+        // A follower leaves these fields zero when it rejects an Append from an earlier term. Such
+        // a reply is no evidence about the follower's log.
         if (reply->hint_index == 0 && reply->promised_for == base::Nanos{}) return false;
         // A rejection is evidence only if the follower has restarted since it last acknowledged.
         // Otherwise the rejection may be an old one that was delayed in the network.

@@ -52,14 +52,14 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
     const wire::Header& header = frame->header;
     if (header.sender == context_.self) return take_frame_with_own_id(arrived, *frame);
-    // Ignore frames whose key does not match their sender.
+    // Drop the frame if it was authenticated with a key other than the one known for its sender.
     if (!access_.may_speak_for(arrived, header)) return;
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // If a peer that was declared dead answers a Hello sent since then, record its endpoint. The
-    // peer may only have moved, and been declared dead because another member took its old address.
-    // It must be revived first, or `gate_` would drop this reply.
+    // A peer that has only moved may be declared dead because another member took its old address.
+    // So if a dead peer answers a Hello sent since then, note_endpoint() revives it, provided that
+    // its endpoint has changed. Do this first, because `gate_` drops a dead peer's reply.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
@@ -321,10 +321,10 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
-/// Returns whether Appends to `follower` should overtake the queued unreplicated messages. They may
-/// do so only while few bytes of entries are unacknowledged, because Raft resends Appends that
-/// arrive out of order. Returns false while this leader is leaving, because its Leave entry must
-/// arrive after its messages.
+/// Returns whether Appends to `follower` should overtake queued application messages that bypass
+/// the log. They may then overtake earlier Appends too, which forces Raft to resend entries. So
+/// allow it only while few bytes of entries are unacknowledged. Returns false while this leader is
+/// leaving, because its Leave entry must arrive after its messages.
 bool GroupLoop::Impl::overtakes_bulk(MemberId follower, const raft::Append& append) {
     constexpr std::size_t short_pipeline = 128 << 10;
     return sender_.weigh_against_bulk(follower, append) && !context_.leaving &&

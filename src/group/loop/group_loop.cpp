@@ -356,9 +356,10 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto finish = timings_.finish()) proposer_.propose(*finish);
         if (const auto raise = inside_->rivals.raise_epoch()) proposer_.propose(*raise);
         inside_->admission.on_heartbeat();
-        // Without a quorum, probe the disconnected voters to learn whether they have crashed. Skip
-        // this in a durable group, which crashes never reset. Skip it in a large group too: most of
-        // its members are not connected to each other, so their probes would flood the network.
+        // Without a quorum, probe the disconnected voters: if they have crashed, the group may have
+        // to be reset. Skip this in a durable group, which waits for them to restart. Skip it in a
+        // large group too: most of its members are not connected to each other, so their probes
+        // would flood the network.
         if (!watch_.has_quorum() && !context_.options.spec.durable &&
             group_.roster().size() <= context_.options.crowd)
             failure_detector_.suspect_disconnected_voters();

@@ -97,8 +97,8 @@ void GroupLoop::Impl::persist_actions() {
     armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->driver.applied_index());
 }
 
-/// Stops this process from performing its armed actions. They are reported as missed only if the
-/// member cannot perform them after a restart either.
+/// Stops this process from performing the timed actions that it has scheduled. They are reported as
+/// missed only if the member cannot perform them after a restart either.
 void GroupLoop::Impl::stop_actions() {
     if (!disk_.is_usable()) return armed_actions_.suspend_all();
     if (leaving_.stays_member()) {
@@ -238,10 +238,10 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // If this member stored no application data, it derives its new id from the former one
-    // (derive_id()), so peers can verify that no data was lost with the former id. A clone must not
-    // do so, because the original may have stored data after the copy was made. Nor must a witness,
-    // whose log omits application data.
+    // If this member stored no application data, its new id keeps part of the former one
+    // (derive_id()). That signals to peers that the former id acknowledged no write. A clone must
+    // not signal this, because the original may have stored data after the copy was made. Nor must
+    // a witness, whose log omits application data.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;

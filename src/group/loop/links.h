@@ -31,11 +31,12 @@ public:
           joining_(joining),
           inspections_(inspections) {}
 
-    /// Has the transport measure the paths to peers, and closes unused links once per peer_timeout.
+    /// Periodically calls Transport::monitor() for the peers that measures() selects. Closes unused
+    /// links once per peer_timeout.
     void on_heartbeat();
     /// Returns whether this member should probe `id` when its connection closes.
     bool monitors(MemberId id) const;
-    /// Returns whether the transport measures the paths to the roster member `id`.
+    /// Returns whether the transport should monitor the network paths to the roster member `id`.
     bool measures(MemberId id) const;
     /// Returns whether to send Raft messages to `id` now: never if it is declared dead, and always
     /// if it is in the roster or was heard recently. Any other receiver is an evicted member that
@@ -61,9 +62,9 @@ private:
     const Joining& joining_;
     Inspections& inspections_;
     Nanos tidied_at_{};
-    /// The members with the smallest ids, in ascending order, excluding witnesses and observers but
-    /// not the leader. In a large Raft configuration they are the first to campaign when the leader
-    /// fails (raft::first_successors), so they keep links to all voters.
+    /// The full members (no witnesses or observers) with the smallest ids, in ascending order. The
+    /// leader may be one of them. In a large Raft configuration they are the first to campaign when
+    /// the leader fails (raft::first_successors), so they keep links to all voters.
     Hubs hubs_;
     Nanos measure_at_ = base::long_ago;
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().

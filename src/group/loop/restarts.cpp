@@ -1,7 +1,8 @@
 // Handles the restarts of durable peers, and data directories that are copies or have diverged
 // (docs/internals/members.md, Restarts of a durable member).
 //
-// A *start* (base::Start) is a run number and its start token. For each peer, this member handles
+// A *start* (base::Start) identifies one process of a member. It consists of a run number, which
+// counts the starts on the data directory, and a random token. For each peer, this member handles
 // the frames of only one start, the *accepted* start. A *clone* is a process that runs on a copy of
 // another member's data directory.
 #include <algorithm>
@@ -26,9 +27,9 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
 }
 
 /// Returns whether this sole voter should keep running instead of the sender of `reply`, which has
-/// the same id. The two processes never both lose: they apply the same ranking, and a process's
-/// rank only rises (by being admitted or committing entries), so a stale reply can only understate
-/// its sender's rank.
+/// the same id. Both processes apply the same ranking, and a rank only rises (by admission or by
+/// commits). A stale reply can thus make both think that they have won, but never that both have
+/// lost.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -48,19 +49,19 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Accept the frame unless it predates the sender's latest known restart. A member without a
-        // data directory checks only application messages and Farewells, which must never be
-        // attributed to the restarted process. On such a member, run_of() returns 0, whereas
-        // addressed_run_of() still returns the sender's run number.
+        // Accept the frame unless it predates the sender's latest known restart. If this member has
+        // no data directory, run_of() returns 0, which disables the check. Application messages and
+        // Farewells must never be attributed to the wrong process, so they use addressed_run_of(),
+        // which works without a data directory.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // The frame's run number is lower than the accepted one. A member without a data directory
-        // accepts run numbers unverified, so it may have accepted a clone's. Switch back to the
-        // sender if the roster lists its start, and it is still sending long after the higher
-        // number appeared.
+        // The frame's run number is lower than the accepted one. But a member without a data
+        // directory accepts any higher number, so it may have accepted a clone's. If the sender is
+        // still sending long after that, it has not restarted. Switch back to it if the roster
+        // lists its start.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -99,24 +100,24 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
 }
 
 /// Handles a HelloReply from a process other than the one that this member has accepted for the
-/// sender's id. If the reply answers a Hello sent after that acceptance, it is not merely delayed,
-/// so the sender runs on a copied data directory. If the sender also holds the leader lease while
-/// this member has no leader, the group has continued with the copy, and this member must either
-/// accept the copy or call give_way_to().
+/// sender's id. If the reply answers a Hello sent after that acceptance, it cannot come from a
+/// process that had already exited, so the sender runs on a copied data directory. If the sender
+/// also holds the leader lease while this member has no leader, the group has continued with the
+/// copy. This member then accepts the copy, or drops out if their histories have diverged.
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
-    // Outside an incarnation, this member could not verify the accepted start. Switch to the
-    // sender's start if the group has admitted it, and the reply answers a Hello that was sent
-    // after the accepted start became known.
+    // While this member is in no incarnation, it has no log to check starts against, so it may have
+    // accepted the wrong one. Switch to the sender's start if the group has admitted it, and the
+    // reply answers a Hello that was sent after the accepted start became known.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // This member counts as having a leader only if it has a quorum and has heard a leader
-    // recently. A quorum alone is not enough, because followers still answer this member's
-    // pre-votes when their leader was restored from a backup.
+    // has_quorum() alone does not show that this member has a leader: answers to its pre-votes
+    // count towards the quorum. Those still arrive if the other voters follow a leader that was
+    // restored from a backup, whose frames this member drops.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
@@ -127,8 +128,9 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
         const base::Lineage lineage{from.run, reply.provenance.tokens};
         if (from.token != 0 && !reply.provenance.admitted) return;
-        // The histories have diverged if this member has committed a start that the copy lacks.
-        // Otherwise accept the copy's start, and leave it to Raft to detect conflicting entries.
+        // The histories have diverged if the sender's last start in this member's committed log is
+        // missing from the copy's lineage. Assume the same if there is no token to check. Otherwise
+        // accept the copy's start, and leave it to Raft to detect conflicting entries.
         if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
         return accept_start(from.sender, from.start());
@@ -206,9 +208,10 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Reply with an objection, which warns the sender that it may be a clone. If this process
-        // is not the sole voter, other voters share its history, so mark the objection `confirmed`.
-        // The sender then loses in outranks(), provided that the group has admitted this process.
+        // Reply with an objection, which warns the sender that it may be a clone. A process that
+        // depends on other voters should win against a sole voter, which has admitted itself. So
+        // unless this process is the sole voter, it marks the objection `confirmed`. The sender
+        // then loses in outranks(), provided that the group has admitted this process.
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -249,7 +252,8 @@ void GroupLoop::Impl::store_refusal(io::Refusal refusal) {
                       {.refusal = std::make_shared<io::Refusal>(std::move(refusal))});
 }
 
-/// Stops using the data directory and the id for good. The member then exits or repairs itself.
+/// Stops using the data directory and the id for good. The member then exits or, with auto_repair,
+/// tries to rejoin under a new id.
 void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
     is_copy_ = true;
     store_refusal({copied_directory, true});
@@ -270,8 +274,8 @@ void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
-    // Keep `conflict_` while no leader is known. A leader that was restored from a backup may use a
-    // longer heartbeat interval, so this member may time out between its heartbeats.
+    // Keep `conflict_` while no leader is known. A leader that was restored from a backup may still
+    // use older, slower timing settings, so this member may time out between its heartbeats.
     if (!inside_ || group_.leader()) {
         const MemberId id = since == base::never ? MemberId{} : group_.leader();
         if (id != conflict_.leader) conflict_ = {id, since};

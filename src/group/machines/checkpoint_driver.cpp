@@ -27,8 +27,8 @@ Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::s
             nullptr};
 }
 
-/// Returns whether more than half of the attached replicas have reported the checksum of `own`,
-/// or an older version.
+/// Returns whether more than half of the attached replicas have reported the checksum of `own`, or
+/// an older version. Older versions count because a checkpoint prefers the highest version anyway.
 bool agrees_with_majority(const UserMachine::Control& control,
                           const consensus::SnapshotReport& own) {
     const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
@@ -150,9 +150,9 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // Skip the command if its submitter runs protocol level 4 and reported the same checksum as
-        // `own`. That level cannot add commands to `control.waived`, but equal checksums show that
-        // `own` includes every command that the submitter has reported as successful.
+        // A submitter at protocol level 4 cannot announce that it will never report a command as
+        // successful (`control.waived`). Accept an equal checksum from it instead: `own` then
+        // includes every command that the submitter has reported as successful.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -235,9 +235,9 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
     // `new_bytes` is the size of the commands that count towards the next checkpoint. If the last
-    // checkpoint chose a snapshot but was abandoned, CompactionPin may be keeping the earlier
-    // commands on purpose, so count only the later ones. It keeps at most `max_bytes`: beyond that,
-    // start a checkpoint at once, before the group runs out of space and rejects commands.
+    // checkpoint chose a snapshot but was abandoned, CompactionPin may be deferring compaction on
+    // purpose, so count only the commands after that checkpoint. The deferral ends when the stored
+    // commands exceed `max_bytes`. Then start a checkpoint at once, before space runs out.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {

@@ -42,9 +42,9 @@ public:
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
     void on_turn(std::span<const io::LocalReplica> replicas);
-    /// Call it before proposing `data`, a consensus::AddressedCommand. If a new replica addresses a
-    /// machine that does not exist yet, proposes the machine's creation. If the command removes a
-    /// machine, records `request` for on_removal().
+    /// Call it before proposing `data`, a consensus::AddressedCommand. If the command's machine
+    /// does not exist, proposes its creation, unless that would undo a removal (see may_create()).
+    /// If the command removes a machine, records `request` for on_removal().
     void before_command(RequestId request, std::string_view data,
                         std::span<const io::LocalReplica> replicas);
     /// Call it when `request` has been applied. If the request removed a machine, marks the

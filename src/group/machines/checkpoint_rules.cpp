@@ -46,8 +46,9 @@ std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitt
     return count;
 }
 
-/// Returns whether `member` has a verified replica (see io::RoundTrip) that has offered a snapshot
-/// for the latest checkpoint, or may still offer one.
+/// Returns whether the replica of `member` is verified, and has offered a snapshot for the latest
+/// checkpoint or may still offer one. A replica is verified unless its note reports that snapshot()
+/// did not reproduce the restored bytes (io::RoundTrip).
 bool is_verified_replica(const consensus::UserMachine& machine, MemberId member) {
     const consensus::UserMachine::Control& control = *machine.control;
     const consensus::ReplicaNote* const note = control.note_of(member);
@@ -93,9 +94,9 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (other.checksum == own.report.checksum) ++agreeing;
     }
     // No report contradicts `own` now, but one may have at an earlier checkpoint (`own.dispute`).
-    // Keep that dispute until the contradicting replica (`claimant`) offers a snapshot again. The
-    // claimant may have restarted under another id, so also drop the dispute once `agreeing`
-    // reaches the number of reports at the earlier checkpoint.
+    // Keep that dispute until the contradicting replica (`claimant`) offers a snapshot again. Also
+    // drop it once as many replicas agree with `own` as reported at that checkpoint: the claimant
+    // is then presumably one of them, restarted under another id.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -106,8 +107,10 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     // A claim is a digest of a submitter's replies. A mismatch alone does not prove `own` wrong,
     // because replies may depend on the host even if the states are equal. So check the claims only
-    // if there is further evidence: a second replica has the same replies as `own`, another
-    // replica's state differs from `own`, or a claim also mismatched at the last checkpoint.
+    // if there is further evidence:
+    // - a second replica has the same replies as `own`, so they seem not to depend on the host;
+    // - another replica's state differs from `own`; or
+    // - a claim also mismatched at the last checkpoint.
     std::size_t equal_replies = 0;
     bool states_differ = false;
     for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
@@ -131,9 +134,10 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine) {
-    // A replica with a nonzero version needs no check, because is_outdated() already keeps replicas
-    // of older versions from compacting the commands. If apply() threw (all_replies is 0),
-    // compaction must not wait, because the replicas need a snapshot to become current.
+    // Checking replies keeps a replica with older code from compacting commands that it has
+    // misapplied. If the machine declares a version, is_outdated() does that instead. Also skip the
+    // check if apply() threw (all_replies is 0), because the replicas then need a new snapshot to
+    // become current.
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     const consensus::UserMachine::Control& control = *machine.control;
     std::vector<MemberId> submitters;
@@ -170,15 +174,16 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // Refuse the upload, and so keep the stored snapshot, if this replica may have lost data when
-    // restoring it (RoundTrip::altered), or if a replica of an older version can restore it but
-    // perhaps not `own`. Neither reason applies if apply() threw, or once the stored commands
-    // exceed half of their limit.
+    // Keep the stored snapshot if this replica may have lost data when restoring it
+    // (RoundTrip::altered), or if a replica of an older version can restore it but perhaps not
+    // `own`. Upload anyway if apply() threw, because the replicas then need a new snapshot to
+    // become current. Also upload once the stored commands exceed half of their limit, to free
+    // space.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // Do not keep the stored snapshot for a replica on Quorate 0.2.0 (recognized by
-        // `awaits_absent` being false) that reports that it cannot apply the stored commands. Its
-        // version may pass the check below, but only a new snapshot lets it advance.
+        // A replica on Quorate 0.2.0 (`awaits_absent` is false) may report that it cannot apply the
+        // stored commands even though its version passes the check below. Only a new snapshot lets
+        // it advance, so do not keep the stored one for it.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

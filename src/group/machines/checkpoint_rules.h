@@ -22,10 +22,10 @@ bool is_urgent(const consensus::UserMachine& machine);
 /// commands or the stored snapshot.
 bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control);
 
-/// Returns whether `own` must not become the stored snapshot because it may lack data. This applies
-/// if, after a restore, its replica's snapshot() returned fewer bytes than were restored, or
-/// returned different bytes while a verified replica (io::RoundTrip) can supply a snapshot instead.
-/// `self` is the member that took `own`.
+/// Returns whether `own` must not become the stored snapshot because it may lack data. That depends
+/// on what snapshot() returned right after the replica's last restore (io::RoundTrip). Fewer bytes
+/// than were restored always disqualify `own`. Any other mismatch does so only if a replica without
+/// a mismatch can supply the snapshot. `self` is the member that took `own`.
 bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::UserMachine& machine);
 
 /// Returns evidence that `own` lacks the effect of an acknowledged command, or nullopt if there is
@@ -33,10 +33,10 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::Us
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a submitter that received other replies to its commands than this replica computed,
-/// according to the digest that it put in the log (consensus::ReplyClaim). Returns an empty id if
-/// there is none. Skips a submitter whose checkpoint report also shows a mismatch, because
-/// find_dispute() covers that case. The checkpoint must have been decided.
+/// Returns a submitter whose claim contradicts the replies that this replica computed, or an empty
+/// id if there is none. A claim (consensus::ReplyClaim) is a logged digest of the replies that the
+/// submitter received. Skips a submitter whose checkpoint report also shows a mismatch, because
+/// find_dispute() covers that case. The checkpoint must have finished collecting reports.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 

@@ -10,10 +10,10 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether `member`, which missed a checkpoint, still responds, so that only its replica is
-/// stalled. Compaction need not wait for it: its worker thread has proposed a digest of the replies
-/// that it received (consensus::ReplyClaim), which the other replicas can check. Returns false for
-/// a restarted member, because it proposes no digest for commands from before the restart.
+/// Returns whether `member` still responds, although its replica has missed a checkpoint.
+/// Compaction need not wait for such a member. Its worker thread still proposes a digest of the
+/// replies to its commands (consensus::ReplyClaim), which the other replicas can check. Returns
+/// false for a restarted member, which proposes no digest for commands from before the restart.
 bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
                         const consensus::UserMachine::Control& control, MemberId member) {
     const MemberRecord* const record = group.find(member);
@@ -58,9 +58,9 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // Stop waiting for `submitters_` once every replica has reported, because they must then be
-    // among the reporters. all_members_have_reported() ignores observers, which can submit commands
-    // too, so also require as many reports as the peak number of replicas.
+    // Stop waiting for `submitters_` once every replica has reported: they must then have restarted
+    // and reported under new ids. all_members_have_reported() ignores observers, which can submit
+    // commands too, so also require as many reports as the peak number of replicas.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
     // If apply() threw again when a replica replayed the commands, that replica needs a new

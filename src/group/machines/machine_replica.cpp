@@ -280,9 +280,9 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // If snapshot() does not reproduce the restored bytes (io::RoundTrip), most checkpoints
-    // invalidate this replica. Restore it within the same dispatch(), so that the user never sees
-    // is_current() return false.
+    // If snapshot() does not reproduce the restored bytes (io::RoundTrip), this replica's checksum
+    // rarely matches the chosen one, so most checkpoints invalidate its state. Restore it within
+    // the same dispatch(), so that the user never sees is_current() return false.
     if (was_valid && !status_.valid && status_.is_unverified()) {
         advance(budget);
     } else if (machine_ != nullptr) {
@@ -444,8 +444,8 @@ void MachineReplica::update_status(const UserMachine& stored) {
 }
 
 /// Passes the digest of the replies to this member's commands (consensus::ReplyClaim) to the
-/// worker. A replica with a nonzero version needs no digest, because is_outdated() already keeps
-/// replicas of older versions from compacting its commands.
+/// worker. The digest keeps a replica with older code from compacting commands that it has
+/// misapplied. If the machine declares a version, is_outdated() does that instead.
 void MachineReplica::publish_claim() {
     if (!has_submitted_ || status_.version != 0) return;
     if (signals().claim_snapshot != digests_.snapshot()) {

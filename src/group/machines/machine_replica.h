@@ -98,9 +98,10 @@ private:
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
-    /// Returns whether the user's state can be relied on. Returns false if the replica cannot run,
-    /// is invalid or has `is_placeholder_` set, if apply() threw and no checkpoint has verified the
-    /// state since, or if the state has repeatedly differed from another replica's.
+    /// Returns whether the user's state can be relied on. Returns false if:
+    /// - the replica cannot run, is invalid, or is an observer whose restore() keeps nothing;
+    /// - apply() threw, and no checkpoint has verified the state since; or
+    /// - the state has repeatedly differed from another replica's.
     bool is_trusted() const;
     /// Returns the record at the cursor, or nullopt if there is no whole record.
     std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
@@ -156,8 +157,9 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
-    /// The index of this member's last command that has been applied or waived, by this replica or
-    /// an earlier one in this process. It refers to the member id `submitter_`.
+    /// The index of the last command that this member submitted under the id `submitter_`, and has
+    /// either applied or waived (promised never to report as successful). It carries over from
+    /// earlier replicas in this process.
     std::uint64_t last_own_ = 0;
     MemberId submitter_;
     /// Control::created_at when this replica first saw the machine. Used to detect its removal.
@@ -171,8 +173,8 @@ private:
     /// True if `dispute_` is set and was already set at the checkpoint before.
     bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied one of this member's commands for the first time, as
-    /// opposed to replaying a command of an earlier replica or process.
+    /// True once this replica has applied a new command of this member. Replaying a command of an
+    /// earlier replica or process does not count.
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
@@ -192,7 +194,9 @@ private:
     /// The earliest time of another replay for the same fault, and the current backoff interval.
     base::Nanos replay_at_ = base::long_ago;
     base::Nanos replay_pause_{};
-    /// A replay has retried every command up to this index for which apply() threw.
+    /// The index of the last command in `failed_` when this replica last restored the stored
+    /// snapshot to retry those commands. A command up to this index that is in `failed_` after that
+    /// restore has thrown at least twice.
     std::uint64_t replayed_through_ = 0;
     /// True if this replica has restored the stored snapshot to retry the commands for which
     /// apply() threw (`failed_`). compare_with() resets it.

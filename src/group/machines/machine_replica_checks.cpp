@@ -76,9 +76,9 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     }
 }
 
-/// Forces a restore of the stored snapshot if compare_snapshots is off, because replicas with
-/// different initial states would otherwise diverge unnoticed. Skips the restore if this replica is
-/// known to have had the snapshot's state.
+/// Handles the first stored snapshot that this replica sees. With compare_snapshots off, replicas
+/// with different initial states would diverge unnoticed, so this forces a restore of the snapshot.
+/// Skips the restore if this replica is known to have had the snapshot's state.
 void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     // Compare checksums, not member ids: an earlier replica of this member may have uploaded the
@@ -304,9 +304,9 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
 }
 
 /// Clears `failed_` if each command in it threw again when retried, and its submitter will never
-/// report it as successful (Control::waived). Normally a checkpoint clears `failed_`. This function
-/// covers only a replica whose restored state was smaller than the snapshot (RoundTrip::shorter):
-/// that replica uploads no snapshot, so no checkpoint may ever complete.
+/// report it as successful (Control::waived). This applies only to a replica whose restored state
+/// was smaller than the snapshot (RoundTrip::shorter). Normally a completed checkpoint clears
+/// `failed_`, but such a replica uploads no snapshot, so it could wait for one forever.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&
