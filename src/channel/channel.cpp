@@ -95,9 +95,8 @@ void Channel::stream_failed(Nanos now) {
         breaker_.trip(now);
         follow_breaker(now);
     }
-    // Send the frames as datagrams on all paths while TCP reconnects. Spare copies are not enough,
-    // because they take a path that TCP does not use. Once TCP moves to a working path, the copies
-    // could take the path that has just failed.
+    // Send the frames as datagrams on all paths while TCP reconnects. send_spare_copies() is not
+    // enough: it avoids TCP's new path, and so may choose the one that has just failed.
     if (paths_.several_are_up()) redialled(now);
 }
 

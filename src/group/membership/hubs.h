@@ -40,10 +40,10 @@ int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 /// smallest ids, and the peer that ranks highest by holding a lease, a quorum or data.
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
-/// Returns whether to dial `id`, the sender of `beacon`. True if `id` would become the hub with the
-/// smallest id. Also true if the beacon shows something that a founding must not overlook: a lease,
-/// a quorum or data, in descending rank. That does not apply if a responsive peer in the sender's
-/// incarnation already ranks as high.
+/// Returns whether to dial `id`, the sender of `beacon`. Either of two reasons is enough:
+/// - `id` would become the hub with the smallest id.
+/// - The beacon is better evidence of an existing group than any responsive peer of that group's
+///   incarnation has given. A lease is the best evidence, then a quorum, then data.
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 
