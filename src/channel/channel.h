@@ -218,8 +218,7 @@ private:
     /// The link is assumed to reorder packets until this time. Each late arrival extends it.
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
-    /// The length of the current series of outages, or 0. A series begins with an outage longer
-    /// than a lease, and continues while each outage follows the previous one closely.
+    /// Counts the recent outages that followed each other closely. A long one counts as several.
     int outages_in_series_ = 0;
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
