@@ -138,7 +138,7 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Lowers `proxy_`, which stands in for the flags whose descriptors are closed, unless one of
+    /// Lowers `proxy_`, which represents the flags whose descriptors are closed, unless one of
     /// those flags is still raised. WakeFlag::lower() calls this, but a concurrent raise() may
     /// raise `proxy_` just after its flag was lowered. So the waiting thread must also call this
     /// before it waits again, or the stale `proxy_` would keep waking it.
