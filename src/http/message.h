@@ -33,9 +33,12 @@ struct Response {
 };
 
 /// Returns the size of the request head (request line, headers and empty line) at the start of
-/// `input`, or npos if the head is incomplete. Lines may end in a bare LF. An illegal byte also
-/// ends the head, so that a client of another protocol, such as TLS, is rejected at once.
-/// `searched` is the length of a prefix for which an earlier call returned npos.
+/// `input`, or npos if the head is incomplete. Lines may end in a bare LF. An illegal control
+/// character also ends the head. The server thus rejects a client of another protocol, such as TLS,
+/// without waiting for an empty line.
+///
+/// To avoid rescanning as `input` grows, pass as `searched` the size that `input` had when the last
+/// call returned npos. Pass 0 for a new request.
 std::size_t head_size(std::string_view input, std::size_t searched);
 /// Returns the request in a head that head_size() has delimited, or nullopt if it is malformed.
 std::optional<Request> parse_request(std::string_view head);

@@ -31,8 +31,8 @@ constexpr auto idle_limit = 60s;
 /// other applications behind the same reverse proxy.
 constexpr std::size_t max_header_bytes = 32 * 1024;
 /// The maximum number of connections accepted from a listener per poll(). At the connection limit,
-/// each new connection evicts the idlest one, so a large batch could evict connections that have
-/// not been served yet.
+/// each new connection evicts the one that has been idle longest. Without this cap, a burst could
+/// evict newly accepted connections before their requests have been read.
 constexpr int accept_batch = 16;
 
 std::size_t max_connections(const ServerOptions& options) {
@@ -55,8 +55,9 @@ public:
     }
 
     Clock::time_point idle_since() const { return idle_since_; }
-    /// Returns the poll event to wait for before advance(). A pipelined request is already in
-    /// `input_`, so it needs a writable socket, not a readable one.
+    /// Returns the poll event to wait for before calling advance(). If `input_` already holds the
+    /// next (pipelined) request, the event is POLLOUT: the client may send nothing more, so POLLIN
+    /// might never occur.
     pollfd awaited() const {
         const bool sends = !output_.empty() || has_pipelined_;
         return {socket_.get(), static_cast<short>(sends ? POLLOUT : POLLIN), 0};

@@ -1,13 +1,14 @@
-// Bounds the queue of events for the application, by number and by bytes. Part of the budget is
-// closed to *unreplicated messages* (those that bypass the Raft log), so that a flood of them
-// cannot displace the other events, here called *decisions*.
+// Limits the queue of events for the application, by count and by bytes. One thread adds events,
+// and one removes them.
 //
-// An unreplicated message is accepted if fewer than EventLimits::events events are queued, and the
-// total size stays within 3/4 of EventLimits::bytes. A decision is accepted if fewer than
-// EventLimits::events decisions are queued, and the total size stays within EventLimits::bytes.
+// Events fall into two classes, so that a flood of the first cannot crowd out the second:
+// - A *message* is an unreplicated message, which bypasses the Raft log. It is accepted if the
+//   queue holds fewer than EventLimits::events events, and stays within 3/4 of EventLimits::bytes.
+// - A *decision* is any other event. It is accepted if the queue holds fewer than
+//   EventLimits::events decisions, and stays within EventLimits::bytes.
 //
-// The byte limit does not apply to an event if no data of its kind (message or decision) is queued,
-// so that an event of any size can be delivered. One thread adds events, and one removes them.
+// An event may exceed the byte limit if no data of its class is queued. Without this exception, an
+// event larger than the limit could never be delivered.
 #pragma once
 
 #include <array>
@@ -48,7 +49,8 @@ class EventBudget {
 public:
     explicit EventBudget(const EventLimits& limits) : limits_(limits) {}
 
-    /// Returns the number of queued events, excluding those for which must_arrive() is true.
+    /// Returns the number of queued events that count against the limit. Events that must never be
+    /// dropped, such as the result of a request, do not count (see must_arrive()).
     std::size_t waiting() const { return counts_[message] + counts_[decision] + counts_[notice]; }
 
     /// Returns whether `event` fits within the limits. An EventsLost, which reports dropped events,
@@ -66,9 +68,11 @@ public:
         return std::min(bytes_[message].load(), share) + bytes_[decision] + size <= limits_.bytes;
     }
 
-    /// Charges `event` to the budget, or returns false if it does not fit. An EventsLost is
-    /// accepted even over the limit, so that it can precede any event that fits. To keep the queue
-    /// bounded, add an EventsLost only if has_room_for() is true for it or for the next event.
+    /// Charges `event` to the budget, or returns false if it does not fit.
+    ///
+    /// An EventsLost is always accepted, so that the report of dropped events can be queued before
+    /// the next event that fits. The caller must therefore limit these reports itself: add one only
+    /// if has_room_for() is true for the report, or for the event that will follow it.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;

@@ -33,9 +33,10 @@ struct MachineView {
     /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
     bool supports_versions = true;
     bool is_observer = false;
-    /// This member's commands up to this log index may date from before its restart. The previous
-    /// process may have reported them as successful, so they must not be added to
-    /// LocalReplica::waived. 0 if the member has not restarted.
+    /// The log index up to which this member's commands may have been submitted before its last
+    /// restart, or 0 if it has not restarted. The previous process may have reported those commands
+    /// as successful. This process must therefore not waive them, which would allow a snapshot to
+    /// omit their effects (see LocalReplica::waived).
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -46,23 +47,24 @@ struct FailedCommand {
     MemberId sender;
 };
 
-/// Evidence that this replica's state is wrong. Another member published a *claim*: a digest of the
-/// replies that it received for its own commands. At a checkpoint, this replica's replies to the
-/// same commands did not match the claim (group/machines/checkpoint_rules.h).
+/// Evidence that this replica's state lacks the effect of an acknowledged command. At a checkpoint,
+/// each replica reports a digest of the replies to its own member's commands. A dispute arises if
+/// such a report contradicts the replies that this replica computed for the same commands
+/// (find_dispute() in group/machines/checkpoint_rules.h).
 struct Dispute {
-    MemberId claimant;        ///< the member that made the claim
+    MemberId claimant;        ///< the member whose report contradicts this replica
     std::size_t reports = 0;  ///< how many replicas sent a SnapshotReport for the checkpoint
 };
 
-/// The result of checking a restore: the replica calls snapshot(), and compares the output with the
-/// bytes that it restored. With any value but `exact`, the replica is *unverified*. It stays so
-/// until one of its snapshots has the same checksum as the snapshot that the group stores
-/// (docs/internals/replicas.md, Unverified replicas).
+/// The result of checking restore(): the replica calls snapshot() right afterwards, and compares
+/// the output with the snapshot that it restored. With any result but `exact`, the replica counts
+/// as *unverified* until one of its later snapshots has the same checksum as the group's stored
+/// snapshot (docs/internals/replicas.md, Unverified replicas).
 enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
     longer,     ///< more bytes, as after a change of format
-    altered,    ///< other bytes of equal length, or the machine's initial state: possible data loss
+    altered,    ///< different bytes of equal length, or the initial state: data may be missing
     shorter,    ///< fewer bytes: data is probably missing
 };
 
@@ -78,7 +80,8 @@ struct LocalSnapshot {
     /// For each member, a digest of this replica's replies to the commands that the member has
     /// submitted since the group's stored snapshot.
     std::map<MemberId, ReplyDigest> reply_digests = {};
-    std::optional<Dispute> dispute = {};  ///< from an earlier checkpoint
+    /// Set if an earlier checkpoint found evidence that this replica's state is wrong.
+    std::optional<Dispute> dispute = {};
     /// True if every snapshot() so far has equalled the initial state. The machine may then be a
     /// stub, which keeps no state and exists only to submit commands.
     bool inert = false;
@@ -91,20 +94,24 @@ struct LocalSnapshot {
     RoundTrip round_trip = RoundTrip::exact;
 };
 
-/// The state that a replica shares with the worker through atomics. It changes too often to be
-/// copied in LocalReplica, or is written by both threads.
+/// The values that a replica and the worker thread share as atomics. They are not fields of
+/// LocalReplica, which is published by copying, because they either change too often or are written
+/// by both threads.
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
-    /// The digest of the replies to this member's commands since the snapshot with the id
-    /// `claim_snapshot`, or 0 if there is nothing to propose. The worker proposes it as a
-    /// consensus::ReplyClaim, against which other replicas check their replies. Clear it before
-    /// changing `claim_snapshot`, so that the worker cannot pair the old digest with the new id.
+    /// A digest of the replies to the commands that this member has submitted since the snapshot
+    /// `claim_snapshot`, or 0 if there is nothing to propose. The worker proposes the digest to the
+    /// log as a consensus::ReplyClaim, so that other replicas can check their replies against it.
+    ///
+    /// The replica must set `claim` to 0 before it changes `claim_snapshot`. Otherwise the worker
+    /// could read the old digest together with the new snapshot id.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// A destroyed replica may leave some of this member's commands unapplied. The first thread to
-    /// set this flag handles them. The application's thread sets it to pass them to a new replica.
-    /// The worker sets it when the member leaves, to record in the log that they will never be
-    /// reported as successful (see LocalReplica::waived).
+    /// Decides which thread handles the commands that this member submitted, but that the replica
+    /// had not applied when it was destroyed. The first thread to set the flag wins:
+    /// - The application's thread passes the commands to a new replica.
+    /// - The worker, when the member leaves, records in the log that the commands will never be
+    ///   reported as successful (see LocalReplica::waived).
     std::atomic<bool> rest_taken{false};
     /// True once the worker or the replica has seen that the state machine was removed from the
     /// group (Replicated::remove()).
@@ -132,9 +139,11 @@ struct LocalReplica {
     /// True if the replica has caught up with the group (Replicated::is_current()) at least once
     /// since its last fault or restore.
     bool ready = false;
-    std::uint64_t current_in = 0;  ///< MachineView::synced while the replica is current, or 0
-    std::string problem = {};      ///< describes the replica's present problem, if any
-    std::uint64_t errors = 0;      ///< the number of problems so far
+    /// 0 unless the replica is current (Replicated::is_current()). Otherwise it is the value of
+    /// MachineView::synced, which identifies the period of contact in which the replica caught up.
+    std::uint64_t current_in = 0;
+    std::string problem = {};  ///< describes the replica's present problem, if any
+    std::uint64_t errors = 0;  ///< the number of problems so far
     std::optional<Error> last_error = {};
     /// The log indexes, ascending, of this member's *waived* commands: those that it will never
     /// report as successful, for example because apply() threw. The application cannot rely on
@@ -143,8 +152,9 @@ struct LocalReplica {
     /// The log index of the last command from `member` that this process has applied or waived. Set
     /// only if `closed`.
     std::uint64_t last_own = 0;
-    /// True if the replica was destroyed, or its machine was removed from the group. This record is
-    /// still published, so that the worker can propose `waived` and ReplicaSignals::claim.
+    /// True if the replica was destroyed, or its machine was removed from the group. The
+    /// LocalReplica is still published to the worker afterwards, because the worker may have yet to
+    /// write `waived` and ReplicaSignals::claim to the log.
     bool closed = false;
     RoundTrip round_trip = RoundTrip::exact;
 
@@ -156,7 +166,8 @@ struct LocalReplica {
 // and the component replaces the tag with the reply.
 inline RequestDone tagged_outcome(RequestId request, std::uint64_t index, Payload machine,
                                   MemberId member) {
-    if (machine.size() == 0) return {request, {}, index, {}};  // A removal has no reply.
+    // An empty `machine` marks a request to remove a machine. It has no reply, so it needs no tag.
+    if (machine.size() == 0) return {request, {}, index, {}};
     return {request, {}, index, PollId{member.high, member.low}, std::move(machine)};
 }
 inline bool is_tagged(const RequestDone& done) {

@@ -123,9 +123,9 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest fencing token epoch among the blocks that discard_above() has discarded. Blocks
-    /// with a higher epoch stay usable, because the group that this member joined after the split
-    /// may later raise its epoch above this value.
+    /// The highest epoch among the blocks that discard_above() has discarded. usable_version()
+    /// never rejects a block with a higher epoch. Such a block cannot be left over from before the
+    /// split: it comes from the member's present group, whose epoch has since risen.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

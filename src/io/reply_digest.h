@@ -10,7 +10,8 @@ namespace quorate::io {
 
 class ReplyDigest {
 public:
-    /// Returns the number of replies in the low 24 bits, and the sum of their hashes in the others.
+    /// Returns the digest. Its low 24 bits count the replies, and its high 40 bits sum their
+    /// hashes.
     std::uint64_t value() const { return value_; }
     void add(std::uint64_t hash) {
         const std::uint64_t term = (hash & ~count_mask) + 1;

@@ -28,9 +28,10 @@ inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     return Done{};
 }
 
-/// Briefly starts `count` threads with the default stack and `spares` threads with Stack::small. If
-/// that fails, returns not_permitted with `user` in the message. The threads inherit the caller's
-/// signal mask, so the caller must have blocked signals (blocked_signals.h).
+/// Checks that `count` threads with the default stack and `spares` threads with Stack::small can
+/// run at once, by starting and joining them. Returns not_permitted if they cannot. `user` names
+/// the object that needs them, for the error message. The caller must have blocked signals
+/// (blocked_signals.h), because the threads inherit its signal mask.
 inline Result<> try_threads(std::size_t count, const std::string& user, std::size_t spares = 0) {
     std::vector<std::thread> all;
     std::vector<Thread> small(spares);

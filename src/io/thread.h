@@ -87,9 +87,10 @@ private:
     Mapping stack_;  ///< null if glibc owns the stack
 };
 
-/// The name of the thread that logs to standard error. is_only_application_thread() skips the
-/// thread with this name when it checks for threads that might start others. The log thread must
-/// therefore never start one.
+/// The name of the thread that logs to standard error. This thread must never start another one.
+/// SmallDefaultStack temporarily lowers the process's default stack size, provided that no other
+/// thread could start a thread meanwhile. Its check, is_only_application_thread(), ignores the
+/// thread with this name.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

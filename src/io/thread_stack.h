@@ -118,8 +118,9 @@ inline Mapping map_full_stack(ThreadAttributes& attributes) {
     const std::size_t guard = stack_guard_bytes;
     const std::size_t bytes = stack_bytes(Stack::full);
     const std::size_t locked = locks_new_memory() ? locked_stack_bytes() : 0;
-    // Under MCL_FUTURE, mapping the whole stack would count it all against RLIMIT_MEMLOCK. So map
-    // only the guard, unlock it, and grow it with mremap(), which keeps it unlocked.
+    // Under MCL_FUTURE, a new mapping is locked, so mapping the whole stack at once would count all
+    // of it against RLIMIT_MEMLOCK. Instead, map only the guard region, unlock it, and grow it to
+    // the full size with mremap(). An unlocked mapping stays unlocked when it grows.
     Mapping mapping = reserve_pages(guard, MAP_STACK);
     require(mapping && (locked == 0 || munlock(mapping.get(), guard) == 0));
     void* const grown = mremap(mapping.get(), guard, guard + bytes, MREMAP_MAYMOVE);

@@ -12,7 +12,8 @@ namespace quorate::observe {
 
 namespace {
 
-/// Limits on the age and number of the scrapes from which the latency quantiles are computed.
+/// The quantiles of exposer_request_latencies cover the scrapes of the last `quantile_window`, but
+/// at most the newest `max_recent_scrapes`.
 constexpr std::chrono::seconds quantile_window{60};
 constexpr std::size_t max_recent_scrapes = 256;
 

@@ -63,9 +63,10 @@ std::optional<std::string> find_property(const Registry& registry, std::string p
     return std::nullopt;
 }
 
-/// Returns `path` with its first symbolic link resolved. A link is not a node but a property of its
-/// parent, so this checks the first segment that names no node. Returns nullopt if that segment is
-/// not a link, or if the whole path exists.
+/// Returns `path` with its first symbolic link replaced by the link's target, or nullopt if there
+/// is no link to follow. A link is stored as a property of its parent node, not as a node. So the
+/// function walks down `path` to the first segment that has no node, and looks for a link of that
+/// name in the parent's properties.
 std::optional<std::string> replace_first_link(const Registry& registry, const std::string& path) {
     Node parent = registry.find("/");
     for (std::size_t slash = 0; slash < path.size();) {

@@ -7,9 +7,11 @@
 
 namespace quorate::recipes {
 
-/// Returns `path` with each link replaced by its target, even if the target does not exist.
-/// Creating the unresolved path would hide the link, because a node takes precedence over a link of
-/// the same name. Returns `path` unchanged if it is relative or its links form a cycle.
+/// Returns `path` with each symbolic link replaced by its target, even if the target does not
+/// exist. Returns `path` unchanged if it is relative or its links form a cycle.
+///
+/// Call it before creating a node. A node takes precedence over a link of the same name, so a node
+/// created at the link's own path would hide the link.
 std::string path_to_create(const Registry& registry, const std::string& path);
 
 }  // namespace quorate::recipes

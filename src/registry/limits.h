@@ -15,7 +15,8 @@ inline constexpr std::size_t max_data_bytes = 16 << 20;
 inline constexpr std::size_t max_children = 1 << 20;   ///< The limit on one node's children.
 inline constexpr std::size_t max_access_entries = 64;  ///< The limit on one ACL's entries.
 inline constexpr std::size_t max_identity_bytes = 1024;
-/// The greatest suffix of a sequential node. Clients order such nodes by their last ten digits.
+/// The greatest number that can be appended to the name of a sequential node. It must fit in ten
+/// digits, because clients sort sequential nodes by the last ten digits of their names.
 inline constexpr std::uint64_t max_sequence_number = 9'999'999'999;
 inline constexpr std::uint64_t max_nodes = 10'000'000;
 /// The default limit on the encoded size of the whole tree (see image.h).

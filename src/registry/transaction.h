@@ -63,12 +63,14 @@ private:
     std::vector<Recorded>* records_ = nullptr;
 };
 
-/// Invalidates each sequential Create in `parts` whose number could exceed max_sequence_number,
-/// assuming that up to `pending` other nodes are created in `tree` first.
+/// Makes each sequential Create in `parts` fail if its sequence number could exceed
+/// max_sequence_number. `pending` is the number of nodes that may be created in `tree` before this
+/// transaction is applied.
 ///
-/// The leader calls this before it appends the transaction. Earlier versions of Quorate accept
-/// larger numbers, so a check at apply time would make replicas diverge. The Create instead gets a
-/// path that every version rejects. Transaction recognizes that path, and reports the real reason.
+/// The leader calls this before it appends the transaction to the log. Replicas cannot check the
+/// limit when they apply the transaction: those that run an earlier Quorate version would accept
+/// the number, and diverge. So this function gives the Create an invalid path, which every version
+/// rejects. Transaction recognizes that path, and reports that the sequence numbers have run out.
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending);
 
 /// Removes the childless node at `path`, and records the change number `at` in its parent.

@@ -19,9 +19,10 @@ namespace quorate::net {
 using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
-/// Sets up a channel: the ordered flow of frames between two members over both TCP and UDP. The
-/// receiver looks up its channel by the endpoint `from`. That channel then handles the frames on
-/// the offer's TCP connection, and uses `key` for the datagrams that it sends.
+/// The control frame that sets up a channel: the ordered flow of frames between two members over
+/// both TCP and UDP. The member that receives an offer looks up its channel to the peer `from`. It
+/// passes all later frames of the offer's TCP connection to that channel, and uses `key` for the
+/// datagrams that it sends to the peer.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's first endpoint
     /// The endpoint that the sender dialled. Empty if the offer only announces the endpoints in
@@ -32,8 +33,9 @@ struct ChannelOffer {
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
     /// port.
     bool has_socket = false;
-    /// The additional endpoints of the sender (always listed) and possibly of other members. An
-    /// empty list of endpoints makes the receiver erase that member from its own address book.
+    /// The endpoints on other networks (`also_advertise`) of the sender, and possibly of other
+    /// members. The sender always has an entry. An entry with an empty list means that the member
+    /// has no such endpoints, so the receiver erases that member from its own address book.
     AddressBook book = {};
 };
 

@@ -23,8 +23,9 @@ constexpr std::uint64_t channel_of(std::uint64_t key_id) {
     return key_id >> 16;
 }
 
-/// The key for one direction of a channel. The receiver of the datagrams generates a new key for
-/// each ChannelOffer that sets up the channel, and never sends the same key twice.
+/// The key for the datagrams that flow in one direction of a channel. The member that will receive
+/// those datagrams generates the key, and sends it to its peer in a ChannelOffer. Every offer
+/// carries a new key.
 struct DatagramKey {
     /// Bits 0-7 hold the index of the receiver's socket on a shared port, bits 8-15 the key's
     /// sequence number within the channel, and bits 16-63 the receiver's random channel id.

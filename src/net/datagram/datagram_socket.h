@@ -45,10 +45,11 @@ public:
 
     int fd() const { return slot_.socket ? slot_.socket->get() : -1; }
     std::uint8_t index() const { return slot_.index; }
-    /// Queues a datagram, which is sent by the next flush() or earlier. If `is_reachable` is set,
-    /// MSG_CONFIRM refreshes the kernel's ARP entry, as TCP's acknowledgements do, so that a few
-    /// lost ARP probes cannot interrupt traffic. Without `source`, the kernel chooses the source
-    /// address.
+    /// Queues a datagram, which is sent by the next flush() or earlier. `source` is the source
+    /// address; if it is null, the kernel chooses one.
+    ///
+    /// Set `is_reachable` if `to` is known to respond. The datagram is then sent with MSG_CONFIRM,
+    /// which keeps the kernel's ARP entry valid, so that lost ARP probes cannot interrupt traffic.
     void send(const SocketAddress& to, std::string_view datagram, bool is_reachable,
               base::Nanos now, const SocketAddress* source = nullptr);
     /// Sends the queued datagrams. One that fails is dropped, and counted in send_errors().

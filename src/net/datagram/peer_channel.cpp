@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::size_t max_receive_keys = 4;
 constexpr std::size_t max_offered_peers = 64;
-/// renew_offer() does nothing while more frames than this are queued. A peer's offer can trigger an
-/// offer in reply, so a peer that never reads could otherwise grow the queue without limit.
+/// renew_offer() sends no offer while the link has more than this many frames queued. Each offer
+/// from the peer can trigger an offer in reply. Without this limit, a peer that keeps sending
+/// offers but never reads could make the queue grow forever.
 constexpr std::size_t max_frames_before_offer = 1 << 15;
 /// While datagrams do not work, an idle link sends a marker frame (control_frames.h) at this
 /// interval, to show the peer that TCP still works.

@@ -61,8 +61,8 @@ public:
     /// Queues an offer with a fresh key, if the link is open.
     void renew_offer();
     void monitor();
-    /// Returns whether the channel has recovered, since the last call, from an outage long enough
-    /// to make TCP back off.
+    /// Returns whether, since the last call, the channel has recovered from an outage that was long
+    /// enough for TCP to back off its retransmissions. A redial may then be faster than waiting.
     bool take_restored() { return std::exchange(is_restored_, false); }
     /// Returns whether the peer has recently sent anything over TCP.
     bool hears_stream() const;
@@ -72,9 +72,10 @@ public:
     /// offer, or if its sender's public key differs from that of the open link's peer.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the close of an incoming connection. If it carried the last accepted ChannelOffer,
-    /// and may_accept() has rejected another offer, restarts the setup by sending a new offer. The
-    /// rejected offer may have been the peer's current one.
+    /// Handles the close of an incoming connection. While the connection of the last accepted offer
+    /// is open, may_accept() rejects offers on older connections, even though one of those offers
+    /// may be the peer's latest. So if that connection closes after any rejection, this function
+    /// sends a new offer to restart the setup.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or

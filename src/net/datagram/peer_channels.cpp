@@ -163,10 +163,12 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     PeerChannel& peer = channel_for(offer.from);
     if (!peer.may_accept(frame)) return;
     learn(offer);
-    // Use the connection for the channel only if the peer dialled this member's advertised
-    // endpoint. The peer has one channel per endpoint, so a connection to an alias, such as a seed
-    // address, belongs to a different channel. The offer must also have a channel id, and have a
-    // secret if and only if this member uses encryption.
+    // Ignore the rest of the offer in three cases:
+    // - The peer dialled an alias, such as a seed address, instead of this member's advertised
+    //   endpoint. The peer keeps a separate channel for each endpoint that it dials, and this
+    //   member pairs only with the one for its advertised endpoint.
+    // - The offer has no channel id.
+    // - The offer has a secret although this member uses no encryption, or the reverse.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
         offer.key.secret.has_value() != host_.has_keys) {
         return;

@@ -55,7 +55,9 @@ private:
     /// Associates an incoming TCP connection with the channel whose offer arrived on it.
     struct Binding {
         std::shared_ptr<PeerChannel> peer;
-        std::uint64_t peer_id = 0;  ///< the binding is outdated once peer->peer_id() differs
+        /// The peer's channel id in that offer. The binding is ignored once `peer->peer_id()`
+        /// differs from it, for example because the peer has restarted.
+        std::uint64_t peer_id = 0;
         std::optional<channel::Position> position = {};
     };
 

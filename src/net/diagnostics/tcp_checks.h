@@ -72,8 +72,8 @@ struct EndpointCheck {
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 
-    /// Returns whether the peer is another `quorate doctor` process, and TCP works in both
-    /// directions. The later test with long packets need not have passed.
+    /// Returns whether the peer is another `quorate doctor` process, and has answered a short query
+    /// over TCP, which shows that both directions work. (`long_asked` is set after that answer.)
     bool is_connected_doctor() const { return peer.examination && long_asked && !itself; }
 };
 

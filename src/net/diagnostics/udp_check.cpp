@@ -45,8 +45,8 @@ void UdpCheck::advance(const TcpChecks& checks, base::Nanos now) {
     send_at_ = now + udp_check_interval;
     const std::string& own = checks.endpoint();
     for (const EndpointCheck& check : checks.all()) {
-        // Send only to peers verified over TCP, so that a forged announcement cannot direct
-        // datagrams at another host.
+        // Send only to doctor processes that have answered over TCP. Otherwise a forged beacon
+        // announcement could make this process send datagrams to an unrelated host.
         if (!check.is_connected_doctor()) continue;
         for (const SocketAddress& to : check.addresses)
             (void)!sendto(socket_.get(), own.data(), own.size(), MSG_NOSIGNAL, to.get(), to.length);

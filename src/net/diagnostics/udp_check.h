@@ -14,10 +14,10 @@ namespace quorate::net {
 
 class UdpCheck {
 public:
-    /// Binds a UDP socket to the port in `member.listen`. If that has no port, uses the port of
-    /// `endpoint`, the address that this process announces. There is no such fallback if
-    /// `member.advertise` is set, because the announced port may then differ from the local one.
-    /// problem() reports any failure.
+    /// Binds the UDP port that a member with these options would use: the port in `member.listen`.
+    /// If `member.listen` names no port and `member.advertise` is empty, binds the port of
+    /// `endpoint`, the address that this process announces. (With `member.advertise`, the announced
+    /// port may not be a local one.) problem() reports any failure.
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
     /// Reads incoming datagrams, and periodically sends one to every other doctor process.

@@ -21,7 +21,8 @@ constexpr base::Nanos longest_sleep = std::chrono::hours(1);
 /// The maximum number of events per epoll_wait(). If more descriptors are ready, the next call
 /// returns those first.
 constexpr int most_ready = 256;
-/// A pending timer is rearmed only if the new deadline precedes its expiry by more than this.
+/// Avoids a system call for a tiny change: an armed timer is reset only if the new deadline is
+/// earlier than the timer's expiry by more than this.
 constexpr base::Nanos timer_tolerance = std::chrono::microseconds(10);
 constexpr std::uint32_t timer_index = UINT32_MAX;
 

@@ -77,9 +77,10 @@ private:
 class SharedPorts {
 public:
     /// Returns `group`'s handle on the port `listen`, opening the port if necessary. Returns null
-    /// if `listen` is malformed, or if its port is 0, since each group then gets its own port.
-    /// Fails with the errors of cannot_bind() if the port cannot be opened, or if the groups
-    /// already on it use different keys. The listener keeps the last `dscp` other than 0.
+    /// if `listen` is malformed, or if it has port 0, with which each group opens a port of its
+    /// own. Fails with the errors of cannot_bind() if the port cannot be opened, or if the groups
+    /// already on it use different keys. A nonzero `dscp` replaces the DSCP of the shared listening
+    /// socket.
     Result<std::unique_ptr<PortShare>> share(const std::string& listen, const std::string& group,
                                              const Security& security, std::uint8_t dscp);
 

@@ -26,13 +26,14 @@ constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
 /// After this many failed TCP dials to each of a peer's addresses, the link stops sending frames
-/// over UDP too. Long entries need TCP, so a leader with only UDP cannot replicate them. Stopping
-/// its UDP heartbeats lets the followers time out and elect another leader.
+/// over UDP too. Large log entries travel only over TCP, so a leader without TCP cannot replicate
+/// them, yet its UDP heartbeats would keep it in office. Once the heartbeats stop, the followers
+/// time out and elect another leader.
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// A channel keeps copies of sent frames for retransmission. The byte limit on those copies is the
-/// greater of this value and `limits_.link_bytes`.
+/// A channel keeps copies of sent frames for retransmission. It may keep this many bytes of copies,
+/// or `limits_.link_bytes` if that is greater, before push() makes it free them.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
@@ -81,8 +82,9 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
         link.stream.push(std::move(frame));
         return true;
     }
-    // The channel keeps a copy of each unacknowledged frame. If the peer stalls, the socket buffers
-    // can absorb megabytes of frames. To bound memory, free the copies and rely on TCP alone.
+    // The channel keeps a copy of each unacknowledged frame. If the peer stalls, the kernel's
+    // socket buffers still accept megabytes of frames, so the copies pile up although the link's
+    // queue stays short. To bound memory, free the copies and leave retransmission to TCP.
     if (channel->kept_bytes() >
         link.stream.waiting_bytes() + std::max(limits_.link_bytes, least_kept_in_transit))
         channel->stop_keeping(channels_->now());
@@ -248,11 +250,13 @@ void StreamLinks::names_resolved() {
     }
 }
 
-/// Returns the timeout for the next dial. An endpoint that was connected before gets a short
-/// timeout: TCP retransmits a SYN only after a second, so a fresh dial reconnects sooner when the
-/// network recovers. One in every `rounds_a_long_dial` passes over the link's addresses uses the
-/// full timeout, in case the network has become slower. A new endpoint gets the full timeout,
-/// unless another network remains to be tried.
+/// Returns the timeout for the next dial. TCP retransmits a lost SYN only after a second, so short
+/// timeouts with fresh dials reconnect sooner after an outage.
+/// - An endpoint that was connected before gets about the time that its last connection took to
+///   open, but at least `redial_after`. In case the network has become slower, one in every
+///   `rounds_a_long_dial` rounds (passes over the addresses) uses the full timeout.
+/// - A new endpoint gets the full timeout. If the peer also has endpoints on other networks, three
+///   of every four rounds use a short timeout, so that a dead network does not delay the others.
 base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
     if (known == opened_in_.end() && !link.further.empty() && link.rounds % 4 != 3)

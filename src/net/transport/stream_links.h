@@ -109,7 +109,7 @@ public:
     /// Updates the addresses that each link may dial. Call it when PeerChannels::take_book_change()
     /// reports a change in a peer's further endpoints (its addresses on redundant networks).
     void update_further_endpoints(base::Nanos now);
-    /// Implement io::Transport::monitor() and io::Transport::paths().
+    /// These two functions implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);
 

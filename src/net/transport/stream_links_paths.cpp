@@ -13,9 +13,10 @@ namespace {
 constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 }  // namespace
 
-/// After a handshake, attaches `link` to the peer's channel if the peer supports channels and
-/// `link` is the main link to that peer (the one in `links_`). Otherwise the new connection has no
-/// channel, so this drops any control frames that were queued for an earlier connection.
+/// Attaches `link`, which has just completed its handshake, to the peer's channel. This requires
+/// that the peer supports channels, and that `link` is the main link to the peer (the one in
+/// `links_`). Any other link sends its frames directly over TCP, so this function removes the
+/// channel control frames that may remain in its queue from an earlier connection.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);
@@ -63,7 +64,8 @@ void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
         return !fixed_address(*base::parse_endpoint(endpoint));
     });
     follow_name(link, now, false);
-    // Restart a pending dial. Its long timeout would delay trying the new addresses.
+    // If the link is not connected, redial at once. A dial in progress may have a long timeout,
+    // which would delay the first attempt on the new addresses.
     if (!link.stream.is_connected()) {
         link.search.start_again();
         link.stream.hang_up();
