@@ -15,8 +15,8 @@ struct ClockMedian {
     /// If the number of voters is even, or some voters' clocks were not sampled, the median is only
     /// known to lie in a range. That range is `offset` ± `spread`.
     Nanos spread{};
-    /// How much the voters' clocks disagree: the median distance of the sampled clocks from
-    /// `offset`, after subtracting the measurement errors from each distance.
+    /// How much the voters' clocks disagree: the median distance between a sampled clock and the
+    /// majority time. Each distance is first reduced by its measurement error.
     Nanos scatter{};
     bool operator==(const ClockMedian&) const = default;
 };
@@ -27,7 +27,9 @@ struct MajorityTime {
     /// the bound grows by `drift_ppm` millionths of the time that has passed since.
     Nanos since{};
     std::int64_t drift_ppm = 0;
-    Nanos slept{};       ///< the host's total time in suspend; a change invalidates the estimate
+    /// The host's total time in suspend when the estimate was made. Moment::raw stops during a
+    /// suspend, so the estimate is invalid once the host has been suspended again.
+    Nanos slept{};
     Nanos own_offset{};  ///< this member's wall clock minus Moment::raw, at `since`
     /// A lower bound on how far this member's wall clock was from the majority time, at `since`.
     Nanos own_distance{};

@@ -9,8 +9,10 @@
 namespace quorate::base {
 
 struct Start {
-    std::uint64_t run = 0;    ///< counted from 1; 0 for a volatile member
-    std::uint32_t token = 0;  ///< random; 0 for a member that is volatile or below protocol level 6
+    std::uint64_t run = 0;  ///< counted from 1; 0 for a volatile member
+    /// A random number that identifies this start. It is 0 if the member is volatile, or runs a
+    /// version of Quorate below protocol level 6.
+    std::uint32_t token = 0;
     bool operator==(const Start&) const = default;
 };
 

@@ -1,13 +1,14 @@
-// Runs a function at the end of one of the library's threads, without a thread_local destructor.
+// Runs a function when one of the library's threads ends.
 //
-// glibc takes the dynamic loader's lock to register such a destructor. dlopen() and dlclose() hold
-// that lock while a plugin's constructors and destructors run, and those may wait for the thread.
+// A thread_local destructor could deadlock, because glibc takes the dynamic loader's lock to
+// register it. dlopen() and dlclose() hold that lock while they run a plugin's static constructors
+// and destructors, which may in turn wait for the library's thread.
 #pragma once
 
 namespace quorate::base {
 
-/// Calls the function passed to set() on destruction. io::Thread puts a ThreadCleanup on the stack
-/// of each thread that it starts.
+/// The destructor calls the function that was passed to set(). io::Thread puts a ThreadCleanup on
+/// the stack of each thread that it starts.
 class ThreadCleanup {
 public:
     ThreadCleanup() { of_this_thread = this; }
@@ -18,8 +19,8 @@ public:
     ThreadCleanup(const ThreadCleanup&) = delete;
     ThreadCleanup& operator=(const ThreadCleanup&) = delete;
 
-    /// Sets the one function that runs when the calling thread ends. Returns false, and does
-    /// nothing, if the application started the thread.
+    /// Makes `function` run when the calling thread ends, replacing any function set earlier.
+    /// Returns false, and does nothing, if the calling thread was not started by io::Thread.
     static bool set(void (*function)()) {
         if (of_this_thread != nullptr) of_this_thread->function_ = function;
         return of_this_thread != nullptr;
