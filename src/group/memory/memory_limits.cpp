@@ -26,8 +26,9 @@ constexpr std::uint64_t one_mebibyte = 1 << 20;
 /// This much spare memory is enough for the default size limits of the log and the queues, and for
 /// a malloc arena for each thread.
 constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
-/// A process that has mapped this many bytes is assumed to run under a sanitizer. RLIMIT_MEMLOCK is
-/// then ignored, because sanitizers turn mlockall() into a no-op.
+/// Only a sanitizer's shadow memory is assumed to make a process map this many bytes. For such a
+/// process, Quorate skips its RLIMIT_MEMLOCK check, because sanitizers turn mlockall() into a
+/// no-op.
 constexpr std::uint64_t shadow_memory = std::uint64_t{1} << 40;
 /// The minimum heap that a member needs, and the extra heap for each preallocated request.
 constexpr std::uint64_t least_heap = 11 * one_mebibyte / 4;
@@ -38,8 +39,9 @@ constexpr std::uint64_t mailbox_slot_bytes = 192;
 constexpr std::uint64_t arena_bytes = 64 * one_mebibyte;
 /// Once more than this many arenas exist, glibc freezes its arena limit and ignores M_ARENA_MAX.
 constexpr std::size_t max_arenas_before_limit = 9;
-/// The number of threads besides the worker that may each create an arena. They serve libzmq, the
-/// beacon, key look-ups, address look-ups, the disk and timed actions.
+/// The number of the library's threads, besides the worker, that may each create a malloc arena.
+/// There is one each for libzmq, the beacon, key look-ups, address look-ups, the disk and timed
+/// actions.
 constexpr std::uint64_t helper_threads = 6;
 /// fit_default_bounds() lowers no option below this value.
 constexpr std::uint64_t least_fitted_bound = 512;
@@ -89,11 +91,13 @@ struct MemoryLimit {
     const char* remedy;
     std::uint64_t allowed;
     std::uint64_t used;
-    std::uint64_t full_stack;   ///< the bytes of an io::Stack::full that count as used
-    bool counts_arenas = true;  ///< true if the unused part of an arena counts
+    /// How many bytes of one full-size thread stack (io::Stack::full) count towards this limit.
+    std::uint64_t full_stack;
+    /// True if a malloc arena's reserved but unused address space counts towards this limit.
+    bool counts_arenas = true;
 
-    /// Returns the bytes that the stacks of the member's threads count towards this limit,
-    /// including threads that start later.
+    /// Returns the total bytes of `member`'s thread stacks that count towards this limit. The total
+    /// includes the threads that the member starts later.
     std::uint64_t stacks_of(const MemberOptions& member) const {
         const std::uint64_t full = member.data_dir.empty() ? 2 : 3;  // worker, actions, disk
         const std::uint64_t small = 4;  // libzmq, beacon, keys, addresses
@@ -168,8 +172,8 @@ bool new_threads_create_arenas() {
     return exists;
 }
 
-/// Returns true if the calling thread could neither create nor share an arena. glibc then maps a
-/// page for each of its allocations.
+/// Returns true if the calling thread could neither create nor share a malloc arena. glibc then
+/// maps a separate page for each allocation, so even a 1-byte allocation has a large usable size.
 bool lacks_arena() {
     void* const probe = std::malloc(1);
     const bool is_mapped =
@@ -223,9 +227,9 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 void limit_malloc_arenas(const MemberOptions& member) {
     // A 32-bit system needs no limit, because an arena reserves only 1 MiB there, not 64 MiB.
     if (sizeof(void*) < 8 || environment_limits_arenas()) return;
-    // Make all threads share one arena if memory is tight, or if the member locks memory and has no
-    // real-time thread. Real-time threads should avoid sharing, because an arena's mutex has no
-    // priority inheritance.
+    // Make all threads share one arena if memory is tight. Also do so if the member locks its
+    // memory, unless it has a real-time thread. An arena's mutex has no priority inheritance, so
+    // sharing it could make a real-time thread wait for a lower-priority one.
     const bool is_free_to_share =
         member.real_time.lock_memory && !has_real_time_thread(member.real_time);
     if (is_free_to_share || spare_memory_for(member) < ample_memory) mallopt(M_ARENA_MAX, 1);
@@ -242,8 +246,9 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     if (spare == ample_memory) return {};
     if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
         new_threads_create_arenas()) {
-        // Each helper thread may reserve an arena, so subtract those. Do not reduce `spare` below
-        // `arena_bytes`, because the worker can still allocate from its own arena.
+        // Each helper thread may reserve a malloc arena, so subtract one arena per helper thread.
+        // Stop subtracting at `arena_bytes`, because the worker can still allocate that much from
+        // its own arena.
         spare = std::max(std::min(spare, arena_bytes),
                          spare - std::min(spare, helper_threads * arena_bytes));
     }
@@ -251,8 +256,8 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
         spare -= std::min(spare, demand.bytes_per_request * reserved_requests(member));
     }
     spare = std::max(spare, least_heap);
-    // Each option is limited to `spare / divisor`. The divisors allow for several peers, and for
-    // the overhead of each entry, frame and event.
+    // Each option is capped at `spare / divisor`. The divisors are large enough to leave room for
+    // links to several peers, and for the memory overhead of each entry, frame and event.
     static constexpr struct {
         const char* name;
         std::size_t MemberOptions::*option;

@@ -12,14 +12,16 @@
 
 namespace quorate::group {
 
-/// The memory that a join needs in addition to the amount that its options imply.
+/// The inputs, other than MemberOptions, that determine how much memory a join needs.
 struct MemoryDemand {
-    std::size_t bytes_per_request = 0;  ///< what the Group preallocates for each request
+    /// The bytes that the Group preallocates for each request that can be outstanding.
+    std::size_t bytes_per_request = 0;
     bool starts_libzmq = false;
 };
 
-/// Returns not_permitted, with the amount needed, if a memory limit of this process leaves too
-/// little to start `member`. `user` names the group in the message. Changes nothing.
+/// Checks that the process's memory limits leave enough memory to start `member`. If they do not,
+/// returns a not_permitted error that states the amount needed. `user` is the group's name, for the
+/// error message.
 Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& demand,
                              const std::string& user);
 
@@ -28,23 +30,26 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 /// get an arena, so the worker thread calls this when it starts.
 Result<> check_worker_heap(const std::string& user);
 
-/// Stops malloc from reserving an arena for each new thread, if the member must save memory. This
-/// affects the whole process, and must precede the start of the member's threads.
+/// Makes new threads share the existing malloc arenas, if a memory limit is tight, or if `member`
+/// locks its memory and has no real-time thread. This affects the whole process. Call it before
+/// starting the member's threads.
 void limit_malloc_arenas(const MemberOptions& member);
 
-/// Lowers each size limit of the log and the queues that is at its default and too large for the
-/// process's memory limits. Returns a description of the changes, or an empty string if none.
+/// Lowers the log and queue size limits in `member` so that they fit into the process's memory
+/// limits. Changes only options that have their default value. Returns a description of the
+/// changes, or an empty string if there are none.
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
 
-/// Returns whether the action thread's whole stack should be locked, so that a callback with deep
-/// calls causes no page fault. That is so if memory is locked, `action` has a real-time policy, and
-/// no memory limit is tight.
+/// Returns true if the whole stack of the thread that performs timed actions should be locked, so
+/// that deep calls in the application's callback cause no page fault. This requires that the
+/// process locks its memory, that the thread runs at real-time priority, and that no memory limit
+/// is tight.
 bool locks_whole_stack(const ThreadOptions& action);
 
 /// Lowers the process's default thread stack size while this object exists, so that libzmq's thread
-/// starts with a small stack. Does nothing unless the member must save memory. Also does nothing if
-/// the application has other threads, because a thread that they start meanwhile would get the
-/// small stack too.
+/// starts with a small stack. It acts only if `member` locks its memory or a memory limit is tight.
+/// It never acts if the application has other threads, because any thread that they start meanwhile
+/// would also get the small stack.
 class SmallDefaultStack {
 public:
     explicit SmallDefaultStack(const MemberOptions& member);

@@ -25,10 +25,11 @@ public:
         if (!time.has_begun()) shown_.store(0);
     }
 
-    /// Returns the group time at the raw clock reading `raw`. If the estimate is behind an earlier
-    /// result by at most `longest_standstill`, returns that result, so the clock stands still
-    /// instead of running backwards. A larger step back is not hidden. It can occur when a leader
-    /// of version 0.1.0 does not know the group time and restarts the clock.
+    /// Returns the group time at the raw clock reading `raw`. If the estimate has moved backwards
+    /// by at most `longest_standstill`, repeats the previous result, so that the clock pauses until
+    /// the estimate catches up. After a larger backward step, returns the new, lower time. Such a
+    /// step can occur when a leader running Quorate 0.1.0 does not know the group time and restarts
+    /// the clock.
     base::Nanos read(base::Nanos raw) const {
         const std::int64_t now = newest_.load().read(raw).count();
         std::int64_t latest = shown_.load(std::memory_order_relaxed);
@@ -46,8 +47,9 @@ public:
         return time;
     }
 
-    /// Returns the last result of read_for_component(), from which the component presumably
-    /// computed an action's time. Returns the current time if there was no recent call.
+    /// Returns the group time that the application last read through read_for_component(). When the
+    /// application requests a timed action, it has presumably computed the scheduled time from that
+    /// reading. Returns the current time instead if there was no reading in the last 10 seconds.
     base::GroupTimeReading last_reading(const base::Moment& now) const {
         constexpr base::Nanos recent = std::chrono::seconds(10);
         const base::Nanos taken_at(read_at_.load(std::memory_order_acquire));
@@ -76,9 +78,10 @@ private:
 
     MultiReaderValue<base::GroupTime> newest_;
     mutable std::atomic<std::int64_t> shown_{0};  ///< the highest result of read()
-    // The last result of read_for_component() is `read_at_` + `read_offset_`. The offset (group
-    // time minus Moment::elapsed) hardly changes, so the sum is valid even if two concurrent calls
-    // each stored one of the values.
+    // read_for_component() stores its reading in two parts: the local time (Moment::elapsed) in
+    // `read_at_`, and the group time minus that local time in `read_offset_`. The offset hardly
+    // changes between calls, so the sum is a valid group time even if the two parts come from
+    // different, concurrent calls.
     mutable std::atomic<std::int64_t> read_offset_{0};
     mutable std::atomic<std::int64_t> read_at_{base::long_ago.count()};
 };
@@ -105,12 +108,13 @@ public:
         if (clock_ == ActionClock::group) return sources_.group_time.read(sources_.host.raw());
         return sources_.host.action_time(clock_);
     }
-    /// Like read(), for Group::action_time().
+    /// Returns the same time as read(), but also remembers a reading of the group clock for
+    /// last_reading(). Group::action_time() calls it.
     base::Nanos read_for_component() const {
         if (clock_ != ActionClock::group) return read();
         return sources_.group_time.read_for_component(sources_.host.now());
     }
-    /// Returns the current time, and when it was read.
+    /// Returns the current time on this clock, together with the local time (Moment::elapsed).
     base::GroupTimeReading reading() const {
         if (clock_ != ActionClock::group) return {read(), sources_.host.elapsed()};
         const base::Moment now = sources_.host.now();
@@ -122,10 +126,10 @@ public:
         if (clock_ != ActionClock::group) return {read()};
         return sources_.group_time.last_reading(sources_.host.now());
     }
-    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. A wall
-    /// clock prefers the configured or the kernel's bound, which limits its distance from the true
-    /// time. The fallback is its distance from the majority time (the median of the voters'
-    /// clocks), which may itself be wrong.
+    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. For a
+    /// wall clock, it uses the bound that is configured or that the kernel reports, which is
+    /// relative to the true time. If neither exists, it uses the clock's distance from the median
+    /// of the voters' clocks. That is only a fallback, because the median may itself be wrong.
     std::optional<base::Nanos> error() const {
         if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
         const std::optional<base::Nanos> reported = wall().reported_error();
@@ -140,7 +144,8 @@ public:
         if (clock_ != ActionClock::group) return wall().error(action.is_relative);
         return sources_.group_time.error(sources_.host.now(), action.strayed);
     }
-    /// Returns a lower bound on the clock's distance from the majority time. Makes no system call.
+    /// Returns a lower bound on this wall clock's distance from the median of the voters' clocks.
+    /// Returns 0 for the group clock, or if nothing was measured. Makes no system call.
     base::Nanos proven_error() const {
         if (clock_ == ActionClock::group) return {};
         return wall().deviation().value_or(Deviation{}).proven;

@@ -77,7 +77,8 @@ private:
         std::uint64_t changed_at = 0;
     };
     SingleReaderValue<PublishedTree> shown_;
-    std::atomic<std::size_t> bytes_{0};  ///< of the registry changes sent but not yet consumed
+    /// The size of the registry changes that publish() has sent and follow() has not yet passed on.
+    std::atomic<std::size_t> bytes_{0};
     /// The updates that the component has received but follow() has not passed on yet. Only the
     /// component's thread uses them.
     std::deque<io::ClientNews> news_;

@@ -23,9 +23,10 @@ constexpr int most_sockets = 8192;
 /// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
 /// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-/// Before libzmq starts its thread, short-lived test threads check that the thread limit allows it.
-/// A test thread may still count towards the limit just after it exits. So the test requires room
-/// for this many more threads than libzmq needs.
+/// Before libzmq starts its thread, start_libzmq() checks the process's thread limit by starting
+/// and joining probe threads. A probe thread may still count towards the limit just after it exits,
+/// and so take the slot that libzmq needs. The check therefore starts this many extra probe
+/// threads.
 constexpr std::size_t spare_threads = 1;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).
@@ -105,8 +106,9 @@ Result<std::unique_ptr<InprocContext>> InprocContext::open(const std::string& us
         // lock. A caller inside dlopen(), such as a plugin's static constructor, holds that lock
         // and would deadlock waiting for the temporary thread.
         auto context = std::make_unique<zmq::context_t>(0, most_sockets);
-        // Use a temporary thread, so that the caller's scheduling policy is not changed.
-        // libzmq's thread inherits its signal mask.
+        // start_libzmq() may change its thread's scheduling policy, so run it on a temporary thread
+        // instead of the caller's. libzmq's thread also inherits the temporary thread's signal
+        // mask, which blocks signals.
         std::packaged_task<Result<>()> start([&] { return start_libzmq(*context, user); });
         io::Thread(io::Stack::small, [&] { start(); }).join();
         if (auto started = start.get_future().get(); !started) return started.error();

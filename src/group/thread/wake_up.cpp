@@ -159,8 +159,9 @@ void WakeSet::close_descriptor_of(WakeFlag& flag) {
         proxy_.event_ = open_wake_event();
         if (!insert(proxy_)) return;
     }
-    // Close the descriptor only while the flag is lowered, because no thread uses it then. If the
-    // flag is raised, `close_pending_` makes lower() retry.
+    // Close the descriptor only while the flag is lowered, because no thread uses the descriptor in
+    // that state. If the flag is raised, the compare-and-swap below fails and `close_pending_`
+    // stays set, so that WakeFlag::lower() retries the close.
     flag.close_pending_ = true;
     unsigned lowered = flag.state_ & WakeFlag::polled;
     if (!flag.state_.compare_exchange_strong(lowered, WakeFlag::closed)) return;

@@ -75,16 +75,20 @@ public:
     /// raises the flag again. During a concurrent raise(), the flag may stay raised until the next
     /// call.
     void lower();
-    /// Returns a descriptor that is readable while the flag is raised. Any thread may call it.
-    /// The descriptor then stays open. Returns -1 if it was released and cannot be opened again.
+    /// Returns a descriptor that is readable while the flag is raised. Any thread may call it. Once
+    /// get() has returned the descriptor, release_descriptor() does not close it. Returns -1 if
+    /// release_descriptor() has already closed it and a new one cannot be opened.
     int get() const;
-    /// Returns a duplicate of the descriptor, which the caller must close. The flag must be in a
-    /// WakeSet. Unlike get(), this does not prevent release_descriptor() from closing the original,
-    /// after which the duplicate never becomes readable. Returns -1 if the original is closed, or
-    /// if the process is out of descriptors.
+    /// Returns a duplicate of the flag's descriptor, which the caller must close. The flag must be
+    /// in a WakeSet. Returns -1 if the flag's descriptor is closed, or if the process is out of
+    /// descriptors.
+    ///
+    /// Unlike after get(), release_descriptor() can still close the flag's own descriptor. From
+    /// then on, the duplicate never becomes readable.
     int duplicate() const;
-    /// Closes the descriptor of a flag in a WakeSet as soon as the flag is lowered, unless get()
-    /// has been called. The flag still wakes the set. Any thread may call it.
+    /// Closes the flag's descriptor, or, if the flag is raised, makes lower() close it. Raising the
+    /// flag still wakes its WakeSet, through a descriptor that all such flags share. Does nothing
+    /// if the flag is in no WakeSet or get() has been called. Any thread may call it.
     void release_descriptor();
     /// Undoes release_descriptor(). Returns false if the process is out of descriptors.
     bool retain_descriptor();
@@ -97,7 +101,8 @@ private:
     friend class WakeSet;
     static constexpr unsigned raised = 1;
     static constexpr unsigned polled = 2;  ///< get() has been called on the flag or its set
-    static constexpr unsigned closed = 4;  ///< there is no descriptor; excludes `polled`
+    /// The flag's descriptor has been closed. This bit and `polled` are never both set.
+    static constexpr unsigned closed = 4;
     void start_polling() const;
     /// Returns true if get() has been called, in which case wait() must use the descriptor. After
     /// get(), lower() has no effect until raise() has written to the descriptor. A waiter that
@@ -113,12 +118,12 @@ private:
     std::atomic<bool> close_pending_{false};
 };
 
-/// A set of flags and descriptors that one thread waits for together. Other threads may only call
-/// get() and add a flag.
+/// A set of flags and descriptors that one thread waits for together. Other threads may call only
+/// get() and add(WakeFlag&).
 ///
-/// A forked child can use the set only if it was empty at the fork. This lets a program construct
-/// its Coordinator before it daemonizes. After the first add(), a fork closes the set's epoll
-/// descriptor in the child.
+/// A set that is still empty at a fork remains usable in the child, so a program can construct its
+/// Coordinator before it daemonizes. A non-empty set is unusable in the child, because the fork
+/// closes its epoll descriptor there.
 class WakeSet {
 public:
     explicit WakeSet(Descriptors descriptors = Descriptors::real);
@@ -138,15 +143,17 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Lowers `proxy_`, which represents the flags whose descriptors are closed, unless one of
-    /// those flags is still raised. WakeFlag::lower() calls this, but a concurrent raise() may
-    /// raise `proxy_` just after its flag was lowered. So the waiting thread must also call this
-    /// before it waits again, or the stale `proxy_` would keep waking it.
+    /// Lowers `proxy_`, the flag that wakes the set on behalf of all flags whose descriptors are
+    /// closed. `proxy_` stays raised if one of those flags is still raised.
+    ///
+    /// The waiting thread must call this before each wait, although WakeFlag::lower() also calls
+    /// it. A raise() that races with lower() can leave `proxy_` raised while all flags are lowered,
+    /// and every wait would then return at once.
     void refresh();
 
 private:
     friend class WakeFlag;
-    // These four require mutex_.
+    // The caller of the next four functions must hold mutex_.
     bool watch(int fd);
     bool insert(WakeFlag& flag);
     void close_descriptor_of(WakeFlag& flag);
@@ -158,8 +165,9 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     Sleeper sleeper_;
-    /// Raised on behalf of the flags whose descriptors are closed. The proxy gets its own
-    /// descriptor when the set first closes a flag's descriptor.
+    /// When a flag whose descriptor is closed is raised, it also raises this flag, to make the
+    /// set's epoll descriptor readable. `proxy_` has no descriptor until the set first closes
+    /// another flag's descriptor.
     WakeFlag proxy_{Descriptors::none};
     mutable io::Mutex mutex_;                  ///< serializes changes to the flags' descriptors
     mutable std::atomic<bool> polled_{false};  ///< get() has been called
