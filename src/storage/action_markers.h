@@ -1,6 +1,7 @@
-// A timed action is one that the members agree to perform together at a scheduled time. If the disk
-// is too full to log that this member performed it, a marker records that instead, so that a
-// restart does not report it as missed. Each marker is an empty file, which needs no data block.
+// Records that this member has performed a timed action (one that the members agree to perform
+// together at a scheduled time) when the disk is too full for a log write. Without a record, the
+// member would report the action as missed after a restart. The record is an empty *marker file*,
+// which needs no data block.
 #pragma once
 
 #include <string>

@@ -98,7 +98,8 @@ private:
     /// Timed actions that were performed but may not be recorded on disk yet. If a full disk blocks
     /// the log write, wait_for() records each of them in an empty marker file (action_markers.h).
     std::vector<PollId> unrecorded_;
-    /// The number of the latest pending write that records a performed action.
+    /// The sequence number of the pending write that records the last action in `unrecorded_`. When
+    /// that write completes, `unrecorded_` and the marker files are cleared.
     std::optional<std::uint64_t> action_write_;
     std::shared_ptr<const raft::Snapshot> state_;
     std::optional<io::Written> written_;

@@ -36,8 +36,9 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState lo
 
 Result<> Journal::begin() {
     key_ = next_key();
-    // Increment the run number, and record a random nonzero token that identifies this start. If an
-    // automatic repair has replaced the log during this run, `lineage` already holds the token.
+    // Increment the run number, and record a random nonzero token that identifies this start. An
+    // automatic repair calls begin() a second time with the same run number. That call adds no
+    // token, because `lineage` already holds one for this run.
     base::Lineage& lineage = log_state_.manifest.lineage;
     if (++log_state_.end.run > lineage.run)
         lineage.add({run(), static_cast<std::uint32_t>(key_.salt) | 1});
@@ -231,10 +232,10 @@ void Journal::close_entries() {
 }
 
 Result<> Journal::add(const Identity& identity) {
-    // The member id must not become durable without the snapshot that follows it. Starting a
-    // segment syncs the log, so no segment may start between the two. Make room now for four
-    // blocks: the id (2 words), the hard state (3 words), the snapshot's base block (4 words) and
-    // an empty sync marker.
+    // A new member id is followed in the log by a hard state and a snapshot, and must not become
+    // durable without them. Starting a new segment syncs the log, so all of them must go into one
+    // segment. Make room now for four blocks: the id (2 words), the hard state (3 words), the block
+    // that refers to the snapshot (4 words) and an empty sync marker.
     constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;

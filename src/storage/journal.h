@@ -75,10 +75,12 @@ public:
     Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
             const JournalLimits& limits = {});
 
-    /// Opens the log for appending, and records this start of the member. The blocks that recovery
-    /// read may exist only in the page cache, and if an earlier fsync of them failed, another fsync
-    /// would not make them durable. So the newest segment, if any, is replaced by a synced copy.
-    /// If LogState::is_frozen is set, this and stop() write nothing.
+    /// Opens the log for appending, and records this start of the member. If LogState::is_frozen is
+    /// set, neither begin() nor stop() writes anything.
+    ///
+    /// Also replaces the newest segment, if any, with a synced copy, because the blocks that
+    /// recovery read from it may exist only in the page cache. Calling fsync on the original would
+    /// not suffice: after a failed fsync, a second one does not make the same blocks durable.
     Result<> begin();
 
     Result<> add(const raft::HardState& state);

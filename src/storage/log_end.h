@@ -31,8 +31,8 @@ struct LogEnd {
     std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
     /// The timed actions that this member has recorded as missed, performed or about to be
-    /// performed. A restart must not schedule them again. The list does not fit into a segment's
-    /// fixed-size first block, so each new segment repeats it in an `applied` block.
+    /// performed. A restart must not schedule them again. Each new segment repeats this list in a
+    /// separate `applied` block, because the segment's first block has a fixed size.
     std::optional<std::vector<PollId>> settled_actions = {};
 
     void note_act(base::Nanos at);

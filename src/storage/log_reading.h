@@ -76,9 +76,9 @@ private:
     std::optional<Replay> replay_;
     Recovered found_;
     bool stopped_ = false;
-    /// The values that discard_torn_identity() restores to undo the last `identity` block (a new
-    /// member id). `before_identity_` is set only while the blocks read so far end in an `identity`
-    /// block, optionally followed by a hard state.
+    /// The log's state just before its last `identity` block (a new member id), which
+    /// discard_torn_identity() restores. `before_identity_` is set only while that block is the
+    /// last one read, or is followed only by a hard state.
     struct BeforeIdentity {
         std::uint64_t last_block = 0;
         MemberId self;

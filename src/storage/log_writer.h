@@ -21,7 +21,8 @@ public:
     /// data directory again under a new id, and returns that id.
     using SetAside = std::function<Result<MemberId>()>;
 
-    /// `set_aside` may be empty if no write has the flag io::LogStore::Write::sets_aside.
+    /// `set_aside` is called for a write that has io::LogStore::Write::sets_aside set. It may be
+    /// omitted if there will be no such write.
     LogWriter(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
               const JournalLimits& limits = {}, SetAside set_aside = {})
         : folder_(folder),

@@ -15,20 +15,24 @@
 namespace quorate::storage {
 
 struct Manifest {
-    MemberId owner;              ///< the directory's id
-    std::uint64_t sequence = 0;  ///< counts the writes; 0 if the directory has no manifest
+    MemberId owner;  ///< the data directory's id, as in its metadata file
+    /// The number of times that the manifest has been written, or 0 if there is no manifest.
+    std::uint64_t sequence = 0;
     /// The number of a log block that is known to be synced. A log that ends before it is damaged.
     std::uint64_t last_block = 0;
-    raft::TermHistory::Span committed = {};  ///< a committed entry: its term, index and token
+    /// The last entry known to be committed when the log was synced up to `last_block`. `first` is
+    /// its index, and `token` is the start token of its leader. `term` is 0 if none is known.
+    raft::TermHistory::Span committed = {};
     IncarnationId incarnation = {};
     base::Lineage lineage = {};
     std::optional<io::Refusal> refusal = {};
 };
 
 /// Reads the file's two slots and returns the newer valid one, or an error if neither is valid.
-/// Returns an empty Manifest if the file is missing or its directory id is not `owner`. Older
-/// versions of Quorate can cause both cases: they never create the file, and they leave it
-/// unchanged when they give the directory a new id.
+///
+/// Returns an empty Manifest if the file is missing, or if it names a directory id other than
+/// `owner`. Neither case is an error, because older versions of Quorate ignore the manifest: they
+/// do not create it, and do not update it when they give the directory a new id.
 Result<Manifest> read_manifest(Folder& folder, MemberId owner);
 /// Replaces the file atomically, with `manifest` in both slots.
 Result<> create_manifest(Folder& folder, Manifest& manifest);

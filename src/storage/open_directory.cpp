@@ -43,9 +43,10 @@ Result<bool> only_joins_groups(Folder& folder, bool has_data) {
     return false;
 }
 
-/// Handles the error `problem` from find_owner(). If the metadata file is damaged, loads what is
-/// still readable for an automatic repair. Otherwise returns `problem`: an operator must handle a
-/// directory that belongs to another group, has a newer format or holds an unfinished recovery.
+/// Handles `problem`, the error that find_owner() returned. If the cause is a damaged metadata
+/// file, loads whatever is still readable, for an automatic repair. For any other cause, returns
+/// `problem`, because an operator must intervene. For example, the directory may belong to another
+/// group, have a newer format, or hold an unfinished `quorate recover`.
 Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
                                         const Error& problem) {
     const auto found = find_metadata(folder, path);

@@ -29,7 +29,8 @@ struct Identity {
 /// Records that all entries up to index `up_to` have been delivered to the component.
 struct Applied {
     raft::Index up_to = 0;
-    std::optional<std::vector<PollId>> settled_actions = {};  ///< as in io::LogStore::Write
+    /// If set, replaces the list of timed actions that a restart must not schedule again.
+    std::optional<std::vector<PollId>> settled_actions = {};
 };
 /// Records that timed actions scheduled at or before `at` must not run again.
 struct Acted {

@@ -34,9 +34,10 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.all_vote = false;
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
-    // Restore the default timeouts if they were changed at run time and election_min is below its
-    // default: the group may have failed because they were too short to elect a leader. Skip this
-    // if it would make the spec invalid: GroupSpec::refound_after must be at least election_max.
+    // The group may have failed because its timeouts were too short to elect a leader. So restore
+    // the default timeouts if they were changed at run time and election_min is below its default.
+    // Keep the changed timeouts if the defaults would make the spec invalid, which happens when
+    // GroupSpec::refound_after is below the default election_max.
     GroupSpec with_default = founding.spec;
     with_default.timing = {};
     if (founding.retimings > 0 && !find_problem(with_default) &&

@@ -97,10 +97,11 @@ Result<std::string> places_aside(const Steps& steps) {
     return steps.in(names->size() == 1 ? names->front() : aside_prefix + std::string("*"));
 }
 
-/// Moves the member's files, except the `joins` marker, into a new set-aside directory. Starts by
-/// moving and syncing the metadata file and the directory entries named in `first`, if they exist.
-/// A member refuses a log without a metadata file, so a partly moved log is never used.
-/// If `aside` is not empty, it names the set-aside directory, which may already exist.
+/// Moves the member's files into a subdirectory. `aside` names the subdirectory, which may already
+/// exist; if `aside` is empty, an unused name is chosen. The `joins` marker file stays in place.
+///
+/// The metadata file and the entries named in `first` are moved and synced before the rest. A
+/// member refuses a log without a metadata file, so it never uses a partly moved log.
 Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -193,9 +194,10 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const auto names = folder.names();
     if (!names) return names.error();
 
-    // Delete the files of the previous repair, unless that repair was interrupted and now resumes.
-    // A repair moves the metadata file first, so its absence suggests an interruption. But if both
-    // directories hold a manifest, the previous repair finished and began a new log.
+    // `aside` may hold the files of the previous repair. Delete them, unless that repair was
+    // interrupted and this call resumes it. A repair moves the metadata file first and the manifest
+    // last. So it counts as interrupted if the metadata file is missing, except when both the data
+    // directory and `aside` hold a manifest: then it finished and began a new log.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

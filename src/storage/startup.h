@@ -1,6 +1,6 @@
-// Loads a starting member's data directory. The result is its state, the reason that the directory
-// must not be used (io::Refusal), or the facts that an automatic repair needs (io::Remains).
-// Modifies no file.
+// Loads a member's data directory at startup, without modifying any file. There are three possible
+// results: the member's stored state, the reason why the directory must not be used (io::Refusal),
+// or the information that an automatic repair needs (io::Remains).
 #pragma once
 
 #include "quorate/spec.h"
@@ -8,11 +8,12 @@
 
 namespace quorate::storage {
 
-/// Returns the result of recover(), except in two cases, which set LogState::is_frozen:
-/// - If the directory is damaged or a copy, and `member.auto_repair` is set, `stored.remains`
-///   describes its readable part.
-/// - Otherwise, if an earlier run recorded that the directory must not be used, `stored.refusal`
-///   holds the reason.
+/// Loads the member's state with recover(). In two cases, the result holds no state and has
+/// LogState::is_frozen set, which prevents writes to the directory:
+/// - `member.auto_repair` is set, and the directory is damaged, outdated or cloned.
+///   `stored.remains` then describes its readable part.
+/// - An earlier run marked the directory as unusable, and no automatic repair applies.
+///   `stored.refusal` then holds the reason.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
 /// Salvages what is readable in a damaged or copied directory, for an automatic repair. The result
