@@ -38,9 +38,9 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
     return true;
 }
 
-/// Sends `frame` over a second TCP connection, to overtake the first one's backlog. Returns false
-/// if the second connection is not open yet. The frame is then queued for it, and the caller also
-/// sends it on the first.
+/// Sends `frame` over a second TCP connection, so that it overtakes the frames queued on the main
+/// connection. If the second connection is not open yet, queues the frame until it opens and
+/// returns false. send() then also sends the frame over the main connection.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) {
         second_ =
@@ -258,8 +258,9 @@ void PacketLink::receive_offer(const Incoming& from, Life addressee) {
 void PacketLink::stream(base::OutgoingFrame frame) {
     if (!is_open_) return unsent_.push_back(std::move(frame));
     const auto receive = [bytes = frame.whole()](PacketLink& link, Incoming& from) {
-        // `channel_` tracks only the peer's current process, `peer_`. Deliver a frame from an
-        // earlier process directly, without the channel's deduplication, so it may arrive twice.
+        // The receiver's `channel_` tracks only the sender's latest process, `peer_`. A frame from
+        // a process that ran before the sender restarted bypasses the channel. It is therefore not
+        // deduplicated, and may be delivered twice.
         if (from.sender != link.peer_) return link.owner_.post(io::FrameArrived{bytes, from.id});
         link.channel_.receive_frame(from.position, bytes, link.now());
     };

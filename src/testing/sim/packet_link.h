@@ -62,7 +62,8 @@ private:
     void try_next_network(bool refused);
     void send_offer();
     void receive_offer(const Incoming& from, Life addressee);
-    /// Returns an action that runs `handler` in the peer's process.
+    /// Returns a callback for the arrival of data at the peer. The callback runs `handler` on the
+    /// peer's own PacketLink to this process.
     TcpConnection::Arrival at_peer(Handler handler) const;
 
     PacketTransport& owner_;
@@ -72,10 +73,13 @@ private:
     Life peer_ = 0;
     bool peer_has_our_offer_ = false;
     io::ConnectionId newest_incoming_ = 0;
-    io::ConnectionId delivering_ = 0;  ///< the connection to which deliver() attributes frames
+    /// The id of the incoming connection that deliver() reports as the source of a frame.
+    io::ConnectionId delivering_ = 0;
 
     std::shared_ptr<TcpConnection> connection_;
-    std::shared_ptr<TcpConnection> second_;  ///< carries urgent frames if datagrams cannot
+    /// A second TCP connection, on which urgent frames overtake the backlog of `connection_` when
+    /// they are not sent as datagrams.
+    std::shared_ptr<TcpConnection> second_;
     Nanos second_dialled_at_{};
     std::vector<Payload> unsent_ahead_;  ///< frames that wait for `second_` to open
     std::shared_ptr<Incoming> far_end_;
@@ -87,7 +91,8 @@ private:
     std::size_t lan_ = 0;
     std::size_t failed_dials_ = 0;
     std::size_t refusals_ = 0;
-    Nanos dial_at_{};  ///< when the pending dial began; if none, when the next may begin
+    /// During a dial, the time at which it began. Between dials, the earliest time for the next.
+    Nanos dial_at_{};
     Nanos open_since_{};
     Nanos check_at_{};
     std::optional<Nanos> opened_in_;

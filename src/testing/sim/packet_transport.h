@@ -35,7 +35,8 @@ public:
     Node node() const { return network().node_of(life()); }
     const Timing& timing() const { return timing_; }
     std::map<std::string, PacketLink>& links() { return links_; }
-    /// Schedules PacketLink::serve() on all links after `delay`, unless a call is due by then.
+    /// Schedules a call of PacketLink::serve() on all links after `delay`. Does nothing if such a
+    /// call is already scheduled for that time or earlier.
     void wake(Nanos delay = {});
     /// Calls `input` with the link to `sender`. The call is deferred while this process is paused.
     void receive(Life sender, Input input);
@@ -55,7 +56,9 @@ private:
     std::map<std::string, PacketLink> links_;
     std::vector<std::pair<Life, Input>> unread_;
     Nanos serve_at_ = base::never;
-    bool is_overdue_ = false;  ///< true if the process was stopped when it had work to do
+    /// True if input or a timer came due while the process was paused. The next begin_turn() clears
+    /// it and handles that work.
+    bool is_overdue_ = false;
 };
 
 }  // namespace quorate::sim

@@ -13,8 +13,8 @@ constexpr std::size_t tcp_timestamp_bytes = 12;
 constexpr std::uint64_t tcp_unsent_bytes = 128 << 10;
 constexpr Nanos tcp_least_timeout = 200ms;
 constexpr Nanos tcp_timer_tick = 4ms;
-/// Offsets each host's timer ticks, so that hosts do not time out in lockstep. It must not be a
-/// multiple of tcp_timer_tick.
+/// A host's timer ticks are shifted by this much times its node number, so that hosts do not time
+/// out in lockstep. A multiple of tcp_timer_tick would leave their ticks aligned.
 constexpr Nanos tcp_wheel_offset = 11ms;
 constexpr int tcp_most_timeouts = 8;
 }  // namespace
@@ -171,8 +171,8 @@ void TcpConnection::acknowledge(std::uint64_t arrivals, std::uint64_t transmissi
         timeouts_ = 0;
         has_probed_ = false;
         arm_timer(now() + timeout(), true);
-        // Model the ZMTP handshake as two round trips: after the first acknowledgement, send one
-        // more dummy byte, and after the second, open the connection.
+        // Model ZeroMQ's (ZMTP) handshake as two round trips of one dummy byte each. dial() sent
+        // the first byte. Its ACK triggers the second byte, whose ACK opens the connection.
         if (state_ == State::greeting)
             ++greetings_ < 2 ? write(
                                    1, [](Life) {})
@@ -229,8 +229,9 @@ std::optional<Nanos> TcpConnection::sample_round_trip(std::uint64_t arrivals, Na
     return is_ambiguous ? std::optional(now() - echo) : std::nullopt;
 }
 
-/// Updates the round-trip estimate as in RFC 6298, with Linux's changes: a sample far below the
-/// estimate has less weight in `variation_`, and `margin_` shrinks only once per round trip.
+/// Updates the round-trip estimate as in RFC 6298, with two changes that Linux makes. A sample far
+/// below the estimate has less weight in `variation_` (RTTVAR). And `margin_`, the amount by which
+/// the retransmission timeout exceeds the estimate, shrinks only once per round trip.
 void TcpConnection::update_round_trip(Nanos sample) {
     const Nanos error = sample - round_trip_;
     round_trip_ += error / 8;

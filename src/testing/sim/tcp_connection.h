@@ -2,11 +2,13 @@
 // SACK, RACK and tail loss probes (RFC 8985), proportional rate reduction (RFC 6937), and
 // retransmission timeouts of at least 200 ms.
 //
-// The congestion window matters even for heartbeats. During a recovery it may allow only the
-// retransmission, and if that is lost too, the connection stalls until the timeout.
+// The congestion window is simulated because it affects even light traffic, such as heartbeats.
+// During loss recovery, the window may have room only for the retransmitted segment. If that
+// segment is lost again, the connection stalls until the retransmission timeout.
 //
-// The round-trip estimate matters too. After a lost ACK, the next sample can include a whole stall.
-// So under heavy loss, the retransmission timeout is often far above 200 ms even before it doubles.
+// The round-trip estimate is simulated because it sets that timeout. After a lost ACK, the next
+// round-trip sample can include the duration of a stall. So under heavy loss, the timeout is often
+// far above 200 ms even before exponential backoff.
 #pragma once
 
 #include <deque>
@@ -24,8 +26,8 @@ public:
     enum class State : std::uint8_t { dialling, greeting, open, refused, closed };
     using Arrival = std::function<void(Life receiver)>;
 
-    /// Calls `changed` when the connection opens or fails. Calls `ended` if the receiver sees the
-    /// end of the connection.
+    /// The connection calls `changed` when the sender sees it open or fail. It calls `ended` when
+    /// the FIN of close() or the reset of abort() reaches the receiver.
     TcpConnection(Network& network, Node from, std::size_t lan, Scheduler::Action changed,
                   Arrival ended)
         : network_(network),
@@ -36,7 +38,8 @@ public:
 
     /// Sends one SYN. It is never retransmitted, because a link redials before TCP's SYN timeout.
     void dial(const std::string& endpoint, std::optional<std::size_t> segment_limit = {});
-    /// Queues data for transmit(). Calls `arrival` once it has arrived, after all earlier data.
+    /// Queues `bytes` bytes for transmit() to send. `arrival` is called when these bytes and all
+    /// earlier ones have reached the receiver.
     void write(std::size_t bytes, Arrival arrival);
     void transmit();
     /// Ends the connection after the queued data.
@@ -67,12 +70,16 @@ private:
         std::uint64_t begin = 0;
         std::uint64_t end = 0;
         Nanos sent_at{};
-        std::uint64_t sent_as = 0;     ///< the value of transmissions_ when it was last sent
-        std::uint64_t arrived_as = 0;  ///< its rank in the order of arrival; 0 until it arrives
+        /// The serial number of this segment's latest transmission, counted by transmissions_.
+        std::uint64_t sent_as = 0;
+        /// Its position in the order in which segments reached the receiver; 0 until it arrives.
+        std::uint64_t arrived_as = 0;
         bool is_acknowledged = false;
         bool is_lost = false;
         bool is_retransmitted = false;
-        bool needed_probe = false;  ///< true if a tail loss probe resent it before it had arrived
+        /// True if a tail loss probe resent this segment before it had reached the receiver. Its
+        /// ACK then counts as evidence of a loss, and starts fast recovery.
+        bool needed_probe = false;
     };
 
     Nanos now() const { return network_.scheduler().now(); }
@@ -109,24 +116,28 @@ private:
     std::uint64_t sent_ = 0;
     std::uint64_t transmissions_ = 0;
     std::uint64_t arrivals_ = 0;
-    std::uint64_t received_ = 0;  ///< the end of the data that has arrived without a gap
+    std::uint64_t received_ = 0;  ///< the receiver has all bytes before this stream offset
     Nanos echo_{};  ///< the timestamp that the receiver echoes (TS.Recent in RFC 7323)
 
     // The congestion window and the slow-start threshold, both in segments.
     std::int64_t window_ = 10;
     std::int64_t threshold_ = 1000;
     std::int64_t growth_ = 0;  ///< segments acknowledged towards the next increase of window_
-    std::int64_t used_ = 0;    ///< the most segments in flight since the connection was idle
-    std::int64_t credit_ = 0;  ///< segments delivered minus segments sent in this recovery
+    /// The peak number of segments in flight since the connection last had none outstanding.
+    std::int64_t used_ = 0;
+    /// Segments acknowledged minus segments sent since loss recovery began. Proportional rate
+    /// reduction uses it to size the window.
+    std::int64_t credit_ = 0;
     Nanos grows_at_{};
     Recovery recovery_ = Recovery::none;
     std::uint64_t recovery_end_ = 0;
 
     Nanos round_trip_{};
     Nanos variation_{};
-    Nanos margin_{};               ///< the retransmission timeout minus round_trip_
-    Nanos peak_variation_{};       ///< the maximum of variation_ in this round trip
-    std::uint64_t round_end_ = 0;  ///< an ACK beyond this position ends the round trip
+    Nanos margin_{};          ///< the retransmission timeout minus round_trip_
+    Nanos peak_variation_{};  ///< the maximum of variation_ in this round trip
+    /// The current round trip ends when a byte at or after this stream offset is acknowledged.
+    std::uint64_t round_end_ = 0;
     Nanos written_at_{};
     Nanos last_sent_at_{};
     Nanos timer_at_ = base::never;

@@ -1,7 +1,7 @@
-// Simulates the clock error that common time daemons report to the kernel, and derives an error
-// bound from it with the library's group::KeptBound. Whenever it polls its time source, chrony sets
-// adjtimex's `maxerror` to its error estimate, whereas systemd-timesyncd and phc2sys set it to 0.
-// In between, the kernel increases `maxerror` by 500 us per second.
+// Simulates the clock error that common time daemons report to the kernel in adjtimex's `maxerror`.
+// Each time a daemon polls its time source, it resets `maxerror`: chrony to its error estimate, and
+// systemd-timesyncd and phc2sys to 0. Between polls, the kernel increases `maxerror` by 500 us per
+// second. The production class group::KeptBound turns the simulated values into an error bound.
 #pragma once
 
 #include <memory>
