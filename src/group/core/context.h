@@ -84,13 +84,13 @@ struct Context {
     Nanos uses_hubs_until = base::never;  ///< when this member stops using hubs (hubs.h)
     struct {
         base::MajorityTime majority_time;
-        /// Until this time, requests and votes that need the majority time wait for its first
-        /// measurement. It is base::never while no leader is known, and long_ago if no measurement
-        /// is awaited.
+        /// Requests and votes that need the majority time (the median of the voters' wall clocks)
+        /// wait for its first measurement, but only until this deadline. The deadline is
+        /// base::never while no leader is known, and long_ago if there is nothing to wait for.
         Nanos pending_until = base::never;
-        /// When this member first requested or saw a timed action. Under a seccomp filter, the
-        /// worker thread does not call adjtimex() before then. The filter might kill the process
-        /// for that call, so the worker risks it only once an action needs it.
+        /// When this member first requested or saw a timed action. If the process runs under a
+        /// seccomp filter, the worker thread does not call adjtimex() before this time. The filter
+        /// might kill the process for that call, so the worker avoids it until an action needs it.
         Nanos first_action_at = base::never;
 
         void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }

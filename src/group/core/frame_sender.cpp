@@ -6,12 +6,12 @@ namespace quorate::group {
 
 namespace {
 
-/// has_bulk_for() returns false if fewer bytes of bulk data (see note_bulk()) than this are queued.
-/// So small a backlog delays the next frame by at most 0.13 s, even at 1 Mbit/s.
+/// The smallest backlog of bulk data (see note_bulk()) for which has_bulk_for() returns true. A
+/// smaller backlog delays the next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
-/// An Append bypasses the send queue only if at least this much bulk data is queued. With less, the
-/// backlog may consist of earlier Appends. The follower would reject an Append that overtook them,
-/// and Raft would resend all entries in flight.
+/// An Append bypasses the send queue only if at least this much bulk data is queued. If there is
+/// less bulk data, the queue may hold mostly earlier Appends. The follower would reject an Append
+/// that arrived before those, and Raft would then resend all entries in flight.
 constexpr std::size_t least_overtaken_bytes = 64 << 10;
 
 /// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive
@@ -64,9 +64,10 @@ bool FrameSender::has_bulk_for(MemberId to) const {
 bool FrameSender::weigh_against_bulk(MemberId to, const raft::Append& append) {
     const auto found = bulk_bytes_.find(to);
     if (found == bulk_bytes_.end()) return false;
-    // Subtract the size of the entries from `queued`, the estimate of unsent bulk data, assuming
-    // that the link sends bulk data and entries at the same rate. Otherwise the estimate would only
-    // grow on an overloaded link, because forget_sent_bulk() resets it only when the link drains.
+    // `queued` estimates the unsent bulk data. Assume that the link sends one byte of bulk data per
+    // byte of log entries, and lower the estimate accordingly. Without this, the estimate would
+    // grow forever on an overloaded link, because forget_sent_bulk() resets it only when the link's
+    // send queue has drained.
     std::uint64_t& queued = found->second;
     for (const raft::Entry& entry : append.entries)
         queued -= std::min<std::uint64_t>(queued, entry.data.size());

@@ -49,9 +49,9 @@ public:
     void note_bulk(MemberId to, std::size_t bytes);
     /// Returns whether queued bulk data may delay the next frame to `to`.
     bool has_bulk_for(MemberId to) const;
-    /// Returns whether so much bulk data is queued for `to` that `append` should overtake it
-    /// through stream_ahead(). Call it exactly once per Append: each call assumes that the link
-    /// sends as much bulk data as `append` carries, and lowers the estimated backlog by that much.
+    /// Returns whether so much bulk data is queued for `to` that the caller should send `append`
+    /// with stream_ahead(), bypassing the queue. Also subtracts the size of the entries in `append`
+    /// from the estimate of queued bulk data, so call it exactly once per Append.
     bool weigh_against_bulk(MemberId to, const raft::Append& append);
     /// Resets the count of bulk data for each link that has drained. Call it once per heartbeat.
     void forget_sent_bulk();

@@ -45,10 +45,11 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long compaction of a user state machine waits for a member that submitted commands and
-    /// then disappeared before their results were compared across replicas. The other replicas'
-    /// snapshots might lack an effect that this member reported as successful, so the commands are
-    /// kept for it to replay if it returns (machines/compaction_pin.h).
+    /// How long a user state machine's compaction is postponed for a member that has disappeared.
+    /// This applies if the member submitted commands whose results were not yet compared across
+    /// replicas. It may have reported such a command as successful, although the other replicas'
+    /// snapshots lack the effect. Keeping the commands lets the member replay them if it returns
+    /// (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

@@ -22,10 +22,11 @@ std::optional<Deviation> WallClock::deviation() const {
     const base::Nanos error =
         median.error + own.error +
         base::GroupTime::grown(own.now.raw - majority.since, majority.drift_ppm);
-    // Deviation::proven is the greater of two lower bounds on how wrong the wall clock is. The
-    // first uses `offset` and `error`. It falls to zero without new measurements, as in a
-    // partition, because `error` keeps growing. The second, `uncorrected`, does not use `error`: it
-    // is the deviation at the last measurement, minus any adjustment of the clock since.
+    // Deviation::proven is the greater of two lower bounds on how wrong the wall clock is:
+    // - The current `offset` minus its uncertainty, `error`. Without new measurements, as in a
+    //   partition, `error` keeps growing, so this bound falls to zero.
+    // - `uncorrected`: the deviation at the last measurement, minus any adjustment of the clock
+    //   since then. This bound does not depend on the growing `error`.
     const base::Nanos uncorrected =
         majority.own_distance - abs(own.offset - majority.own_offset) - own.error;
     return Deviation{own.now.raw + median.offset, offset, error + median.spread,

@@ -40,17 +40,19 @@ struct WallClock {
     /// Compares the wall clock with the majority time (the median of the voters' wall clocks).
     /// Returns nullopt if the majority time is unknown. Makes no system call.
     std::optional<Deviation> deviation() const;
-    /// Returns the current time for deciding whether an action is due: the wall clock's reading, or
-    /// the majority time while the clock is provably off by more than `tolerance`. A clock step
-    /// that is corrected before the action is due therefore has no effect.
+    /// Returns the current time for deciding whether a timed action is due. Normally that is the
+    /// wall clock's reading. While the wall clock is provably off by more than `tolerance`, it is
+    /// the majority time instead. So if the wall clock jumps and is corrected before the action is
+    /// due, the action is not affected.
     base::Nanos time_for(base::Nanos tolerance) const;
     /// Returns `stated_error` (MemberOptions::clock_error) if set, or else the kernel's error
     /// bound. Returns nullopt if neither is available.
     std::optional<base::Nanos> reported_error() const;
     /// Returns whether error() may use the measured distance from the majority time
-    /// (Deviation::bound()) as the clock's error bound. Returns false if `stated_error` is set.
-    /// Clocks can agree and all be wrong, so this clock must also be synchronised. An action that
-    /// was scheduled as a delay from now (`is_relative`) is exempt: it needs only agreement.
+    /// (Deviation::bound()) as the clock's error bound. Always returns false if `stated_error` is
+    /// set. For an action at an absolute time, the clock must be synchronised, because the voters'
+    /// clocks can agree and all be wrong. For an action scheduled as a delay from now
+    /// (`is_relative`), it is enough that the clocks agree.
     bool may_use_agreement(bool is_relative) const;
     /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
     /// least Deviation::proven.

@@ -1,13 +1,14 @@
-// Tracks the promises that bind this member outside an incarnation, or beyond the end of one.
+// Tracks how long this member must refuse to support a new leader or the founding of a new
+// incarnation.
 //
 // A member that accepts a founding, votes for a candidate or renews a leader's lease makes a
-// "promise": for election_min, it supports no other founding or leader. A lease is safe only if
-// these promises are kept, so they still bind a member that has left the incarnation. Times are
-// Moment::raw, which no time daemon slews.
+// "promise": for election_min, it supports no other founding or leader. Leases are safe only if
+// members keep these promises, even after they leave the incarnation. So this class stores the
+// promise outside the Raft replica. Times are Moment::raw, which no time daemon slews.
 //
 //   hold_off.accept(founding, end);   // support only this founding until `end`
-//   hold_off.back(incarnation, end);  // on leaving an incarnation: keep its replica's promise
-//   hold_off.withheld_in(incarnation, own);
+//   hold_off.back(incarnation, end);  // on leaving: keep the promise that Raft made
+//   hold_off.withheld_in(incarnation, own);  // on entering: when Raft may first vote
 #pragma once
 
 #include <algorithm>

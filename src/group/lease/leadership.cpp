@@ -12,13 +12,13 @@ Nanos Leadership::hung_at() const {
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
-/// Sets two flags from the replicas that have `required_for_lease`:
-/// - replicas_ready_: each has caught up at least once since its last fault or restore. While this
-///   is false, the member declines leadership.
-/// - replicas_current_: each is current now, which also requires a sync with the leader. While this
-///   is false, the member may be elected but gets no lease.
-/// Elections do not wait for replicas_current_, because after a loss of quorum every member's
-/// replicas must sync again, which would delay the election.
+/// Computes two flags from the local state machine replicas that have `required_for_lease` set:
+/// - replicas_ready_: each replica has caught up at least once since its last fault or restore.
+///   While this is false, the member declines leadership.
+/// - replicas_current_: each replica is caught up right now, as confirmed by a sync with the
+///   leader. While this is false, the member may be elected but gets no lease.
+/// An election requires only the first flag. A loss of quorum clears the second flag on every
+/// member, so waiting for it would delay the election.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

@@ -1,11 +1,12 @@
 // Lets a durable follower abandon a leader that keeps its lease but cannot commit.
 //
-// A member with a hung disk still sends and answers heartbeats. A leader whose quorum depends on
-// that member keeps its lease, but commits nothing. A voter that the leader cannot reach could form
-// a working quorum with the followers, but their promises to the leader block an election. So if
-// commits have stalled and another voter reports having no leader, the follower drops the leader's
-// Appends, which is as safe as a partition. Without such a voter, no election could succeed, so the
-// leader keeps its lease.
+// For example, of five voters, leader A reaches only B and C. If B's disk hangs, B still answers
+// heartbeats, so A keeps its lease but commits nothing. C, D and E could form a working quorum, but
+// C refuses to vote while it keeps hearing A.
+//
+// So a follower (C) drops the leader's Appends if commits have stalled and another voter (D or E)
+// reports having no leader. That is as safe as a network partition. Without such a voter no
+// election could succeed, so the follower lets the leader keep its lease.
 #pragma once
 
 #include <utility>
@@ -54,7 +55,8 @@ public:
 
 private:
     std::pair<raft::Term, raft::Index> progress_;
-    Nanos progressed_at_ = base::never;  ///< when an entry last committed, or none was uncommitted
+    /// The last time that the term or commit index changed, or that the whole log was committed.
+    Nanos progressed_at_ = base::never;
     /// The times of the first and last call in the current series of on_leaderless_voter() calls. A
     /// pause of more than 4 * election_max + peer_timeout starts a new series.
     Nanos first_reported_at_{};

@@ -70,9 +70,10 @@ void Admission::asked(const wire::Header& from, const wire::JoinRequest& request
             // The sender is already in this incarnation, so skip the size check. It may have missed
             // a resize while it was evicted, and will learn the new size from the log.
             understood.spec.size = group_.machine->coming_size();
-            // Skip the timing check for an observer without a data directory (run 0), by
-            // substituting the group's timing. If the group was restored from backups, the observer
-            // may still use timing settings that were adopted after the backups were made.
+            // Exempt an observer without a data directory (run 0) from the timing check, by
+            // replacing its timing with the group's. The two can differ legitimately: if the voters
+            // were restored from backups, the observer may remember a timing change that the
+            // backups lack.
             if (context_.options.spec.durable && from.run == 0)
                 understood.spec.timing = group_.machine->spec().timing;
         }
@@ -257,10 +258,11 @@ bool Admission::may_seat_all() const {
     return context_.all_vote && supports_level(group_, peers_, consensus::level_of_fleets);
 }
 
-/// Returns the most seats (places for voters) that the group may have now. Without an explicit
-/// max_voters, the limit rises to the group's size once all members support protocol level 6
-/// (level_of_fleets), and more than half of the planned members are alive. If the group must adopt
-/// that level to have so many seats, proposes the level first.
+/// Returns the maximum number of seats (voter slots) that the group may have now. If max_voters was
+/// set explicitly, that is the limit. Otherwise the limit rises to the group's size once the
+/// members support protocol level 6 (level_of_fleets) and more than half of the planned members are
+/// alive. To exceed max_explicit_voters, the group must also have adopted that level. If it has
+/// not, this function proposes the level and returns the current limit.
 std::uint32_t Admission::max_seats(const std::function<bool(MemberId)>& is_alive) {
     const consensus::StateMachine& machine = *group_.machine;
     if (!context_.all_vote) return machine.spec().max_voters;

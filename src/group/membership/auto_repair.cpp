@@ -30,12 +30,13 @@ void AutoRepair::begin(io::Remains remains) {
 }
 
 bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
-    // Require a lease that was renewed without this member. So wait for the expiry of every lease
-    // that this member may have supported under its old id.
+    // Only a lease that the leader renewed without this member proves that the others have a
+    // quorum. So ignore replies until every lease that this member may have granted under its old
+    // id has expired.
     const Nanos lease = std::max<Nanos>(context_.longest_lease(), reply.spec.timing.election_min);
     if (!remains_ || !reply.standing.lease || asked_at < since_ + 2 * lease) return false;
-    // Ignore a leader whose own restart the group has not committed yet (`admitted`). That leader
-    // may still turn out to be running on a copied data directory.
+    // Ignore a leader that has restarted, until the group has committed that restart (`admitted`).
+    // Before then, the leader may still turn out to run on a copied data directory.
     if (!reply.provenance.tokens.empty() && !reply.provenance.admitted) return false;
     if (!continues_history(reply, *remains_)) {
         context_.set_join_problem(

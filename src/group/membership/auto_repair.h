@@ -1,10 +1,10 @@
 // Decides when MemberOptions::auto_repair may set a damaged or copied data directory aside.
 //
-// Until then the member is in no incarnation, and only exchanges Hellos under a new id. A leader
-// that renews its lease meanwhile has a quorum without this member. That quorum intersects every
-// quorum that has acknowledged a write, so discarding the directory loses no acknowledged write.
-// This holds only if the leader's log continues the directory's log, which is checked as far as the
-// directory is readable.
+// While it waits for that decision, the member is in no incarnation and only exchanges Hellos under
+// a new id. If a leader renews its lease during the wait, it has a quorum without this member. That
+// quorum intersects every quorum that has acknowledged a write, so discarding the directory loses
+// no acknowledged write. The argument requires that the leader's log extends the log in the
+// directory. AutoRepair checks this against the part of the directory that is still readable.
 #pragma once
 
 #include <optional>

@@ -37,10 +37,10 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers) {
 }
 
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
-    // `offers` tests whether a peer offers to carry its registry over to the next incarnation. If
-    // any peer does, this member offers its own too, so that the most recent registry wins. A peer
-    // that is still in an incarnation counts only if its log is older than this member's. Otherwise
-    // two members could each keep offering only because the other does.
+    // If any peer offers to carry its registry over to the next incarnation, this member offers its
+    // own too, so that the most recent registry wins. `offers` tests one peer for that. The offer
+    // of a peer that is still in an incarnation counts only if the peer's log is older than this
+    // member's. Without this rule, two members could sustain each other's offers forever.
     const auto offers = [&](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
         return theirs.inheritance &&

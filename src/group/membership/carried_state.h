@@ -22,10 +22,13 @@ bool holds_state(const GroupState& group);
 /// as alive here. This member must be in an incarnation.
 bool majority_has_crashed(const GroupState& group, const Peers& peers);
 
-/// Returns whether the next incarnation should start from this one's registry. Normally it should,
-/// unless majority_has_crashed(). Even then, the registry survives if keep_state_on_reset is set,
-/// if there has been no quorum for refound_after, or if a peer offers a competing registry. This
-/// member must be in an incarnation.
+/// Returns whether the next incarnation should inherit the current incarnation's registry. Returns
+/// true if any of these holds:
+/// - majority_has_crashed() is false.
+/// - keep_state_on_reset is set.
+/// - This member has had no quorum for refound_after.
+/// - A peer offers to carry over its own copy of the registry, which may be older.
+/// This member must be in an incarnation.
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
 
 /// Returns the epoch, last term and last index of the log whose registry this member would carry

@@ -26,10 +26,12 @@ inline bool is_congested(const Context& context, Nanos longer = {}) {
 }
 
 /// Returns the base interval between Hellos to one endpoint, from which
-/// PeerDiscovery::greeting_interval() derives the actual interval. The base is one heartbeat for
-/// three members. It grows with the number of peers, up to a third of election_min, so that Hellos
-/// do not saturate a shared network. In a large or congested group it is the heartbeat multiplied
-/// by the number of peers, but at most half the time after which a silent peer is forgotten.
+/// PeerDiscovery::greeting_interval() derives the actual interval. More peers mean a longer
+/// interval, so that Hellos do not saturate a shared network:
+/// - Normally it is half a heartbeat per peer, capped at a third of election_min, but never less
+///   than one heartbeat.
+/// - In a large or congested group it is one heartbeat per peer, capped at half the time after
+///   which a silent peer is forgotten.
 inline Nanos greeting_beat(const Context& context, const Peers& peers,
                            Nanos longer_congestion = {}) {
     const Timing& timing = context.timing();
@@ -44,8 +46,9 @@ inline Nanos greeting_beat(const Context& context, const Peers& peers,
 /// or by a quarter of election_min if that is longer.
 inline Nanos fresh_for(const Context& context, const Peers& peers) {
     const Timing& timing = context.timing();
-    // Use the Hello interval of a congested network for one more interval after the congestion has
-    // ended, because the next Hello may have been scheduled while it lasted.
+    // Hellos are sent less often during congestion, and the next one may have been scheduled before
+    // the congestion ended. So the third argument makes greeting_beat() treat the network as
+    // congested for one more Hello interval.
     return greeting_beat(context, peers, timing.heartbeat * peers.peer_count()) +
            std::max<Nanos>(3 * timing.heartbeat, timing.election_min / 4);
 }

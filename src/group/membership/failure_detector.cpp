@@ -8,9 +8,9 @@ namespace quorate::group {
 void FailureDetector::suspect(MemberId id) {
     if (peers_.is_dead(id) || sender_.endpoint_of(id).empty()) return;
     if (const auto known = suspects_.find(id); known != suspects_.end()) {
-        // Restart the suspicion if `id` was heard after it began. A crash closes several
-        // connections, and a frame read between two close events would otherwise count as proof
-        // that the peer is alive.
+        // The peer is already suspected. If a frame from it has arrived since then, move the start
+        // of the suspicion to now, so that on_turn() does not take that frame as proof of life. A
+        // crash closes several connections, and a last frame may be read between two close events.
         if (last_heard_at(id) > known->second.since) known->second.since = context_.now();
         return;
     }

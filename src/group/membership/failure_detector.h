@@ -38,10 +38,11 @@ public:
     /// Restarts the timeout if `id` was heard since the last call. Does nothing if the endpoint of
     /// `id` is unknown.
     void suspect(MemberId id);
-    /// Suspects each voter that has no open connection and has been silent for election_max. A
-    /// follower can miss a crash: the voter may have had no connection to it, or a delayed frame
-    /// may have ended the suspicion. After suspecting a voter, does nothing for 4 * peer_timeout.
-    /// This member must be in an incarnation.
+    /// Suspects each voter that has no open connection and has been silent for election_max. This
+    /// catches crashes that a follower would otherwise miss: it may have had no connection to the
+    /// voter that could close, or a delayed frame may have ended an earlier suspicion. After a call
+    /// that suspects a voter, further calls do nothing for 4 * peer_timeout. This member must be in
+    /// an incarnation.
     void suspect_disconnected_voters();
     bool suspects(MemberId id) const { return suspects_.contains(id); }
     void on_turn();

@@ -14,7 +14,8 @@ struct FounderCount {
     std::size_t witnesses = 0;
 
     void add(Role role) { ++(role == Role::witness ? witnesses : members); }
-    /// Returns the size of the initial roster, at most half of which may be witnesses.
+    /// Returns how many of the counted members can be founders. Witnesses may make up at most half
+    /// of the founders, so any further witnesses do not count.
     std::size_t usable() const { return members + std::min(witnesses, members); }
 };
 
@@ -42,9 +43,9 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         if (!may_found(context, peers, peer, peer.size)) continue;
         const wire::Standing& theirs = peer.standing;
         const bool is_here = theirs.incarnation == group.incarnation();
-        // Skip a member that reports being outside this incarnation, if its reply predates the last
-        // contact with a leader. The member may have joined since: members exchange no Hellos while
-        // they have a leader, so its reply would not have been refreshed.
+        // Skip a member whose last reply shows it outside this incarnation, if that reply arrived
+        // before this member last heard a leader. Such a reply may be stale: the member may have
+        // joined since, and members exchange no Hellos while they have a leader.
         if (!is_here && peer.answered_at <= leader_heard_at && group.counts(id)) continue;
         if (theirs.quorum && (theirs.leader || !is_here)) continue;
         all.add(peer.intro.role);
@@ -54,9 +55,10 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
             if (peer.answered_at - uptime > latest_start) newest = id;
             latest_start = std::max(latest_start, peer.answered_at - uptime);
         }
-        // Look for evidence that the peer has (re)started. Either it is outside this incarnation,
-        // or it is not a voter although the group is small enough for every member to vote. The
-        // latter suggests that it has only just joined, and has not been promoted yet.
+        // Two things count as evidence that the peer has started or restarted:
+        // - It is outside this incarnation.
+        // - It is not a voter, although the group is small enough for every member to vote. It has
+        //   then probably just joined, and has not been promoted yet.
         has_evidence |= !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) &&
                                      !configuration.is_voter(id));
     }

@@ -19,7 +19,8 @@ struct Founders {
     bool outsiders_suffice = false;
     /// True if this member reaches a quorum of its incarnation, which may still elect a leader.
     bool include_quorum = false;
-    /// True if a peer in no incarnation reaches a voter that this member does not reach yet.
+    /// True if a voter does not reply to this member, but has recently replied to a peer that is in
+    /// no incarnation. That voter is alive, so it may soon reconnect to this member too.
     bool voter_is_returning = false;
     /// The latest start time among the potential founders, or long_ago if none reports an uptime.
     Nanos latest_start = base::long_ago;

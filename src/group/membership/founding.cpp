@@ -13,8 +13,8 @@ namespace quorate::group {
 
 namespace {
 /// Returns the median of the founders' wall clocks. With an even count, returns the middle value
-/// nearer to `own`. The epoch derives from the result. Using the median keeps one clock that is far
-/// ahead from producing an epoch above those of later foundings.
+/// nearer to `own`. The new incarnation's epoch is computed from the result. With the median, a
+/// single clock that is far ahead cannot push the epoch above those of later incarnations.
 Nanos median_time(Nanos own, const std::map<MemberId, Nanos>& others) {
     std::vector<Nanos> all{own};
     for (const auto& [id, time] : others) all.push_back(time);
@@ -34,11 +34,13 @@ Nanos Founding::random_backoff() {
                                    2 * context_.timing().election_max);
 }
 
-/// Returns whether the application may still rely on a leader lease from before this member's
-/// restart. With the keeps_lease option, that is possible during the startup wait, in which a
-/// restarted member lets earlier leases expire (election_hold_off.h). While this returns true, the
-/// member must take no part in a founding. A founding that all members accept ends the wait early,
-/// so the new leader's lease could overlap with the old one.
+/// Returns whether the application may still rely on a leader lease that this member held before it
+/// restarted. That is possible only with the keeps_lease option, and only during the startup wait,
+/// in which a restarted member lets earlier leases expire (election_hold_off.h).
+///
+/// While this returns true, the member must take no part in a founding. If all members accepted the
+/// founding, they would skip the rest of the startup wait, and the new leader's lease could overlap
+/// with the old one.
 bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && hold_off_.withholds(context_.time);
 }
@@ -117,9 +119,9 @@ void Founding::begin_if_possible() {
     const std::size_t present = members + std::min(witnesses, members);
     if (waits_for_better_claim()) return restart_wait();
     if (present < spec.founders()) {
-        // With many peers, one late reply often leaves too few founders for a moment. Restart the
-        // delay before proposing a founding only if the shortfall lasts, or is so large that the
-        // network may have failed.
+        // Too few founders are present. With many peers, a single late reply often causes that for
+        // a moment. So keep the timer for proposing a founding running, unless the shortfall
+        // persists or is so large that the network may have failed.
         const bool is_short = context_.now() < majority_last_seen_at_ + fresh_for(context_, peers_);
         if (!is_short || 2 * present <= spec.founders() + 1) restart_wait();
         return;

@@ -77,7 +77,8 @@ private:
         std::map<MemberId, MemberRecord> accepted;
         std::map<MemberId, bool> waiting;
         std::uint64_t highest_epoch = 0;
-        std::map<MemberId, Nanos> wall_clocks;  ///< of the peers that have replied
+        /// The wall-clock time that each peer reported in its reply to the proposal.
+        std::map<MemberId, Nanos> wall_clocks;
     };
     void propose(const std::vector<MemberId>& invited);
     std::vector<MemberRecord> choose_roster(bool by_all);

@@ -6,8 +6,9 @@ namespace quorate::group {
 
 namespace {
 
-/// The number of hubs that hub_contacts() returns. It is small because, while members are starting,
-/// each one with a smaller id replaces a hub, and all members then connect to the new hub.
+/// The number of hubs that hub_contacts() returns. The hubs are the members with the smallest ids,
+/// so they change while members are starting, and every change makes all members open a new
+/// connection. A small number keeps such changes rare.
 constexpr std::size_t hubs_in_discovery = 2;
 
 /// Returns a key that ranks a peer by how harmful it would be to found the group without knowing of
@@ -36,8 +37,9 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
 void prolong_use_of_hubs(Context& context, bool has_committed) {
     const GroupSpec& spec = context.options.spec;
     const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
-    // Fall back to contacting all members before refound_after expires, because members must know
-    // all their peers to found the group again. Fall back later if nothing has committed yet: the
+    // When `uses_hubs_until` passes, this member falls back to contacting all members. That should
+    // happen before refound_after expires, because members must know all their peers to found the
+    // group again. If nothing has committed yet, extend the period with the group's size: the
     // probable cause is overload, which more connections would worsen.
     const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
     context.uses_hubs_until =
@@ -45,9 +47,10 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // Keep the normal Hello interval in two cases. If this member knows many peers, greeting_beat()
-    // has already lengthened the interval. If a founding needs only a few members, the known peers
-    // may be enough, but they count as founders only while their replies are fresh.
+    // Keep the normal Hello interval in two cases:
+    // - This member knows many peers, so greeting_beat() has already lengthened the interval.
+    // - A founding needs so few members that the known peers may be enough for it. A peer counts as
+    //   a founder only while its last reply is recent, so Hellos to it must stay frequent.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -1,5 +1,5 @@
-// Keeps the connections of a large group proportional to its size while it has no leader
-// (docs/decisions/042-hubs.md).
+// Avoids all-to-all connections while a large group has no leader, so that the number of
+// connections grows only linearly with the group's size (docs/decisions/042-hubs.md).
 //
 // The *hubs* are the full members with the smallest ids. They are the first to propose a founding
 // or to start an election, so it is enough that each member contacts its seeds and the hubs. If
@@ -31,19 +31,20 @@ inline bool uses_hubs(const Context& context) {
 /// Extends the period in which uses_hubs() returns true. Call it when the group makes progress.
 void prolong_use_of_hubs(Context& context, bool has_committed);
 
-/// Returns the factor by which to lengthen the interval between Hellos to `id`. The hub with the
-/// smallest id learns of each new hub and of the founding, and reports them in its replies. So
-/// Hellos to the other peers can be less frequent.
+/// Returns the factor by which to lengthen the interval between Hellos to `id`; 1 keeps the normal
+/// interval. Frequent Hellos to the hub with the smallest id are enough, because its replies
+/// announce any new hub and the founding of the group. Most other peers can be queried less often.
 int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 
-/// Returns the contacts that a peer needs to join or found the group: the responsive hubs with the
-/// smallest ids, and the peer that ranks highest by holding a lease, a quorum or data.
+/// Returns the contacts that a peer needs to join or found the group. These are the responsive hubs
+/// with the smallest ids, followed by the peer (if any) that gives the best evidence of an existing
+/// group. A lease is the best evidence, then a quorum, then data.
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
 /// Returns whether to dial `id`, the sender of `beacon`. Either of two reasons is enough:
 /// - `id` would become the hub with the smallest id.
-/// - The beacon is better evidence of an existing group than any responsive peer of that group's
-///   incarnation has given. A lease is the best evidence, then a quorum, then data.
+/// - The beacon gives evidence of an existing group, and no responsive peer in the same incarnation
+///   gives equally good evidence. From best to worst, the evidence is a lease, a quorum, and data.
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 

@@ -137,14 +137,13 @@ void Joining::note_size(const wire::HelloReply& reply) {
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
-/// Returns whether to keep retrying after `refusal`. There are three cases:
-/// - The timing differs, and this member knows of a run-time timing change. The refusal then
-///   contains `Timing::`, which comes from find_difference().
-/// - The group is full, and this process has been in it before or waits_for_place is set.
-/// - The spec differs, waits_for_place is set, and the request carried a size from note_size(),
-///   which may be outdated.
-///
-/// The next HelloReply corrects an outdated timing or size.
+/// Returns whether to keep trying to join after the leader has refused with the message `refusal`.
+/// Returns true in three cases:
+/// - The timing differs (`refusal` names a `Timing::` field), and this member knows that the group
+///   has changed its timing at run time. The next HelloReply supplies the current timing.
+/// - The group is full, and either waits_for_place is set or this process was a member before.
+/// - The spec differs, and the request carried a group size that note_size() took from a peer. That
+///   size may be outdated, and the next HelloReply supplies the current one.
 bool Joining::waits_after(const std::string& refusal) {
     const bool of_timing =
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;

@@ -24,9 +24,10 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
-    /// Makes a member that stops with `stays_member` propose its own eviction, instead of waiting
-    /// for the leader to evict it. Only the member's own proposal states how many messages it has
-    /// sent (Leave::sent), which lets the receivers detect that they have missed the last ones.
+    /// Makes this member propose a Leave entry even if begin() was called with `stays_member`. The
+    /// member then evicts itself, instead of waiting for the leader to evict it. Only its own entry
+    /// states how many messages it has sent (Leave::sent), and receivers need that count to detect
+    /// that they have missed its last messages.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has

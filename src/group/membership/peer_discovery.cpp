@@ -24,7 +24,7 @@ bool sends_few_contacts(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd / 2 || is_congested(context);
 }
 
-/// Appends the voters that do not reply to this member.
+/// Appends to `contacts` each voter that has not recently replied to this member's Hellos.
 void add_silent_voters(const Context& context, const GroupState& group, const Peers& peers,
                        std::vector<wire::Contact>& contacts) {
     for (const MemberId& id : group.raft->configuration().everyone()) {
@@ -125,8 +125,8 @@ Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     if (uses_hubs(context_)) {
-        // Send often enough that a hub soon has a reply from each member, but rarely enough that
-        // the Hellos of all members do not flood a hub.
+        // Send Hellos often enough that a hub soon has a reply from each member, but not so often
+        // that the Hellos of all members together flood a hub.
         const Nanos timeout = context_.timing().election_min;
         const Nanos pause =
             std::max(beat, std::min<Nanos>(timeout, 3 * context_.timing().heartbeat));
@@ -231,9 +231,10 @@ wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     greeting.sent_at = context_.now();
     hello.contacts =
         contacts_for(greeting.answered || greeting.hellos.size() > 1 ? greeting.owner : MemberId{});
-    // List the voters that do not reply to this member, so that a restarted peer reports which of
-    // them it reaches. QuorumWatch needs that to decide how long to wait for those voters. In a
-    // large group, the reply would otherwise list only a few contacts and could omit them.
+    // When greeting a newly started peer, add the voters that do not reply to this member to the
+    // contacts. The peer's reply then states which of those voters it can reach, and QuorumWatch
+    // uses that to decide how long to wait for them. Without this request, a reply in a large group
+    // lists only a few contacts and could omit those voters.
     const Peer* peer = peers_.find(greeting.owner);
     if (group_.raft && !context_.options.spec.durable && !watch_.has_quorum() && peer != nullptr &&
         peer->standing.uptime_ms != 0) {
@@ -516,8 +517,9 @@ bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& th
 }
 
 /// Returns which of the beacon's endpoints to dial. Any of the sender's networks may be down, so
-/// this picks the endpoint that was dialled least recently. If the sender already replies, returns
-/// its first endpoint, because a connected peer reports its other endpoints to the transport.
+/// this picks the endpoint that was dialled least recently. If the sender already replies to
+/// Hellos, returns its first endpoint: the transport learns the other endpoints over the existing
+/// connection.
 const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beacon& beacon) {
     const Peer* peer = peers_.find(id);
     if (peer != nullptr && answers(context_, peers_, *peer)) return beacon.self.endpoint;

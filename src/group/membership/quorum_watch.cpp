@@ -21,10 +21,11 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether the start of the peer `founders.newest` explains why enough members for a
-/// founding became available at the time `since`. The other explanation is the end of a network
-/// outage, after which the caller must wait for more links to reconnect. Returns false if this
-/// member reaches a quorum, or if a peer reaches a voter that this member cannot reach yet.
+/// Returns whether enough founders became available, at the time `since`, because the peer
+/// `founders.newest` had just started. The alternative cause is the end of a network outage, after
+/// which the caller must wait longer, because more voters may reconnect. Returns false if there are
+/// signs of such reconnection: this member reaches a quorum, or a peer reaches a voter that this
+/// member cannot reach yet.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // `latest_start` is the reply's arrival time minus the reported uptime, so it is later than the
@@ -34,10 +35,12 @@ bool follows_start(const Timing& timing, const Founders& founders, Nanos since) 
            !founders.include_quorum;
 }
 
-/// Returns whether the last reply of the newly started `peer` is recent enough to show which voters
-/// the peer reaches. The reply must be at least half a heartbeat later than `since`, when enough
-/// founders became available, so that the peer has had time to contact the voters. Also sends the
-/// peer another Hello, because periodic ones are too rare in a large group or with slow heartbeats.
+/// Sends a Hello to the newly started `peer` to learn which voters it reaches. The periodic Hellos
+/// are too rare for that in a large group or with slow heartbeats.
+///
+/// Returns whether the peer's last reply is recent enough to rely on. `since` is the time when
+/// enough founders became available. The reply must have arrived at least half a heartbeat after
+/// that, so that the peer has had time to contact the voters.
 bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos since) {
     // Keep one Hello in flight at a time.
     const HelloTarget* const last = peers.find_greeting(peer.intro.endpoint);
@@ -209,8 +212,8 @@ std::uint32_t QuorumWatch::alive_count() const {
 
 void QuorumWatch::report_quorum() {
     seen_.has_joined |= context_.joined;
-    // An evicted member is not joined, but still reports QuorumLost. Otherwise its component would
-    // not learn of the loss for as long as the member cannot rejoin.
+    // An evicted member has `joined` false, but must still report QuorumLost. Otherwise its
+    // component would not learn of the lost quorum until the member has rejoined.
     const bool may_report =
         context_.joined || (seen_.has_joined && !context_.leaving && !has_usable_quorum());
     if (!may_report || has_usable_quorum() != reported_quorum_lost_) return;
@@ -293,8 +296,9 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     } else if (seen_.founders_at + context_.timing().election_max < now) {
         seen_.founders_since = base::never;
     }
-    // The peers outside any incarnation are enough to found one, but they wait for the registry
-    // that this member offers. So abandon this incarnation at once.
+    // Enough peers are outside any incarnation to found a new one. They do not proceed while this
+    // member offers to carry its registry over, because they wait for it to be the founder. So
+    // abandon this incarnation at once.
     if (founders.outsiders_suffice && !seen_.has_quorum && !founders.include_quorum &&
         carry_over_claim(context_, group_, peers_)) {
         return "a majority of the members has restarted";
@@ -314,9 +318,10 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
         const bool is_empty = context_.options.member.role != Role::witness && !holds_state(group_);
         return founders.suffice || is_empty ? why : std::nullopt;
     }
-    // Choose `grace`, the time for which enough founders must have been available before this
-    // member abandons its incarnation. After an outage, links reconnect at different times, so
-    // further voters may yet reply. If a quorum is already connected, allow for several elections.
+    // This member abandons its incarnation only after enough founders have been available for the
+    // period `grace`. The delay gives missing voters time to reply, because links reconnect at
+    // different times after an outage. If this member still has a quorum and lacks only a leader,
+    // `grace` is long enough for several elections.
     const Nanos election = 2 * context_.timing().election_max;
     const Nanos refound_after = context_.options.spec.refound_after.value_or(Duration{});
     Nanos grace = std::max(election, std::min(time_to_reconnect, refound_after));
@@ -344,17 +349,18 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 }
 
 /// Returns whether this durable member can safely abandon its incarnation to found a new one.
-/// Normally it cannot, because committed entries are on a majority of disks and return with those
-/// members.
+/// Normally it cannot, because committed entries are on a majority of disks and become available
+/// again when those members restart.
 ///
-/// The exception is a founding that too few members persisted. Two conditions must hold. The
-/// incarnation has committed no data, so none is lost. And so many members have left or are
-/// free to found (count_ungrouped) that the remaining members cannot form a quorum of this
-/// incarnation.
+/// The exception is an incarnation whose founding too few members wrote to disk. It can be
+/// abandoned if both of these hold:
+/// - It has committed no application data, so none is lost.
+/// - It can never reach a quorum, because too many members have left it or are free to found
+///   another one (count_ungrouped()).
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
-    // Data commits only if a quorum stores it. So none has committed if every quorum includes a
-    // voter that stored no data when it abandoned this incarnation.
+    // Data commits only if a quorum stores it. Voters that abandoned this incarnation with no data
+    // have stored none. If the remaining voters are too few for a quorum, no data has committed.
     if (!may_have_committed_data(context_, group_, peers_, {})) return true;
     if (!is_empty()) return false;
     // Keep waiting for a while if a quorum still replies to Hellos. The first election takes
@@ -374,9 +380,10 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // If is_unused() is false here, this member has seen a commit, but not of application data.
-        // The other founders may have missed that commit and abandoned the incarnation. In that
-        // case, count only the peers that are in no incarnation, and not this member.
+        // If is_unused() is false here, this member has seen entries commit, though none with
+        // application data. The other founders may have missed those commits and abandoned the
+        // incarnation. This member does the same only if the peers that are in no incarnation reach
+        // `needed` without counting this member.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };

@@ -110,8 +110,9 @@ public:
     /// Returns whether this member is in a durable incarnation that has acknowledged no application
     /// data, as far as its log shows.
     bool is_empty() const;
-    /// Returns whether the log up to `up_to` holds anything but changes of the roster, level or
-    /// epoch, and Raft's own entries. A compacted log counts as used.
+    /// Returns whether the log up to index `up_to` contains application data. Every entry counts as
+    /// such, except for Raft's own entries and changes of the roster, protocol level or epoch. Also
+    /// returns true if the log has been compacted.
     bool was_used(raft::Index up_to) const;
 
 private:
@@ -144,7 +145,8 @@ private:
         /// The last time that Founders::suffice held.
         Nanos founders_at{};
         bool logged_wait = false;
-        bool has_joined = false;  ///< Stays true after an eviction.
+        /// True once this member has joined the incarnation. Stays true after an eviction.
+        bool has_joined = false;
         bool is_cut_off = false;
         /// When this member entered the incarnation, or resumed after a stall.
         Nanos listening_since{};

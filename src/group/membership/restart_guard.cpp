@@ -110,9 +110,11 @@ bool RestartGuard::note_reply(const wire::Header& from, const wire::HelloReply& 
     return true;
 }
 
-/// Returns whether the contender's data directory is a suspected or confirmed copy. A process on a
-/// confirmed copy must stop, so only the committed log or the lease holder can confirm a copy.
-/// Otherwise two followers that have accepted different processes could stop both processes.
+/// Returns whether the contender's data directory is a suspected copy, a confirmed copy, or
+/// neither. A process must stop if its directory is a confirmed copy. So this member confirms a
+/// copy only if the contender conflicts with the committed log, or if this member holds the lease.
+/// If any follower could confirm a copy, two followers that had accepted different processes could
+/// each stop the other's, and neither process would survive.
 wire::Objection RestartGuard::objection_to(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
@@ -135,9 +137,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
     if (start == accepted) return true;
-    // Accept the contender if the member's last Join entry names it. If its run number is not above
-    // that of the accepted process, it must first reply to a Hello, because its frames may be
-    // delayed ones from a dead process.
+    // Accept the contender if the last Join entry for this id records the contender's run and
+    // token. But if that run is not later than the accepted process's run, the contender's frames
+    // may be delayed frames from a dead process. In that case it must first reply to a Hello.
     if (start == logged_start(contender.id))
         return start.run > accepted.run || contender.has_replied;
     if (!contender.introduction) return false;
@@ -149,8 +151,8 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const Timing& timing = context_.timing();
     const Peer* peer = peers_.find(contender.id);
     Nanos until = std::max(contender.first_heard_at, context_.stall_ended_at);
-    // Another name or host suggests a copy. Wait longer, so that the original wins if both start at
-    // the same time.
+    // A contender with a different name or host than the accepted process may run on a copied data
+    // directory. Wait longer, so that the original wins if it starts at the same time as the copy.
     if (self.name != known.name || !have_one_host(self.endpoint, endpoint))
         until += timing.election_min;
 

@@ -50,7 +50,8 @@ private:
         MemberId id;
         /// The contender's start tokens. Holds only the latest one until `introduction` is set.
         base::Lineage lineage;
-        std::uint64_t nonce = 0;  ///< of all Hellos that the guard sends about this contender
+        /// The nonce in every Hello that the guard sends to check this contender.
+        std::uint64_t nonce = 0;
         Nanos first_heard_at{};
         Nanos heard_at{};
         Nanos asked_at = base::long_ago;

@@ -36,9 +36,10 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // To count a voter as being in no incarnation (an empty `destination`), require a fresh
-            // reply under the new id that the voter took when it left (derive_id()). An older reply
-            // may date from before the voter joined, and so does not prove that it has left.
+            // This tests whether `peer` is the former `voter`, which has moved to `destination`. If
+            // `destination` is empty (no incarnation), accept only a recent reply under the new id
+            // that the voter took when it left (derive_id()). An older reply also shows no
+            // incarnation if it dates from before the voter joined, so it proves nothing.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -55,10 +56,10 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
 
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // Count uncommitted entries as data if they may have committed. Make an exception for a rival
-    // below protocol level 6 (level_of_fleets), because a member with data never yields to such a
-    // rival (see meet()). If the other founders had joined that rival, this member could then
-    // neither follow them nor regain a quorum.
+    // Uncommitted entries count as data if they may have committed. The exception is a rival below
+    // protocol level 6 (level_of_fleets), against which only committed entries count. A member with
+    // data never leaves its incarnation for such a rival (see meet()). So if the other founders had
+    // joined the rival, uncommitted entries would leave this member stuck without a quorum.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -110,13 +111,14 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
     bool has_lost = split && yields;
     if (has_stored_data(peer)) {
-        // Never yield to a rival of an older Quorate version. It does not report whether
-        // `quorate recover` created it, and never stops itself.
+        // A member with data never leaves its incarnation for a rival of an older Quorate version.
+        // Such a rival does not report whether `quorate recover` created it, and its members never
+        // stop because of a split.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // Also yield to a rival that has data, if this member has heard no leader of its own during
-        // 3 * peer_timeout of contact with the rival. The wait lets this incarnation elect a leader
-        // after a partition. Yielding is costly: a member with data must stop until an operator
-        // intervenes.
+        // This incarnation also loses to a rival that has data if, during 3 * peer_timeout of
+        // contact with the rival, this member has heard no leader of its own. The wait gives this
+        // incarnation time to elect a leader after a partition. That matters because losing is
+        // costly: a member with data must stop until an operator intervenes.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +
@@ -146,8 +148,9 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
         context_.now() < raise_at_ || !supports_level(group_, peers_, consensus::level_of_fleets))
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
-    // Derive the epoch from the wall clock. With the rival's epoch plus 1, new lock tokens could
-    // still be below the rival's, because a lock token also grows with the log index.
+    // Compute the new epoch from the wall clock, because the rival's epoch plus 1 may be too small.
+    // A lock's fencing token grows with both the epoch and the log index, so a rival with a longer
+    // log could still have issued higher tokens.
     const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
     const std::uint64_t epoch =
         consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);

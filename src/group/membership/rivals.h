@@ -16,16 +16,17 @@ namespace quorate::group {
 /// the newer one was created by `quorate recover` or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
-/// Returns `fresh` with its last 32 bits replaced by those of `former`. A durable member that
-/// abandons an incarnation derives its new id this way only if it stored no application data. So
-/// peers that see the matching bits know that `former` acknowledged no write. An unrelated id
-/// proves nothing: the member might have acknowledged writes and then lost its disk.
+/// Returns `fresh` with its last 32 bits replaced by those of `former`. A durable member takes a
+/// new id when it abandons an incarnation. It builds the id with this function only if it stored no
+/// application data. The matching bits thus prove to peers that `former` acknowledged no write. If
+/// the bits differ, peers must assume that the member acknowledged writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
 /// Returns whether application data beyond this member's commit index may have committed. A commit
-/// needs a quorum that stored the data, so returns false if every quorum includes a voter that
-/// abandoned `group` without data (see derive_id()). Such a voter counts only if it is now in the
-/// incarnation `destination`. Pass an empty id to count those that are in no incarnation.
+/// needs a quorum that stored the data. So this function excludes the voters that are known to have
+/// abandoned `group` without data (see derive_id()), and returns whether the rest form a quorum. It
+/// excludes only voters that have moved to the incarnation `destination`, or, if `destination` is
+/// empty, voters that are in no incarnation.
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 

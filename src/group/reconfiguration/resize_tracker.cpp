@@ -26,10 +26,10 @@ void ResizeTracker::agreed(std::uint32_t size) {
     context_.log_info("group size is now " + std::to_string(size));
 }
 
-/// Returns the number of seats (voter slots, filled or not) that the Raft configuration needs
-/// before a pending larger size takes effect. That is the new size, capped at max_voters. The cap
-/// is lifted if `may_seat_all` is true and the present members are a majority of the new size, so
-/// that they can still form a quorum.
+/// Returns how many seats (voter slots, filled or not) the Raft configuration must have before the
+/// group's pending growth takes effect. Normally that is the new size, capped at max_voters. The
+/// cap does not apply if `may_seat_all` is true and the roster already holds a majority of the new
+/// size. With fewer members, the group could not form a quorum of that many seats.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;

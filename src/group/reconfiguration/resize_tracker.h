@@ -44,11 +44,12 @@ public:
     /// this member, because the state machine's size is then at least as recent.
     void joined() { inside_.came_with = 0; }
     void agreed(std::uint32_t size);
-    /// Returns the FinishResize with which the leader completes a growth, or nullopt if none is
-    /// due. It is due once the Raft configuration has the new number of seats, and every roster
-    /// member has acknowledged both that configuration and the Resize entry. From then on, no
-    /// member can found with the old size. Returns it at most once per election_max.
-    /// `may_seat_all` is whether the group can have a seat for every member.
+    /// Returns the FinishResize command that the leader must propose to complete an increase of the
+    /// group's size, or nullopt if none is due. The command is due once the Raft configuration has
+    /// the new number of seats, and every roster member has acknowledged both that configuration
+    /// and the Resize entry. From then on, no member can found an incarnation with the old size.
+    /// The command is returned at most once per election_max. Pass `may_seat_all` as true if the
+    /// group may give every member a seat.
     std::optional<consensus::FinishResize> finish(bool may_seat_all = false);
     /// Sets this member's size to the largest size that may have taken effect. Called when the
     /// member abandons its incarnation.
