@@ -27,8 +27,10 @@ Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::s
             nullptr};
 }
 
-/// Returns whether more than half of the attached replicas have reported the checksum of `own`, or
-/// an older version. Older versions count because a checkpoint prefers the highest version anyway.
+/// Returns whether more than half of the attached replicas (those that a checkpoint waits for)
+/// agree with this replica's report `own`. A replica agrees if it has reported the same checksum.
+/// It also counts if it runs an older version of the state machine, because the checkpoint would
+/// prefer `own` to its snapshot anyway.
 bool agrees_with_majority(const UserMachine::Control& control,
                           const consensus::SnapshotReport& own) {
     const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
@@ -68,8 +70,8 @@ void CheckpointDriver::before_command(RequestId request, std::string_view data,
         progress.removal = request;
         progress.removal_until = context_.now() + request_timeout;
     } else if (replica == replicas.end() ? !progress.replica : may_create(*replica, progress)) {
-        // Create the machine with an Open step. An Attach would create it too, but would make
-        // checkpoints wait for a replica that has not started.
+        // Both Step::open and Step::attach create a missing machine. Use `open`, because `attach`
+        // would also make checkpoints wait for this member's replica, which has not started.
         propose_(consensus::ControlMachine{context_.self, name, Step::open});
     }
 }
@@ -150,9 +152,10 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // A submitter at protocol level 4 cannot announce that it will never report a command as
-        // successful (`control.waived`). Accept an equal checksum from it instead: `own` then
-        // includes every command that the submitter has reported as successful.
+        // The submitter has not waived the command, so it may have reported it as successful. But a
+        // submitter at protocol level 4 cannot send waivers at all. For such a submitter, it
+        // suffices that its snapshot has the same checksum as `own`: then `own` includes every
+        // command that the submitter has reported as successful.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -167,7 +170,8 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
 bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
                                     const UserMachine& machine) const {
     const UserMachine::Control& control = *machine.control;
-    // An observer whose state never changes probably runs a stub machine, only to submit commands.
+    // `own.inert` means that this replica's state has never changed. On an observer, that suggests
+    // a stub machine, which exists only to submit commands and keeps no real state.
     const bool is_placeholder = own.inert && context_.options.member.role == Role::observer &&
                                 (control.checkpoint.offset > 0 || own.report.state_bytes == 0);
     const bool may_hide_state =
@@ -203,9 +207,10 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
         // replicas must not make the group reject commands.
         const Nanos timeout =
             std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
-        // If this replica's snapshot() did not reproduce the bytes that it restored
-        // (io::RoundTrip), wait for the whole timeout even if is_urgent(), so that a replica
-        // without this problem can supply the snapshot.
+        // This replica's snapshot is suspect if, after the last restore, snapshot() did not
+        // reproduce the restored bytes (is_unverified()). In that case wait for the whole timeout,
+        // even if the stored commands are near their limit, so that another replica has time to
+        // offer a snapshot.
         if (replica.is_unverified() && waited < timeout) return std::nullopt;
         return is_urgent(machine) ||
                        (waited >= timeout &&
@@ -234,10 +239,12 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
-    // `new_bytes` is the size of the commands that count towards the next checkpoint. If the last
-    // checkpoint chose a snapshot but was abandoned, CompactionPin may be deferring compaction on
-    // purpose, so count only the commands after that checkpoint. The deferral ends when the stored
-    // commands exceed `max_bytes`. Then start a checkpoint at once, before space runs out.
+    // `new_bytes` is the size of the commands that count towards the next checkpoint; normally all
+    // stored commands. But if the last checkpoint chose a snapshot and was then abandoned,
+    // CompactionPin may be keeping the commands on purpose. Count only the commands after that
+    // checkpoint, so that they do not trigger one futile checkpoint after another. The pin ends
+    // when the stored commands exceed `max_bytes`. At that point start a checkpoint at once, before
+    // space runs out.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {
@@ -251,8 +258,8 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
         return false;
     }
     if (replica.wants_checkpoint) return true;
-    // Postpone the checkpoint while a replica is in restore(): a new snapshot would drop the
-    // commands that this replica must apply next.
+    // Postpone the checkpoint while any replica is restoring the stored snapshot. A new snapshot
+    // would drop the commands that the restoring replica must apply next.
     const UserMachine::Control& control = *machine.control;
     if (std::ranges::any_of(control.notes, &consensus::ReplicaNote::restoring) &&
         machine.commands.size() < machine.command_limit() / 2) {

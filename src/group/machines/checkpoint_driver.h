@@ -1,9 +1,10 @@
 // Proposes the checkpoint steps for this member's replicas of user state machines
 // (docs/internals/replicas.md, User state machines).
 //
-// The driver derives each step from the replicated state and from what the component has published.
-// It proposes a step again until the state reflects it, so it needs no outcomes, and uses none of
-// the component's requests. Lives as long as an incarnation.
+// The driver derives the next step from the replicated state and from the replica status that the
+// component's thread has published. It proposes a step repeatedly until the replicated state shows
+// its effect. So it does not track whether a proposal succeeded, and needs no request numbers.
+// Lives as long as an incarnation.
 #pragma once
 
 #include <cstdint>
@@ -66,8 +67,8 @@ private:
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
         std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
-        /// The last local replica that was seen while the machine existed, and that machine's
-        /// `created_at`. This replica must not create the machine again after a removal.
+        /// Identifies the last local replica that ran while the machine existed, and that machine's
+        /// `created_at`. If the machine is removed, that replica must not create it again.
         std::shared_ptr<const io::ReplicaSignals> replica;
         std::uint64_t created_at = 0;
         /// The last replica that has requested a removal, its request, and the request's deadline.

@@ -17,9 +17,10 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
            digest->second.value() != other.own_replies;
 }
 
-/// Returns whether to withhold the snapshot `own` because a replica that is not running may have
-/// too old a version to restore it. Returns false if a running replica of the same version as `own`
-/// has diverged, because only a new snapshot can repair that replica.
+/// Returns whether to withhold this replica's snapshot `own` for the sake of a stopped replica,
+/// which may return with a state machine version that is too old to restore `own`. Returns false if
+/// a running replica has the same version as `own` but another checksum, because only a new
+/// snapshot can repair that replica.
 bool excludes_absent_replica(const io::LocalSnapshot& own,
                              const consensus::UserMachine::Control& control) {
     const auto has_diverged = [&](const consensus::SnapshotReport& other) {
@@ -30,7 +31,8 @@ bool excludes_absent_replica(const io::LocalSnapshot& own,
            std::ranges::none_of(control.checkpoint.reports, has_diverged);
 }
 
-/// Returns how many commands of `submitter` before the checkpoint are in Control::waived.
+/// Returns how many of the stored commands before the checkpoint `submitter` has waived, that is,
+/// declared that it will never report as successful (Control::waived).
 std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitter) {
     const consensus::UserMachine::Control& control = *machine.control;
     std::size_t count = 0;
@@ -55,8 +57,8 @@ bool is_verified_replica(const consensus::UserMachine& machine, MemberId member)
     if (note != nullptr && note->unverified) return false;
     if (const auto* const report = control.checkpoint.report_of(member))
         return report->has_snapshot;
-    // Near the limit on stored commands, stop waiting for the report. Otherwise a hung replica
-    // would make the group reject commands.
+    // `member` has not sent its checkpoint report yet. Stop waiting for it if the stored commands
+    // are near their limit. Otherwise a hung replica would make the group reject commands.
     if (is_urgent(machine)) return false;
     return note == nullptr || note->current || note->restoring || note->cursor;
 }
@@ -79,8 +81,9 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self,
     const auto is_verified = [&](MemberId id) {
         return id != self && is_verified_replica(machine, id);
     };
-    // Check the notes too: a replica that was too slow for a checkpoint is removed from
-    // `control.replicas`, but keeps its ReplicaNote.
+    // Look for another verified replica in `control.notes` (the replicas' status records) as well.
+    // A replica that was too slow for a checkpoint is removed from `control.replicas`, but keeps
+    // its note.
     return std::ranges::any_of(control.replicas, is_verified) ||
            std::ranges::any_of(control.notes, is_verified, &consensus::ReplicaNote::replica);
 }
@@ -93,10 +96,12 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // No report contradicts `own` now, but one may have at an earlier checkpoint (`own.dispute`).
-    // Keep that dispute until the contradicting replica (`claimant`) offers a snapshot again. Also
-    // drop it once as many replicas agree with `own` as reported at that checkpoint: the claimant
-    // is then presumably one of them, restarted under another id.
+    // No report of this checkpoint contradicts `own`. But a replica (the `claimant`) may have
+    // contradicted this one at an earlier checkpoint, which `own.dispute` records. That dispute
+    // stays open until one of the following happens:
+    // - The claimant offers a snapshot at this checkpoint, so the loop above has checked it.
+    // - The replicas that agree with `own` are as many as all that reported at the earlier
+    //   checkpoint. One of them is then presumably the claimant, restarted under a new id.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -105,12 +110,13 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control) {
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
-    // A claim is a digest of a submitter's replies. A mismatch alone does not prove `own` wrong,
-    // because replies may depend on the host even if the states are equal. So check the claims only
-    // if there is further evidence:
-    // - a second replica has the same replies as `own`, so they seem not to depend on the host;
+    // A claim is a digest of the replies that a submitter has received. A claim that differs from
+    // this replica's replies does not prove its snapshot `own` wrong, because replies may depend on
+    // the host even if the states are equal. So check the claims only if there is further evidence:
+    // - a second replica has the same replies as this one, so replies seem not to depend on the
+    //   host;
     // - another replica's state differs from `own`; or
-    // - a claim also mismatched at the last checkpoint.
+    // - a claim also differed at the previous checkpoint.
     std::size_t equal_replies = 0;
     bool states_differ = false;
     for (const consensus::SnapshotReport& report : control.checkpoint.reports) {
@@ -134,10 +140,11 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine) {
-    // Checking replies keeps a replica with older code from compacting commands that it has
-    // misapplied. If the machine declares a version, is_outdated() does that instead. Also skip the
-    // check if apply() threw (all_replies is 0), because the replicas then need a new snapshot to
-    // become current.
+    // Replies are compared so that a replica with older code cannot replace commands that it has
+    // misapplied with its snapshot. Skip the comparison in two cases:
+    // - The machine declares a version, so is_outdated() already detects older code.
+    // - apply() threw (`all_replies` is 0). The replicas then need a new snapshot to become
+    //   current, so compaction must not be delayed.
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     const consensus::UserMachine::Control& control = *machine.control;
     std::vector<MemberId> submitters;
@@ -146,8 +153,9 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
         const auto claim =
             std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
         const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
-        // With only one report, find_unmet_claim() cannot decide whether a differing digest means a
-        // differing state, so the submitter stays unconfirmed.
+        // If the submitter's digest differs from this replica's, find_unmet_claim() needs a second
+        // replica's report to decide whether the states differ too. Without such a report, count
+        // the submitter as unconfirmed.
         const bool is_undecided =
             control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
         const std::size_t unclaimed = digest.lead_over(claimed);
@@ -174,16 +182,17 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // Keep the stored snapshot if this replica may have lost data when restoring it
-    // (RoundTrip::altered), or if a replica of an older version can restore it but perhaps not
-    // `own`. Upload anyway if apply() threw, because the replicas then need a new snapshot to
-    // become current. Also upload once the stored commands exceed half of their limit, to free
+    // Do not replace the stored snapshot with `own` if:
+    // - this replica may have lost data when it restored that snapshot (RoundTrip::altered); or
+    // - a replica of an older version can restore the stored snapshot, but perhaps not `own`.
+    // There are two exceptions. If apply() threw, the replicas need a new snapshot to become
+    // current. If the stored commands exceed half of their limit, a new snapshot is needed to free
     // space.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica on Quorate 0.2.0 (`awaits_absent` is false) may report that it cannot apply the
-        // stored commands even though its version passes the check below. Only a new snapshot lets
-        // it advance, so do not keep the stored one for it.
+        // A replica on Quorate 0.2.0 (recognizable by `awaits_absent` being false) may report that
+        // it cannot apply the stored commands, even though its version passes the check below. It
+        // can advance only by restoring a new snapshot, so the stored one is of no use to it.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

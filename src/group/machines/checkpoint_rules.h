@@ -22,27 +22,33 @@ bool is_urgent(const consensus::UserMachine& machine);
 /// commands or the stored snapshot.
 bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control);
 
-/// Returns whether `own` must not become the stored snapshot because it may lack data. That depends
-/// on what snapshot() returned right after the replica's last restore (io::RoundTrip). Fewer bytes
-/// than were restored always disqualify `own`. Any other mismatch does so only if a replica without
-/// a mismatch can supply the snapshot. `self` is the member that took `own`.
+/// Returns whether `own` must not become the stored snapshot because it may lack data. After a
+/// restore, the replica compares the output of snapshot() with the restored bytes (io::RoundTrip):
+/// - If the bytes were equal, the result is false.
+/// - If snapshot() returned fewer bytes, the result is true.
+/// - After any other difference, the result is true only if another replica, whose own comparison
+///   showed no difference, can supply the snapshot.
+/// `self` is the member that took `own`.
 bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::UserMachine& machine);
 
-/// Returns evidence that `own` lacks the effect of an acknowledged command, or nullopt if there is
-/// none. The checkpoint must have been decided.
+/// Returns evidence that the snapshot `own` lacks the effect of a command that was reported to a
+/// user as successful, or nullopt if there is none. The checkpoint must have finished collecting
+/// reports.
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a submitter whose claim contradicts the replies that this replica computed, or an empty
-/// id if there is none. A claim (consensus::ReplyClaim) is a logged digest of the replies that the
-/// submitter received. Skips a submitter whose checkpoint report also shows a mismatch, because
-/// find_dispute() covers that case. The checkpoint must have finished collecting reports.
+/// Returns a member that has received other replies to its commands than this replica computed for
+/// them, or an empty id if there is none. The comparison uses the member's *claim*, the digest of
+/// its replies that it wrote to the log (consensus::ReplyClaim). Skips a member whose checkpoint
+/// report also shows different replies, because find_dispute() covers that case. The checkpoint
+/// must have finished collecting reports.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 
-/// Returns the submitters, sorted, whose acknowledged replies cannot be checked against `own`: they
-/// have not reported, and their consensus::ReplyClaim is missing, incomplete or inconclusive. The
-/// checkpoint must have been decided.
+/// Returns the members, sorted, that may have passed replies to their users that cannot be compared
+/// with this replica's replies. Such a member has submitted commands but sent no report for this
+/// checkpoint, and the digest of its replies in the log (consensus::ReplyClaim) is missing,
+/// incomplete or inconclusive. The checkpoint must have finished collecting reports.
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine);
 
@@ -50,7 +56,8 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
 /// `own`, although apply() threw on neither replica. Returns an empty id if there is none.
 MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoint& checkpoint);
 
-/// Returns whether `own`, which the checkpoint has chosen, may replace the stored data.
+/// Returns whether this replica may upload its snapshot `own`, which the checkpoint has chosen. The
+/// upload replaces the stored snapshot, and drops the commands before the checkpoint.
 bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine);
 
 }  // namespace quorate::group

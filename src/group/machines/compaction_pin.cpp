@@ -11,9 +11,10 @@ namespace quorate::group {
 namespace {
 
 /// Returns whether `member` still responds, although its replica has missed a checkpoint.
-/// Compaction need not wait for such a member. Its worker thread still proposes a digest of the
-/// replies to its commands (consensus::ReplyClaim), which the other replicas can check. Returns
-/// false for a restarted member, which proposes no digest for commands from before the restart.
+/// Compaction need not wait for that replica: the member's worker thread still proposes a digest of
+/// the replies to its commands (consensus::ReplyClaim), so the other replicas can check their
+/// replies without it. Returns false if the member has ever restarted, because it proposes no
+/// digest for the commands from before the restart.
 bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
                         const consensus::UserMachine::Control& control, MemberId member) {
     const MemberRecord* const record = group.find(member);
@@ -24,8 +25,9 @@ bool is_stalled_replica(const Context& context, const GroupState& group, const P
            peer->heard_at + context.timing().election_min > context.now();
 }
 
-/// Returns whether the roster has the planned size, and all full members have reported a snapshot.
-/// If so, a restarted submitter has reported too, even if its id has changed.
+/// Returns whether the roster has the planned size, and all full members have reported a snapshot
+/// for `checkpoint`. If so, any full member that had crashed is back and has reported, even if it
+/// has a new id.
 bool all_members_have_reported(const Context& context, const GroupState& group,
                                const consensus::Checkpoint& checkpoint) {
     const auto count = std::ranges::count_if(group.roster(), [&](const MemberRecord& member) {
@@ -58,13 +60,15 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // Stop waiting for `submitters_` once every replica has reported: they must then have restarted
-    // and reported under new ids. all_members_have_reported() ignores observers, which can submit
-    // commands too, so also require as many reports as the peak number of replicas.
+    // A missing submitter may restart under a new id, so its old id in `submitters_` never reports.
+    // Assume that it is back once all members have reported. all_members_have_reported() ignores
+    // observers, which can submit commands too. To cover them, also require at least as many
+    // reports as the peak number of replicas.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
-    // If apply() threw again when a replica replayed the commands, that replica needs a new
-    // snapshot to become current.
+    // A report with failures that need no confirmation comes from a replica whose apply() threw
+    // even after it had retried its commands. That replica cannot become current without a new
+    // snapshot, which is a reason to end the pin.
     const bool needs_snapshot = std::ranges::any_of(checkpoint.reports, [](const auto& report) {
         return report.failures > 0 && !report.needs_confirmation;
     });

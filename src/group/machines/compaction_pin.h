@@ -1,9 +1,10 @@
 // Defers a state machine's compaction if a member disappears before the replies to its commands
-// were compared with those of the other replicas. Their snapshots might lack an effect that the
-// member has acknowledged to its user, so the commands are kept for it to replay when it returns
-// (docs/internals/replicas.md, Unconfirmed commands).
+// were compared with the replies that the other replicas computed. The member may have reported a
+// command as successful whose effect the other replicas' snapshots lack. So the group keeps the
+// commands, and the member can apply them again when it returns (docs/internals/replicas.md,
+// Unconfirmed commands).
 //
-// This deferral is called a *pin*. It only keeps this member from uploading its snapshot, so it
+// This deferral is called a *pin*. A pin only keeps this member from uploading its snapshot, so it
 // needs no replicated state.
 #pragma once
 
@@ -20,14 +21,14 @@ namespace quorate::group {
 
 class CompactionPin {
 public:
-    /// The size of the stored commands beyond which a pin ends.
+    /// Compaction is deferred only while the stored commands take at most this many bytes.
     static constexpr std::uint64_t max_bytes = consensus::UserMachines::min_command_limit / 2;
 
     /// Updates is_active(), once per checkpoint, after the checkpoint's snapshot has been chosen.
     /// Call it in every loop iteration, with this replica's latest snapshot.
     void update(const Context& context, const GroupState& group, const Peers& peers,
                 const io::LocalSnapshot& own, const consensus::UserMachine& machine);
-    /// Returns whether the last evaluated checkpoint must keep the stored commands.
+    /// Returns whether compaction is deferred, as decided at the last checkpoint that update() saw.
     bool is_active() const { return is_active_; }
 
 private:
@@ -35,7 +36,8 @@ private:
     std::uint64_t checkpoint_ = 0;
     /// The peak number of attached replicas since `snapshot_` was stored.
     std::size_t max_replicas_ = 0;
-    /// The members whose acknowledged replies could not be checked at `checkpoint_`; sorted.
+    /// The members, sorted, whose replies could not be compared with this replica's at the
+    /// checkpoint `checkpoint_` (find_unconfirmed_submitters()). Compaction waits for them.
     std::vector<MemberId> submitters_;
     Nanos until_ = base::long_ago;
     bool is_active_ = false;

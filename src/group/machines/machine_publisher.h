@@ -25,7 +25,7 @@ public:
     /// component, and before the state machine is destroyed. `applied` is the applied log index.
     /// This member must be in an incarnation.
     void publish(std::uint64_t applied, bool synced);
-    /// Returns MachineView::synced of the last view.
+    /// Returns MachineView::synced of the last published view: nonzero if that view is up to date.
     std::uint64_t synced() const { return view_.synced; }
     /// Records that this member's command with the number `request` was stored at log index
     /// `index`.

@@ -31,7 +31,8 @@ std::optional<std::string> exception_of(const std::function<void()>& call) {
     } catch (const std::exception& exception) {
         return exception.what();
     } catch (...) {
-        // Thread cancellation is not a C++ exception, and glibc aborts if its unwinding stops.
+        // glibc cancels a thread by unwinding its stack, which also ends up here, but with no
+        // current exception. Rethrow in that case, because glibc aborts if the unwinding stops.
         if (!std::current_exception()) throw;
         return "an exception that is not a std::exception";
     }
@@ -280,9 +281,10 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // If snapshot() does not reproduce the restored bytes (io::RoundTrip), this replica's checksum
-    // rarely matches the chosen one, so most checkpoints invalidate its state. Restore it within
-    // the same dispatch(), so that the user never sees is_current() return false.
+    // A checkpoint has just invalidated this replica's state. That is routine if its snapshot()
+    // does not reproduce the bytes that it restored (is_unverified()), because its checksum then
+    // rarely matches the chosen snapshot's. Restore the state within the same dispatch(), so that
+    // the user never sees is_current() return false.
     if (was_valid && !status_.valid && status_.is_unverified()) {
         advance(budget);
     } else if (machine_ != nullptr) {
@@ -443,17 +445,18 @@ void MachineReplica::update_status(const UserMachine& stored) {
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }
 
-/// Passes the digest of the replies to this member's commands (consensus::ReplyClaim) to the
-/// worker. The digest keeps a replica with older code from compacting commands that it has
-/// misapplied. If the machine declares a version, is_outdated() does that instead.
+/// Passes this member's *claim*, the digest of the replies to its commands (consensus::ReplyClaim),
+/// to the worker thread, which writes it to the log. The other replicas compare their replies with
+/// it, so that a replica with older code does not compact commands that it has misapplied. A
+/// machine that declares a version needs no claim, because is_outdated() detects older code.
 void MachineReplica::publish_claim() {
     if (!has_submitted_ || status_.version != 0) return;
     if (signals().claim_snapshot != digests_.snapshot()) {
         signals().claim = 0;
         signals().claim_snapshot = digests_.snapshot();
     }
-    // Publish no claim if this state may lack data, because a claim can keep the other replicas
-    // from storing a snapshot.
+    // Publish 0 (no claim) if this replica's state may be wrong or incomplete. A digest of wrong
+    // replies could keep the correct replicas from storing a snapshot.
     const bool is_valid = is_trusted() && digests_.is_complete() && !has_doubtful_restore();
     signals().claim.store(is_valid ? digests_.claim() : 0, std::memory_order_release);
 }

@@ -98,8 +98,9 @@ private:
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
-    /// Returns whether the user's state can be relied on. Returns false if:
-    /// - the replica cannot run, is invalid, or is an observer whose restore() keeps nothing;
+    /// Returns whether the state of the user's StateMachine can be relied on. Returns false if:
+    /// - the replica cannot run in this group, or must be restored first;
+    /// - the replica is on an observer, and its restore() discards the snapshot;
     /// - apply() threw, and no checkpoint has verified the state since; or
     /// - the state has repeatedly differed from another replica's.
     bool is_trusted() const;
@@ -170,28 +171,38 @@ private:
     std::vector<io::FailedCommand> failed_;
     ReplyDigests digests_;
     std::optional<io::Dispute> dispute_;
-    /// True if `dispute_` is set and was already set at the checkpoint before.
+    /// True if `dispute_` has been set at two checkpoints in a row. A dispute is evidence that this
+    /// replica's state lacks the effect of a command that another member reported as successful.
     bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied a new command of this member. Replaying a command of an
-    /// earlier replica or process does not count.
+    /// True once this replica has applied a command that this member submitted. A command does not
+    /// count if an earlier replica of this member, or the process before a restart, may already
+    /// have applied it.
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
-    bool downgraded_ = false;      ///< see io::LocalSnapshot
-    bool is_placeholder_ = false;  ///< true for an observer whose restore() keeps nothing
+    bool downgraded_ = false;  ///< see io::LocalSnapshot
+    /// True on an observer whose restore() discards the snapshot. Such a replica can submit
+    /// commands, but is never current.
+    bool is_placeholder_ = false;
     /// Tracks a mismatch with other replicas while CompactionPin defers compaction.
     /// - `replayed`: to repair the mismatch, this replica has restored the stored snapshot and
     ///   applied the stored commands again.
     /// - `recurred`: after that repair, its state still differed from the chosen snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
-    bool has_common_origin_ = false;  ///< true once the state derives from a stored snapshot
-    /// The checkpoint and checksum of the last snapshot taken while `has_common_origin_` was false.
-    /// Set only if `compares_snapshots_` is false.
+    /// True once this replica's initial state cannot differ unnoticed from the other replicas'. The
+    /// group has then stored a snapshot, and this replica has restored it, has had the same state,
+    /// or compares checksums at checkpoints (see adopt_first_snapshot()).
+    bool has_common_origin_ = false;
+    /// The checkpoint id and checksum of the last snapshot that this replica took before
+    /// `has_common_origin_` became true. adopt_first_snapshot() uses them to recognize the group's
+    /// first stored snapshot as this replica's own. Set only if `compares_snapshots_` is false.
     std::pair<std::uint64_t, std::uint64_t> first_snapshot_;
     std::uint64_t snapshots_taken_ = 0;  ///< in this incarnation
-    /// The earliest time of another replay for the same fault, and the current backoff interval.
+    /// To repair a fault, the replica *replays*: it restores the stored snapshot and applies the
+    /// commands again. These are the earliest time of the next replay for the same fault, and the
+    /// current backoff interval.
     base::Nanos replay_at_ = base::long_ago;
     base::Nanos replay_pause_{};
     /// The index of the last command in `failed_` when this replica last restored the stored
@@ -212,7 +223,8 @@ private:
     std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
     std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
     bool can_run_ = true;             ///< false while this replica cannot run in the group
-    /// The value of MachineView::synced for which the replica is current; 0 if it is not.
+    /// While the replica is current, the number of the sync period (MachineView::synced) in which
+    /// it caught up; otherwise 0. is_current() is true only as long as that period lasts.
     std::atomic<std::uint64_t> current_in_{0};
     std::atomic<bool> accepts_commands_{true};
     std::atomic<std::uint32_t> common_version_{0};

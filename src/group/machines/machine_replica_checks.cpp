@@ -31,7 +31,9 @@ bool has_checksum(const consensus::SnapshotReport& report) {
     return report.checksum != report.failures;
 }
 
-/// Classifies `state`, which differs from the snapshot `source` from which it was restored.
+/// Classifies how `state` differs from `source`. `source` is the snapshot that the replica has
+/// restored, and `state` is what snapshot() returned right afterwards. `is_initial` is true if
+/// `state` equals the machine's initial state.
 io::RoundTrip classify_round_trip(std::string_view source, std::string_view state,
                                   bool is_initial) {
     if (state.size() < source.size()) return io::RoundTrip::shorter;
@@ -77,12 +79,13 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
 }
 
 /// Handles the first stored snapshot that this replica sees. With compare_snapshots off, replicas
-/// with different initial states would diverge unnoticed, so this forces a restore of the snapshot.
-/// Skips the restore if this replica is known to have had the snapshot's state.
+/// with different initial states would diverge unnoticed. So this function invalidates the state,
+/// which makes the replica restore that snapshot. It skips this if the snapshot is known to equal
+/// this replica's own first snapshot or initial state.
 void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
-    // Compare checksums, not member ids: an earlier replica of this member may have uploaded the
-    // snapshot.
+    // Check by checksum whether the stored snapshot is this replica's. The uploader's member id
+    // would not show that, because an earlier replica on this member may have uploaded it.
     const bool is_own = first_snapshot_.first == control.snapshot_id &&
                         first_snapshot_.second == keyed_checksum(stored_state(control));
     has_common_origin_ = compares_snapshots_ || is_own ||
@@ -154,10 +157,11 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.round_trip = status_.round_trip;
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
-    // If apply() threw, the fault may be transient, so the group may choose this snapshot only if a
-    // second replica has the same checksum. Drop that requirement once this replica has retried the
-    // commands (`has_replayed_`), even if further commands have thrown since. Otherwise a lone
-    // replica might never store a snapshot.
+    // If apply() threw, the fault may be transient and local to this replica. So the group may
+    // choose this snapshot only if a second replica confirms it with the same checksum. No
+    // confirmation is needed once this replica has restored the stored snapshot and retried the
+    // commands (`has_replayed_`), even if further commands have thrown since. Without that
+    // exception, a machine with only one replica might never store a snapshot.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
@@ -173,8 +177,8 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
         snapshot.report.own_replies = inert_ ? 0 : digests_.claim();
         snapshot.report.all_replies = digests_.total();
         std::string replies = replies_.encode();
-        // Pad an empty snapshot. The group would store it without an upload, and so bypass the
-        // checks of may_upload().
+        // Pad an empty snapshot to one byte. The group stores an empty snapshot as soon as it is
+        // chosen, without an upload, which would bypass the safety checks in may_upload().
         if (state.empty() && replies.empty()) replies.push_back('\0');
         snapshot.state = Payload(std::move(state));
         snapshot.replies = Payload(std::move(replies));
@@ -203,9 +207,9 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     const std::uint64_t id = status_.snapshot.checkpoint;
     const bool is_latest = checkpoint.id == id;
     // Delay the comparison until the upload has begun, because until then the chosen replica can
-    // still abandon the checkpoint. If this replica's snapshot() did not reproduce the bytes that
-    // it restored (is_unverified()), wait until the checkpoint ends: the comparison will probably
-    // fail, and the replica then needs the new snapshot to restore.
+    // still abandon the checkpoint. An unverified replica (its snapshot() did not reproduce the
+    // bytes that it restored) waits until the checkpoint ends. Its comparison will probably fail,
+    // and it must then restore the new snapshot, which is available only after the upload.
     if (is_latest && checkpoint.is_running() &&
         (stored.upload.size() == 0 || status_.is_unverified()))
         return;
@@ -224,8 +228,9 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     status_changed_ = true;
 }
 
-/// Handles an abandoned checkpoint, which leaves the stored snapshot and commands in place. A
-/// replica whose state is in doubt replays them, in case the fault was transient.
+/// Handles an abandoned checkpoint, which leaves the stored snapshot and commands in place. If this
+/// replica's state may be wrong, makes it restore that snapshot and apply the commands again, in
+/// case the fault was transient.
 void MachineReplica::handle_abandoned(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
@@ -267,8 +272,9 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     const bool is_held =
         (dissenter || differs) && !find_unconfirmed_submitters(own, stored).empty();
     const bool is_contested = dissenter && is_held;
-    // If no other replica shares this checksum, this replica may be the faulty one. It then replays
-    // even if its snapshot was chosen.
+    // This replica and `dissenter` disagree. If no other replica has this replica's checksum, this
+    // one may be the faulty one. It then rebuilds its state from the stored snapshot and commands,
+    // even if the checkpoint chose its snapshot.
     const bool is_alone =
         is_contested && std::ranges::count(checkpoint.reports, own.report.checksum,
                                            &consensus::SnapshotReport::checksum) < 2;
@@ -303,10 +309,11 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Clears `failed_` if each command in it threw again when retried, and its submitter will never
-/// report it as successful (Control::waived). This applies only to a replica whose restored state
-/// was smaller than the snapshot (RoundTrip::shorter). Normally a completed checkpoint clears
-/// `failed_`, but such a replica uploads no snapshot, so it could wait for one forever.
+/// Lets a replica that can store no snapshot recover from exceptions in apply(). Normally a
+/// completed checkpoint clears `failed_`, the list of commands that threw. But a replica whose
+/// restored state was smaller than the snapshot (RoundTrip::shorter) uploads no snapshot, so it
+/// could wait forever. For such a replica, clears `failed_` if every command in it threw again when
+/// retried, and will never be reported as successful by its submitter (Control::waived).
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&
@@ -338,7 +345,8 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
     difference_ = Difference::none;
     replay_at_ = base::long_ago;
     replay_pause_ = {};
-    // Without checksums, equal numbers of exceptions do not show that the same commands failed.
+    // With compare_snapshots off, the checksum is only the number of commands for which apply()
+    // threw. Another replica with the same number may have failed on different commands.
     const bool is_unverifiable =
         !compares_snapshots_ && chosen.replica != status_.member && own.failures > 0;
     if (own.has_snapshot && own.checksum == chosen.checksum && !is_unverifiable) {

@@ -15,8 +15,8 @@ constexpr Nanos time_to_announce = std::chrono::seconds(10);
 constexpr std::string_view stalled_replica =
     "stalled: committed commands have been waiting for over 2 s; check that the component calls "
     "dispatch()";
-/// How long a replica's status still shows a divergence. The repair takes only milliseconds, so
-/// monitoring would otherwise miss it.
+/// How long a replica's status keeps reporting that it has diverged from the other replicas. The
+/// repair takes only milliseconds, so monitoring would otherwise miss the divergence.
 constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
 constexpr std::string_view repaired_replica =
     "diverged from the other replicas within the last minute, and was restored";
@@ -84,9 +84,10 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
         if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
             continue;
         // The proposal below waives this member's unapplied commands: it declares that they will
-        // never be reported as successful. Skip it if the member has restarted and its replica has
-        // not caught up. Until then, `restarted_at` may be just the last applied index, and the
-        // previous process may have acknowledged later commands.
+        // never be reported as successful. It must not cover commands from before a restart, which
+        // the previous process may already have reported. `restarted_at` marks the end of those
+        // commands, but may be too low until the replica has caught up (`ready`). So a restarted
+        // member proposes nothing before then.
         if (restarted_at != 0 && !replica.ready) continue;
         if (replica.signals->rest_taken.exchange(true)) continue;
         const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
@@ -169,8 +170,9 @@ void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// Proposes the digest of this member's replies once it has been unchanged for a heartbeat, so that
-/// the proposal does not compete with the member's commands. A leaving member does not wait.
+/// Proposes the digest of the replies to this member's commands (consensus::ReplyClaim). Waits
+/// until the digest has been unchanged for a heartbeat, so that the proposal does not compete with
+/// a burst of commands. A leaving member does not wait.
 void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
                                     const consensus::UserMachine::Control& control,
                                     Tracked& tracked) {
@@ -194,9 +196,11 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// Proposes that the group stop expecting replicas that do not exist, by limiting Control::absent
-/// to the number of members missing from the roster. A running member that announces no replica
-/// within `time_to_announce` is assumed to have none.
+/// Proposes that the group stop waiting for replicas that will not return, because they keep the
+/// machine's common version from rising. Only a member that is missing from the roster can bring a
+/// replica back, so the proposal limits the list of stopped replicas (Control::absent) to the
+/// number of missing members. A running member that announces no replica within `time_to_announce`
+/// is assumed to have none.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

@@ -24,14 +24,16 @@ public:
                     CheckpointDriver::Propose propose)
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
-    /// Proposes the notes, waivers and claims that the replicated state lacks. Also call it before
-    /// handling the component's requests, so that a replica's version precedes its commands, and
-    /// its waivers precede the member's Leave.
+    /// Proposes the notes, waivers and claims (see the top of this file) that the replicated state
+    /// lacks. Call it in every loop iteration, and also before handling the component's requests.
+    /// The log then has a replica's version before its commands, and its waivers before the
+    /// member's Leave.
     void on_turn(std::span<const io::LocalReplica> replicas);
-    /// Proposes this member's final reply digests (claims), and a waiver for its commands that its
-    /// destroyed replicas have not applied. Call it when the member begins to leave. That waiver
-    /// excludes commands up to the log index `restarted_at`, whose replies the user may have
-    /// received before a restart.
+    /// Call it when the member begins to leave. Proposes the final digests of the replies to this
+    /// member's commands. For each destroyed replica, also declares in the log that this member's
+    /// commands that the replica has not applied will never be reported as successful. That
+    /// declaration excludes the commands up to the log index `restarted_at`, because the user may
+    /// have received their replies before a restart.
     void on_leave(std::span<const io::LocalReplica> replicas, std::uint64_t restarted_at);
 
 private:
@@ -43,19 +45,20 @@ private:
         Nanos note_due = base::long_ago;
         std::uint64_t last_waived = 0;  ///< the last index in the last proposal of waivers
         Nanos waivers_due = base::long_ago;
-        /// The end offset of the stored commands when restore() returned. The note reports
-        /// `restoring` until the replica reaches this offset.
+        /// The offset at which the stored commands ended when restore() returned. `note.restoring`
+        /// stays true until the replica has applied the commands up to this offset.
         std::uint64_t restored_at = 0;
-        /// The replica lags if it has not reached the offset `target` at the time `target_due`.
+        /// The replica counts as lagging if it has not applied the stored commands up to the offset
+        /// `target` by the time `target_due`.
         std::uint64_t target = 0;
         Nanos target_due = base::long_ago;
         std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
         Nanos claim_due = base::long_ago;
-        /// The time since which the group has expected replicas that may not exist, or `never`.
-        /// Such replicas keep the machine's common version from rising, until limit_absent() drops
-        /// them. The time runs while a member has yet to announce a replica (Control::unseen), or
-        /// while more replicas have stopped (Control::absent) than members are missing from the
-        /// roster.
+        /// The time since which the group has been waiting for replicas that may not exist, or
+        /// `never`. That is the case while a member has yet to announce a replica
+        /// (Control::unseen), or while more replicas have stopped (Control::absent) than members
+        /// are missing from the roster. After `time_to_announce`, limit_absent() proposes to stop
+        /// waiting.
         Nanos expects_too_many_since = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;
@@ -82,8 +85,8 @@ private:
     const Peers& peers_;
     const CheckpointDriver::Propose propose_;
     std::map<std::string, Tracked> tracked_;
-    /// When to check next for notes of destroyed replicas, and withdraw them. It is `never` until
-    /// this member has had a replica.
+    /// When withdraw_notes() is next due, which removes the status records (notes) of this member's
+    /// destroyed replicas from the replicated state. `never` until this member has had a replica.
     Nanos withdrawal_due_ = base::never;
 };
 

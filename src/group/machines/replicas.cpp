@@ -131,7 +131,8 @@ std::size_t Replicas::run(std::size_t& budget) {
         MachineReplica* const replica = all[(first + i) % all.size()].get();
         // Handlers run first, so that they see the state that a restore is about to replace.
         replica->inspect_view();
-        if (replica->take_status_change()) publish();  // before a restore() that may take long
+        // Publish the status now, because the advance() below may spend a long time in restore().
+        if (replica->take_status_change()) publish();
         handled += replica->notify();
         const bool had_budget = budget > 0;
         {

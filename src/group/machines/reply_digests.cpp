@@ -37,8 +37,9 @@ void ReplyDigests::rebase(std::uint64_t snapshot) {
         const std::uint64_t sum = marked.value();
         sums_[sender].drop_prefix(sum);
         if (sender == own_) first_sum_ -= sum;
-        // Erase the entry only if `sender` has submitted nothing since the previous snapshot. For
-        // an active sender, add() would soon allocate it again.
+        // Erase the entry only if `sender` has submitted nothing since the previous snapshot. An
+        // active sender's entry stays even if it is empty, because add() would soon allocate it
+        // again.
         if (sum == 0 && sums_[sender].value() == 0) sums_.erase(sender);
     }
     is_reproducible_ = true;

@@ -24,17 +24,19 @@ public:
     explicit ReplyDigests(MemberId own) : own_(own) {}
 
     void add(const consensus::CommandRecord& command, std::string_view reply, bool threw);
-    /// Records that the replica is at `checkpoint`, and returns the digests.
+    /// Saves the current digests as those at `checkpoint`, for a later rebase(), and returns them.
     const Sums& mark(std::uint64_t checkpoint);
-    /// Makes the digests start at the stored `snapshot`, by subtracting the earlier replies. Does
-    /// nothing unless `snapshot` is the checkpoint of the last mark().
+    /// Call it when the group has stored the snapshot of the checkpoint `snapshot`. Subtracts the
+    /// replies before that checkpoint from the digests. Does nothing unless the last mark() was for
+    /// that checkpoint.
     void rebase(std::uint64_t snapshot);
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
     /// Returns the digest of the replies to this member's commands, or 0 if there are none. The
-    /// member publishes it. A replica that disagrees may then delay compaction, so that a replay of
-    /// the commands can reproduce those replies. Also returns 0 if a replay has already given
-    /// different replies, because that delay would be useless.
+    /// member writes this digest to the log. A replica whose replies differ then delays compaction,
+    /// so that the commands can be applied again to reproduce the original replies. Also returns 0
+    /// if this replica has already applied them again and got different replies, because the delay
+    /// would then be useless.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;
@@ -49,9 +51,10 @@ private:
     Sums marked_sums_;
     std::uint64_t marked_ = 0;
     std::uint64_t last_failure_ = 0;
-    /// `last_own_` is the index of this member's last command, and `first_sum_` is this member's
-    /// digest up to that command. If the replay after a restart() gives another digest at that
-    /// index, `is_reproducible_` becomes false.
+    /// Used to check that applying the commands again, after restart(), gives the same replies.
+    /// `last_own_` is the index of this member's last command, and `first_sum_` is the digest of
+    /// the replies to this member's commands up to that index. If the second pass gives another
+    /// digest at that index, `is_reproducible_` becomes false.
     std::uint64_t last_own_ = 0;
     std::uint64_t first_sum_ = 0;
     bool is_reproducible_ = true;
