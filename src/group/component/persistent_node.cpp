@@ -102,8 +102,8 @@ const registry::Node* PersistentNode::find() const {
 bool PersistentNode::can_be_made() {
     // Do not create a lock node while all locks are revoked, because LockRevoker would remove it at
     // once. All locks are revoked when the application has not called dispatch() within
-    // component_timeout. An application that calls only next_event() gets here in that state,
-    // because next_event() does not reset the timeout.
+    // component_timeout. This code can still run during that time, if the application calls only
+    // next_event(), which does not reset the timeout.
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.

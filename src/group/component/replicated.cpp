@@ -59,8 +59,8 @@ public:
         return group.submit(Payload(view, std::move(bytes)), has_version_, std::move(done));
     }
     Request remove(Group::Impl& group, Completion done) {
-        // If this replica's machine was already removed, a new machine may have taken its name.
-        // Send an empty name then, which makes the removal a no-op.
+        // If this replica's machine was already removed, a new machine may have taken its name. To
+        // avoid removing that new machine, send an empty name, which makes the removal a no-op.
         const std::string name = replica_->signals().removed ? "" : replica_->name();
         const consensus::AddressedCommand removal{"", name};
         std::string bytes(removal.size(), '\0');

@@ -49,9 +49,9 @@ public:
     void append(const consensus::Command& command);
     /// Appends an encoded command without checking it, or returns Raft's reason for rejecting it.
     std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
-    /// Appends the commands that take() has queued, as far as the copy budget
-    /// allows. Appends nothing before the incarnation's first commit. Call it in every loop
-    /// iteration.
+    /// Appends the commands that take() has queued, until this loop iteration's limit on copied
+    /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
+    /// commit. Call it in every loop iteration.
     void take_early();
 
 private:

@@ -41,9 +41,9 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    // While a leader is known, check only has_quorum(). has_usable_quorum() is also false if this
-    // member seems cut off from the leader, but the request may still get through an intermittent
-    // connection.
+    // has_usable_quorum() is stricter than has_quorum(): it is also false if this member seems cut
+    // off from the leader. Use the stricter check only if no leader is known. A request to a known
+    // leader is worth trying, because it may get through an intermittent connection.
     if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
             ErrorCode::no_quorum,
@@ -51,9 +51,9 @@ std::optional<Error> Proposer::check_can_commit() const {
     }
     if (!group_.leader()) return no_leader();
     // Reject the requests of a restarted durable member until its Join entry commits. Request
-    // numbers contain the start count (`run`), and until that commit a process on a copy of the
-    // data directory could be using the same count. A leaving member is exempt, because it requests
-    // no Join.
+    // numbers are unique because they contain the member's start count (`run`). But until the Join
+    // commits, a process on a copy of the data directory could be using the same count. A leaving
+    // member is exempt, because it never asks to join and so would wait forever.
     if (context_.run > 0 && !context_.admitted && !context_.leaving) {
         return Error{ErrorCode::no_leader,
                      "the leader has not yet admitted this restarted member: retry shortly"};
@@ -350,10 +350,13 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
-        // Fail the request if the outcome belongs to another request with the same number. A
+        // Fail the request if `done` is the outcome of another request with the same number. A
         // process on a copy of this member's data directory can reuse a number, if some members run
-        // a Quorate version that cannot detect the copy. On a first attempt, either of two signs
-        // reveals this: the number was applied before, or `done.parts` contradicts `has_parts`.
+        // a Quorate version that cannot detect the copy. For a request that is not a retry, there
+        // are two signs of this:
+        // - an earlier entry had the same number (`is_repeated`); or
+        // - the outcome has results of registry operations (`done.parts`) although the request had
+        //   no such operations, or vice versa.
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

@@ -55,8 +55,9 @@ public:
                       StagedCopy* staged = nullptr);
     /// Proposes the short ordered messages at the front of `commands`, encoded into one shared
     /// buffer, and returns how many it has consumed. Returns 0 if fewer than two qualify; the
-    /// caller must then handle the first command alone. The request numbers in `commands` must not
-    /// include the offset EventOutbox::requests_before() yet.
+    /// caller must then handle the first command alone. Pass the request numbers as the component
+    /// assigned them: this function adds the offset that makes them unique across restarts
+    /// (EventOutbox::requests_before()).
     std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually

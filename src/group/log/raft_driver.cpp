@@ -47,9 +47,10 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // Convert the budget `may_apply_` to `slice`, the bytes of committed entries to fetch. An
-        // entry costs more if it is applied alone than in a batch (consensus::OrderedRun), so
-        // assume that the next entries will be applied in the same way as the last one.
+        // `slice` is how many bytes of committed entries fit into the remaining budget
+        // `may_apply_`. An entry that is applied in a batch (consensus::OrderedRun) is charged its
+        // size, and any other entry `cost_outside_runs` times its size. Assume that the next
+        // entries will be batched if the last one was.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
@@ -189,8 +190,8 @@ void RaftDriver::compact_log(raft::Index applied) {
 void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     if (compacted_.empty()) return;
     raft::Entries& oldest = compacted_.front();
-    // Free at most `most_extra` entries beyond `count`, to keep the call short. Reaching `bytes`
-    // could otherwise take very many small entries.
+    // Free at most `most_extra` entries beyond `count`, to keep the call short. If the entries are
+    // small, freeing `bytes` bytes could take a very large number of them.
     constexpr std::size_t most_extra = 4096;
     const std::size_t most = std::min(count + most_extra, oldest.size());
     std::size_t freed = 0;

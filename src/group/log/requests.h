@@ -35,7 +35,9 @@ public:
         base::Nanos deadline{};
         Payload command;         ///< The encoded command if it can be retried; otherwise empty.
         bool as_leader = false;  ///< True if only the leader may propose the command.
-        bool has_parts = false;  ///< True if its success must report RequestDone::parts.
+        /// True if the request contains registry operations. If it succeeds, RequestDone::parts
+        /// holds their results.
+        bool has_parts = false;
         /// True if Forwarder::send_copy_ahead() has sent a duplicate, which may commit even if the
         /// original is rejected.
         bool has_copy = false;

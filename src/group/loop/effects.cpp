@@ -240,8 +240,10 @@ void GroupLoop::Impl::take_effect(consensus::Effect& effect) {
     std::visit(Effects{*this}, effect);
 }
 
-/// Returns whether ordered messages reach the component at this point of the log. The member must
-/// be in the roster, unless it has replay_from. A witness delivers no messages.
+/// Returns whether the ordered messages that are applied at this point of the log go to the
+/// component. Normally they do only while this member is in the roster. If
+/// MemberOptions::replay_from is set, they do regardless of the roster. A witness never delivers
+/// messages.
 bool GroupLoop::Impl::delivers_messages() const {
     const MemberOptions& member = context_.options.member;
     return (context_.joined || member.replay_from) && member.role != Role::witness;

@@ -57,9 +57,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // A peer that has only moved may be declared dead because another member took its old address.
-    // So if a dead peer answers a Hello sent since then, note_endpoint() revives it, provided that
-    // its endpoint has changed. Do this first, because `gate_` drops a dead peer's reply.
+    // A live peer that has moved to a new address can be wrongly declared dead when another member
+    // takes its old address. So revive a dead peer if it answers a Hello that was sent after it was
+    // declared dead, and reports a new endpoint (note_endpoint() checks the endpoint). Do this
+    // before calling `gate_`, which drops the replies of dead peers.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
@@ -80,14 +81,15 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
     dispatch_frame(header, frame->body);
-    // The sender of a non-Raft frame may be waiting for an entry to commit, so a leader stops
-    // delaying its announcements of the commit index.
+    // A leader may delay announcing a new commit index to its followers. Stop delaying when a
+    // non-Raft frame arrives, because its sender may be waiting for an entry to commit.
     if (group_.raft && !std::holds_alternative<wire::RaftFrame>(frame->body))
         group_.raft->expedite_commit_notices();
 }
 
-/// Sends a Hello to `id` to verify a claim made in its name: frames can be forged, but a HelloReply
-/// must echo the Hello's fresh nonce. Sends at most one Hello per heartbeat.
+/// Sends a Hello to member `id`, to verify information from a frame that named `id` as its sender.
+/// Such a frame can be forged, but a HelloReply must echo the Hello's fresh nonce. Sends at most
+/// one Hello per heartbeat.
 void GroupLoop::Impl::ask_for_proof(MemberId id) {
     const std::string& place = sender_.endpoint_of(id);
     if (place.empty()) return;
@@ -126,7 +128,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
             loop.discovery_.greeted(from, m);
-            // A witness never requests votes, so only its Hellos show that it has no leader.
+            // Other voters reveal that they have no leader by requesting votes. A witness never
+            // requests votes, so check the leader in each Hello as well.
             if (!m.standing.leader) loop.note_leaderless(from);
             loop.founding_.note_data(from, m.self, m.standing);
             if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))
@@ -241,8 +244,9 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
             const std::string reason = *why +
                                        ". This member's data directory is unchanged: run `quorate "
                                        "repair` on it to join that incarnation";
-            // Persist the refusal if `quorate recover` has replaced this incarnation. Otherwise its
-            // members could restart in isolation and elect a leader again.
+            // If the peer's incarnation was created by `quorate recover` to replace this one,
+            // record in the data directory that this member must not start again. Otherwise the
+            // members of the old incarnation could restart in isolation and elect a leader.
             if (theirs.recovered && theirs.epoch > group_.machine->founding().epoch)
                 store_refusal({reason});
             return refuse(reason, from.sender);
@@ -321,10 +325,11 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
-/// Returns whether Appends to `follower` should overtake queued application messages that bypass
-/// the log. They may then overtake earlier Appends too, which forces Raft to resend entries. So
-/// allow it only while few bytes of entries are unacknowledged. Returns false while this leader is
-/// leaving, because its Leave entry must arrive after its messages.
+/// Returns whether Appends to `follower` should be sent ahead of the unreplicated application
+/// messages that are queued for it. Such an Append can also overtake earlier Appends, which forces
+/// Raft to resend entries. To keep that cheap, returns true only while few bytes of entries are
+/// unacknowledged. Returns false while this leader is leaving, because its Leave entry must arrive
+/// after its application messages.
 bool GroupLoop::Impl::overtakes_bulk(MemberId follower, const raft::Append& append) {
     constexpr std::size_t short_pipeline = 128 << 10;
     return sender_.weigh_against_bulk(follower, append) && !context_.leaving &&

@@ -368,8 +368,9 @@ void GroupLoop::Impl::on_heartbeat() {
             give_up(*why);
         } else if (!watch_.has_quorum() && !context_.options.spec.durable && watch_.why_overdue() &&
                    majority_has_crashed(group_, peers_)) {
-            // The group cannot be reset until enough members have restarted. Disarm the actions
-            // now, so that this member does not perform them alone meanwhile.
+            // A majority has crashed, so this incarnation is lost. But the group can be reset only
+            // once enough members have restarted. Cancel the scheduled timed actions now, so that
+            // this member does not perform them alone in the meantime.
             armed_actions_.disarm_all(
                 "a majority of the voters crashed after the action was agreed");
             armed_actions_.release_outcomes();
@@ -389,9 +390,10 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Stop if all peers have been rejecting this member's key or token. A member that is already in
-    // the group keeps trying instead, because its key may not have reached all peers yet. In a
-    // volatile group, it tries only until it has no quorum and no longer expects a leader.
+    // Stop this member if all peers have been rejecting its key or token. If the member is already
+    // in the group, its key may simply not have reached all peers yet. So in a durable group it
+    // keeps trying indefinitely. In a volatile group it keeps trying until it has lost the quorum
+    // and has given up waiting for a leader.
     const bool is_alone =
         inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
                 : group_.members_met.size() <= 1;
@@ -417,10 +419,11 @@ void GroupLoop::Impl::rejoin_if_needed() {
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // This restarted member hears no leader, so send Hellos to the whole roster: the replies
-        // reveal whether its data directory is a copy. Asking the seeds is not enough, because the
-        // only seed may be the original of the copy. The original has this member's id, and a
-        // member ignores replies from its own id unless it is the sole voter.
+        // This restarted member hears no leader, possibly because its data directory is a copy.
+        // Send Hellos to the whole roster, whose replies would reveal that. Asking the seeds is not
+        // enough: the only seed may be the process whose directory was copied. That process has
+        // this member's id, and this member ignores replies from its own id unless it is the sole
+        // voter.
         watch_.greet_members();
     }
 }

@@ -97,8 +97,9 @@ void GroupLoop::Impl::persist_actions() {
     armed_actions_.persist(*store_, last_write_, *group_.machine, inside_->driver.applied_index());
 }
 
-/// Stops this process from performing the timed actions that it has scheduled. They are reported as
-/// missed only if the member cannot perform them after a restart either.
+/// Stops this process from performing the timed actions that it has scheduled. If the member leaves
+/// the group for good, reports them as missed. If it remains a member or its disk is unusable, only
+/// suspends them, so that the next process can perform them or report their outcome.
 void GroupLoop::Impl::stop_actions() {
     if (!disk_.is_usable()) return armed_actions_.suspend_all();
     if (leaving_.stays_member()) {
@@ -238,10 +239,11 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // If this member stored no application data, its new id keeps part of the former one
-    // (derive_id()). That signals to peers that the former id acknowledged no write. A clone must
-    // not signal this, because the original may have stored data after the copy was made. Nor must
-    // a witness, whose log omits application data.
+    // If this member stored no application data, derive its new id from the former one
+    // (derive_id()). Peers that see the matching bits know that the former id acknowledged no
+    // write. Two kinds of member cannot be sure of that, and so take an unrelated id:
+    // - a clone, because the original may have stored data after the directory was copied;
+    // - a witness, because its log omits the application data that it acknowledges.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;

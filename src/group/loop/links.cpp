@@ -12,10 +12,10 @@ bool Links::in_a_crowd() const {
     return group_.raft && group_.roster().size() > context_.options.crowd;
 }
 
-/// Returns whether the link to `id` should stay open. Links to roster members are closed only by a
-/// follower in a large group that has a leader and a quorum. Such a follower keeps its links to the
-/// leader, to the voters that it needs for the next election, and to recent receivers of its
-/// component's messages.
+/// Returns whether the link to `id` should stay open. Normally every link does. The exception is a
+/// follower in a large group that has a leader and a quorum. Among the roster members, such a
+/// follower keeps links only to the leader, to the voters that it needs for the next election, and
+/// to recent receivers of its component's messages.
 bool Links::talks_to(MemberId id) const {
     if (!in_a_crowd() || !discovery_.is_settled()) return true;
     if (group_.leads() || !group_.has(id)) return true;

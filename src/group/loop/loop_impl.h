@@ -144,7 +144,8 @@ private:
     /// id, the *accepted start* (membership/restart_guard.h). The frame has then been dropped, or
     /// is held by RestartGuard.
     bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
-    /// Calls accept_start() unless a later run of member `id` is known.
+    /// Calls accept_start(), unless this member already knows a later restart of member `id` (one
+    /// with a higher run number than `start`).
     void notice_start(MemberId id, base::Start start);
     /// Records that member `id` now runs as the process identified by `start`, so that only that
     /// process's frames are handled (restarts.cpp). If `start` replaces another start, resets the
@@ -239,8 +240,8 @@ private:
     /// conflicted with this member's committed entries. Each call that cannot confirm such a
     /// conflict sets it to the current time.
     Nanos not_overruled_at_{};
-    /// The most recent leader and the time when its log began to conflict with this member's
-    /// committed entries. `leader` is empty if there is no such conflict.
+    /// Set while the log of the most recently known leader conflicts with this member's committed
+    /// entries: that leader, and the time when the conflict began. Otherwise `leader` is empty.
     struct {
         MemberId leader;
         Nanos since = base::never;

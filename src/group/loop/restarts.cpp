@@ -20,16 +20,18 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether the data directory with the lineage `copy` was copied from the directory of
-/// `original` while `original` was running.
+/// Returns whether one data directory was copied from another during or after the process start
+/// `original`. That is the case if `copy`, the history of the starts on the first directory, is
+/// consistent with `original` and continues with a later start.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
 
-/// Returns whether this sole voter should keep running instead of the sender of `reply`, which has
-/// the same id. Both processes apply the same ranking, and a rank only rises (by admission or by
-/// commits). A stale reply can thus make both think that they have won, but never that both have
-/// lost.
+/// Decides which of two processes with the same member id keeps running. Returns true if this
+/// process, the group's sole voter, wins against the sender of `reply`. Both processes apply the
+/// same ranking. A process's rank only rises (when it is admitted or commits entries), so a stale
+/// reply can only understate the sender's rank. Both may thus think that they have won, but never
+/// that both have lost.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -49,19 +51,21 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Accept the frame unless it predates the sender's latest known restart. If this member has
-        // no data directory, run_of() returns 0, which disables the check. Application messages and
-        // Farewells must never be attributed to the wrong process, so they use addressed_run_of(),
-        // which works without a data directory.
+        // Accept the frame unless its run number shows that it predates the sender's latest known
+        // restart. A member without a data directory skips this check for most frames, because
+        // run_of() then returns 0. But even such a member must not attribute application messages
+        // and Farewells (leave messages) to the wrong process. For those, use addressed_run_of(),
+        // which returns the known run in any case.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // The frame's run number is lower than the accepted one. But a member without a data
-        // directory accepts any higher number, so it may have accepted a clone's. If the sender is
-        // still sending long after that, it has not restarted. Switch back to it if the roster
-        // lists its start.
+        // The frame's run number is lower than the one that this member has accepted for the
+        // sender. Normally the frame is then from a process that has exited. But a member without a
+        // data directory accepts any higher run number, so it may have accepted a clone's. If the
+        // older process is still sending long afterwards, and the group's log lists it as the
+        // member's latest start, accept that process again.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -100,43 +104,50 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
 }
 
 /// Handles a HelloReply from a process other than the one that this member has accepted for the
-/// sender's id. If the reply answers a Hello sent after that acceptance, it cannot come from a
-/// process that had already exited, so the sender runs on a copied data directory. If the sender
-/// also holds the leader lease while this member has no leader, the group has continued with the
-/// copy. This member then accepts the copy, or drops out if their histories have diverged.
+/// sender's id. The reply may just be a delayed one from before a restart. But if it answers a
+/// Hello that was sent after the acceptance, its sender is still running, so a data directory has
+/// been copied. If that sender holds the leader lease while this member has no leader, the group
+/// has continued with the sender. This member then accepts the sender too or, if their histories
+/// have diverged, calls give_way_to().
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
-    // While this member is in no incarnation, it has no log to check starts against, so it may have
-    // accepted the wrong one. Switch to the sender's start if the group has admitted it, and the
-    // reply answers a Hello that was sent after the accepted start became known.
+    // A member that is in no incarnation has no log that shows which of a peer's processes is the
+    // valid one, so it may have accepted the wrong process. Switch to the sender if the group has
+    // admitted it and it is still running, that is, it has answered a Hello that was sent after the
+    // other process was accepted.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // has_quorum() alone does not show that this member has a leader: answers to its pre-votes
-    // count towards the quorum. Those still arrive if the other voters follow a leader that was
-    // restored from a backup, whose frames this member drops.
+    // Check is_led() as well, because this member can have a quorum without hearing any leader:
+    // answers to its pre-votes count towards the quorum. For example, the other voters may follow a
+    // leader that was restored from a backup. This member drops that leader's frames, but the
+    // voters still answer its pre-votes.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // If the sender left the roster long ago, only the log records its accepted start, and there is
-    // no `run_known_at` to compare with.
+    // `is_recent` means that the reply answers a Hello sent after this member accepted the other
+    // process (`run_known_at`). That time is unknown if the sender left the roster long ago, so
+    // that only the log records its start. In that case it suffices that the reply has a start
+    // token, which can be checked against the log below.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
         const base::Lineage lineage{from.run, reply.provenance.tokens};
         if (from.token != 0 && !reply.provenance.admitted) return;
-        // The histories have diverged if the sender's last start in this member's committed log is
-        // missing from the copy's lineage. Assume the same if there is no token to check. Otherwise
-        // accept the copy's start, and leave it to Raft to detect conflicting entries.
+        // `lineage` lists the process starts on the sender's data directory. If it lacks the
+        // sender's last start that this member has committed, the two histories have diverged.
+        // Assume that they have if the sender has no start token to check. Otherwise accept the
+        // sender's start, and leave it to Raft to detect conflicting entries.
         if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
         return accept_start(from.sender, from.start());
     }
-    // The sender may be this member's only seed, and it is about to exit if its data is outdated.
-    // So contact the leader that the reply names or, if there is none yet, the whole roster.
+    // Find other peers to talk to: the sender may be this member's only seed, and it will exit if
+    // its data directory is outdated. Contact the leader that the reply names or, if it names none,
+    // the whole roster.
     if (!theirs.leader_endpoint.empty()) {
         peers_.greet(theirs.leader_endpoint, now());
         return;
@@ -144,10 +155,10 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     watch_.greet_members();
 }
 
-/// Returns whether the sender claims to know a later run of this member, which would mean that this
-/// member's data directory is an old copy. The sender must be in the roster or in the Raft
-/// configuration. A sender that is only in the configuration counts too, because a voter that the
-/// old copy lists as evicted may be the leader by now.
+/// Returns whether the header names a higher run number (start count) for this member than its own,
+/// which would mean that this member's data directory is an old copy. Only senders in the roster or
+/// in the Raft configuration are believed. The roster alone would be too narrow: an old copy may
+/// list a voter as evicted that has since become the leader.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
@@ -174,9 +185,10 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     Raft& raft = *group_.raft;
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
-    // If this member was admitted or has committed conflicting entries, its directory may hold
-    // acknowledged writes. So ignore the peer's objection (that the directory is a copy) unless the
-    // peer reports a leader lease.
+    // The peer objects that this member's data directory is a copy. But the directory may hold
+    // acknowledged writes if the group has admitted this process, or if its committed entries
+    // conflict with the peer's. In those cases, believe the objection only if the peer reports a
+    // leader lease.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);
@@ -195,9 +207,10 @@ bool GroupLoop::Impl::is_sole_durable_voter() const {
                            [this](MemberId id) { return id == context_.self; });
 }
 
-/// Decides between a sole voter and its clone. Each could elect itself, and no other voter exists
-/// to refuse one, so the two compare their starts directly. Ignores this process's own frames,
-/// which arrive if its seeds include its own endpoint.
+/// Handles a frame from another process that has this member's id, and decides which of the two
+/// keeps running if one is the group's sole voter. A sole voter and its clone could each elect
+/// itself, and no other voter exists to reject one, so the two compare their starts directly.
+/// Ignores this process's own frames, which arrive if its seeds include its own endpoint.
 void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
                                              const wire::Frame& frame) {
     const wire::Header& from = frame.header;
@@ -208,10 +221,10 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Reply with an objection, which warns the sender that it may be a clone. A process that
-        // depends on other voters should win against a sole voter, which has admitted itself. So
-        // unless this process is the sole voter, it marks the objection `confirmed`. The sender
-        // then loses in outranks(), provided that the group has admitted this process.
+        // Reply with an objection, which warns the sender that it may be a clone. If this process
+        // is not a sole voter, its admission needed other voters, and so counts for more than that
+        // of a sole voter, which admits itself. In that case send `confirmed`, which makes the
+        // sender lose in outranks() if the group has admitted this process.
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -225,8 +238,8 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     const wire::Provenance& theirs = reply->provenance;
     const std::string problem =
         "a copy of this data directory is in use at " + reply->self.endpoint;
-    // The other process may still fail before it is admitted and reports a lease. Until then, do
-    // not mark this directory as a copy.
+    // The other process outranks this one, but may still fail. Until it has been admitted and
+    // reports a lease, only stay out of elections, and do not mark this directory as a copy.
     if (!reply->standing.lease || !theirs.admitted) {
         if (!reply->standing.leader_endpoint.empty())
             peers_.greet(reply->standing.leader_endpoint, now());
@@ -282,8 +295,9 @@ bool GroupLoop::Impl::is_overruled() {
     }
     const Peer* leader = conflict_.leader ? peers_.find(conflict_.leader) : nullptr;
     if (leader != nullptr) ask_for_proof(conflict_.leader);
-    // This member yields only to a leader with a lease, but the leader may need this member's
-    // support to get one. Report the possible deadlock to the operator.
+    // Despite the conflict, this member gives up its log only if the leader holds a lease. But the
+    // leader may need this member's support to get that lease. Report this possible deadlock to the
+    // operator.
     if (leader != nullptr && context_.run > 0 && !context_.admitted)
         context_.set_join_problem(
             "the data directory has committed entries that the leader lacks, because a member was "

@@ -6,17 +6,17 @@
 namespace quorate::group {
 
 namespace {
-/// An arbitrary nonzero value for ChangeRegistry::visit, which marks the removal of a lock node as
-/// an external client's request. Otherwise the removal would need a request number for duplicate
-/// detection, and those numbers belong to the component's own requests.
+/// An arbitrary nonzero value for ChangeRegistry::visit. It makes the removal of a lock node look
+/// like an external client's request, which needs no request number. A member's own request would
+/// need one for duplicate detection, but only the component assigns those numbers.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 
 LockRevoker::LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox,
                          Propose propose)
     : context_(context), group_(group), mailbox_(mailbox), propose_(std::move(propose)) {
-    // Lock tokens up to the published value count as revoked. Reset it, because this incarnation's
-    // tokens may be lower than the previous incarnation's.
+    // The component treats all lock tokens up to the published value as revoked. Reset that value
+    // to 0, because this incarnation's tokens may be lower than the previous incarnation's.
     mailbox_.publish_revoked_locks(0);
 }
 

@@ -30,7 +30,9 @@ public:
 
 private:
     struct History {
-        PathState logged = PathState::up;  ///< a path that always works is never logged
+        /// The state that was last logged. Starts as `up`, so that a path that always works is
+        /// never logged.
+        PathState logged = PathState::up;
         PathState current = PathState::unknown;
         Nanos since{};
         Nanos listed_at{};

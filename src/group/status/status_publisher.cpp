@@ -52,9 +52,10 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.clock_offset.reset();
     status.clock_offset_error = {};
     if (deviation) {
-        // With absent voters or an even number of them, the majority time is a range. Report this
-        // clock's largest offset from any point in the range, because that offset decides whether
-        // this member may perform timed actions.
+        // The majority time is the median of the voters' wall clocks. With absent voters or an even
+        // number of them, it is a range rather than a point. Report this clock's offset from the
+        // far end of the range, because that offset decides whether this member may perform timed
+        // actions.
         const Nanos spread = context_.wall_clocks.majority_time.median.spread;
         status.clock_offset = deviation->offset + (deviation->offset < Nanos{} ? -spread : spread);
         status.clock_offset_error = deviation->error - spread;
@@ -105,9 +106,9 @@ void StatusPublisher::publish() {
     if (lease != lease_) show_lease(lease);
 }
 
-/// Publishes the registry's tree, or an empty tree if this member has discarded it. A rejoining
-/// member replays old entries and publishes nothing meanwhile, because the component may already
-/// have read a newer tree.
+/// Publishes the registry's tree to the component, or an empty tree if this member has discarded
+/// the registry. Publishes nothing while a rejoining member replays old entries, because the
+/// component may already have read a newer tree.
 void StatusPublisher::show_registry() {
     if (group_.machine ? !context_.joined : group_.shows_last_registry) return;
     const registry::Tree& tree = group_.machine ? group_.machine->registry().tree() : empty_tree_;
