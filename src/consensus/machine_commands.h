@@ -91,10 +91,11 @@ struct SnapshotReport {
     std::uint64_t state_bytes = 0;  ///< the size of the user's state
     std::uint64_t total_bytes = 0;  ///< the same, plus the recent replies that follow it
     std::uint32_t version = 0;      ///< ReplicatedOptions::version
-    /// A digest of the replies that apply() has returned, since the stored snapshot, for commands
-    /// that this replica's member submitted; 0 if there are none.
+    /// A digest of the replies that apply() has returned for this member's own commands. It covers
+    /// the commands since the stored snapshot, and is 0 if there are none.
     std::uint64_t own_replies = 0;
-    std::uint64_t all_replies = 0;  ///< the same for all submitters; 0 if apply() threw
+    /// Like `own_replies`, but for the commands of all members. It is 0 if apply() threw.
+    std::uint64_t all_replies = 0;
     bool operator==(const SnapshotReport&) const = default;
 };
 
@@ -112,8 +113,8 @@ struct ReplicaNote {
     /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if this replica's Replicated::common_version() is the minimum over both the running
-    /// replicas and the stopped ones that may return (UserMachine::Control::absent). False if the
+    /// True if this replica's Replicated::common_version(), the lowest version among the replicas,
+    /// also counts stopped replicas that may return (UserMachine::Control::absent). False if the
     /// replica runs a Quorate release older than 0.3.0.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
@@ -121,8 +122,8 @@ struct ReplicaNote {
 
 /// A *claim*: a digest of the replies that a member has received for its own commands since the
 /// stored snapshot. Before other replicas compact those commands, they check that they computed the
-/// same replies. The claim substitutes for SnapshotReport::own_replies if the submitter misses a
-/// checkpoint.
+/// same replies. They normally compare with the submitter's SnapshotReport::own_replies, and use
+/// the claim if the submitter has sent no report for the checkpoint.
 struct ReplyClaim {
     MemberId submitter;
     std::uint64_t digest = 0;
@@ -150,8 +151,8 @@ struct ControlMachine {
     Payload data = {};
 
     // The following fields form an *annotation*: information about replicas, not a checkpoint step.
-    // It is encoded as Step::abandon for checkpoint 0, which never exists, so that members of
-    // protocol level 4 ignore it.
+    // Members of protocol level 4 do not know annotations. An annotation is therefore encoded as
+    // Step::abandon for checkpoint 0, which they ignore because that checkpoint never exists.
     std::optional<ReplicaNote> note = {};
     /// The indexes, in ascending order, of the sender's own commands that it *waives*: it promises
     /// never to report them to the application as successful. A snapshot may therefore safely lack
@@ -160,11 +161,14 @@ struct ControlMachine {
     bool closed = false;  ///< true if the sender's replica has been destroyed
     /// If nonzero, also waives all of the sender's stored commands from this index on.
     std::uint64_t waived_from = 0;
-    std::uint64_t claim = 0;           ///< if nonzero, the sender's new ReplyClaim::digest
-    std::uint64_t claim_snapshot = 0;  ///< the id of the snapshot at which `claim` starts
-    /// If set, limits how many missing replicas the group still expects. The list of stopped
-    /// replicas (UserMachine::Control::absent) is truncated to this size, keeping the lowest
-    /// versions. The count of replicas that never started (Control::unseen) is set to 0.
+    /// If nonzero, the sender's new digest of the replies to its own commands (ReplyClaim::digest).
+    std::uint64_t claim = 0;
+    /// `claim` covers the commands since the snapshot with this id. It is ignored unless that is
+    /// the stored snapshot.
+    std::uint64_t claim_snapshot = 0;
+    /// If set, the group expects at most this many stopped replicas to return: it keeps only the
+    /// lowest `max_absent` versions in UserMachine::Control::absent. It also stops expecting the
+    /// replicas that have never started, by setting Control::unseen to 0.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }

@@ -25,8 +25,8 @@ void describe_machines(const StateMachine& state, std::vector<MachineStatus>& ma
             replica.version = note.version;
             replica.current = note.current && is_connected(note.replica);
             replica.lag_bytes = end - std::min(end, note.cursor.value_or(end));
-            // Cursor 0 marks a new replica. It starts from the snapshot, so its lag must not
-            // include the commands that were already compacted.
+            // A new replica reports cursor 0. It will restore the snapshot and then apply only the
+            // stored commands, so its lag is their size, not the distance from offset 0.
             if (note.cursor == std::uint64_t{0}) replica.lag_bytes = status->command_bytes;
             replica.problem = note.problem;
         }

@@ -53,16 +53,21 @@ public:
 
     /// Decides whether the caller must apply `request` of `member`, which is at log index `index`.
     /// - For a new request, records it and returns nullopt: the caller must apply it.
-    /// - For a duplicate, returns the original's index, with its `refused` bit.
-    /// - For a serial number below OfMember::base, returns 0.
-    /// - For a request that was overtaken by a higher serial number, returns 0, and its sender
-    ///   reports an unknown outcome. But if `request.again` marks it as a retry, it counts as new.
+    /// - For a duplicate, returns the original's log index, with the `refused` bit set if the
+    ///   original was rejected.
+    /// - For a serial number below OfMember::base, returns 0: the caller must skip the request.
+    /// - For a request that arrives after one with a higher serial number, also returns 0, and the
+    ///   sender reports an unknown outcome. The exception is a retry (`request.again`), which
+    ///   counts as new.
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
     /// Records all requests of `range` as apply() would, and returns true. Returns false and
-    /// changes nothing if `member` is unknown, or if `range` starts below the member's `base` or at
-    /// or below its highest recorded serial number. `settled_below` must not exceed the last serial
-    /// number in `range`.
+    /// changes nothing if:
+    /// - `member` is unknown,
+    /// - `range` starts below the member's OfMember::base, or
+    /// - `range` does not start above the member's highest recorded serial number.
+    ///
+    /// `settled_below` must not exceed the last serial number in `range`.
     bool apply_range(MemberId member, const Range& range, std::uint64_t settled_below);
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.

@@ -59,9 +59,9 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
-    // Forget the stopped replicas (`absent`) whose version is below the new snapshot's. The group
-    // tracked them in order to keep a snapshot that they can restore, and that snapshot is now
-    // gone.
+    // `absent` lists the versions of stopped replicas, so that the group keeps a snapshot that
+    // those replicas can restore when they return. A replica cannot restore a snapshot of a higher
+    // version, so the versions below the new snapshot's need no further tracking.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -128,10 +128,11 @@ void record_departure(UserMachine::Control& control, MemberId member) {
     erase_note(control, member);
 }
 
-/// Records that a replica with `version` has started, so one fewer is missing. Removes `version`
-/// from Control::absent, the versions of the stopped replicas. If it is not listed, assumes that a
-/// stopped replica was upgraded, and removes the lowest version. If the list is empty, decrements
-/// Control::unseen, the count of replicas that have never started.
+/// Records that a replica with `version` has started, so that one replica fewer is missing.
+/// - If Control::absent, the versions of the stopped replicas, contains `version`, removes it.
+/// - If `absent` has only other versions, assumes that a stopped replica was upgraded, and removes
+///   the lowest version.
+/// - If `absent` is empty, decrements Control::unseen, the count of replicas that never started.
 void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     const auto same = std::ranges::find(control.absent, version);
     if (!control.absent.empty()) {
@@ -167,8 +168,8 @@ void set_claim(UserMachine& machine, const ReplyClaim& claim) {
     claims.push_back(claim);
 }
 
-/// Returns each CommandRecord::index that is at least `first` among the stored commands of
-/// `sender`.
+/// Returns the indexes (CommandRecord::index) of the stored commands that `sender` submitted,
+/// omitting those below `first`.
 std::vector<std::uint64_t> commands_of(const UserMachine& machine, MemberId sender,
                                        std::uint64_t first) {
     std::vector<std::uint64_t> indexes;
@@ -208,8 +209,10 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Updates Control::after_checkpoint for a new command from `sender`. Raises its `submitter` to the
-/// version of the sender's replica, and its `common` to the lowest version among the replicas.
+/// Accounts for a new command from `sender` in Control::after_checkpoint, which holds the versions
+/// needed for the commands since the latest checkpoint. Raises CommandVersions::submitter to the
+/// version of the sender's replica, and CommandVersions::common to the lowest version among the
+/// replicas.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);
@@ -404,8 +407,9 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
 
 void UserMachines::remove(std::uint64_t index, std::string_view name) {
     std::erase_if(machines_, [name](const UserMachine& each) { return each.name() == name; });
-    // A Raft snapshot without machines omits index_base_, so a member that installs it gets 0.
-    // Reset index_base_ here too, because all members must have the same value.
+    // index_base_ is added to log indexes so that they keep rising across incarnations. A Raft
+    // snapshot without machines omits it, so a member that installs such a snapshot gets 0. Reset
+    // it here too, because all members must have the same value.
     if (machines_.empty()) index_base_ = 0;
     changed_at_ = control_changed_at_ = index;
 }

@@ -43,9 +43,9 @@ struct CommandVersions {
     /// The highest version among the replicas that submitted these commands. A replica of a lower
     /// version may not understand them, so its snapshot must not replace them.
     std::uint32_t submitter = 0;
-    /// The version that a replica needs to apply these commands. A command may rely on the common
-    /// (lowest) version of the replicas at the time the command is stored. This field is the
-    /// maximum of that version over the commands.
+    /// The version that a replica needs to apply these commands. Each command may use the features
+    /// of the lowest version that any replica had when the command was stored. This field is the
+    /// highest of those per-command versions.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
@@ -73,8 +73,9 @@ struct UserMachine {
         /// The sorted indexes of the stored commands that their submitters will never report as
         /// successful (ControlMachine::waived).
         std::vector<std::uint64_t> waived = {};
-        /// The log index, counted across incarnations, at which this machine was created; 0 if that
-        /// was below protocol level 5. Distinguishes it from a removed machine of the same name.
+        /// The log index at which this machine was created, counted across incarnations. It
+        /// distinguishes this machine from a removed one of the same name. It is 0 if the group's
+        /// protocol level was below 5 at the creation.
         std::uint64_t created_at = 0;
         CommandVersions before_checkpoint = {};
         CommandVersions after_checkpoint = {};
@@ -92,12 +93,13 @@ struct UserMachine {
         bool has_replica(MemberId id) const;
         /// Returns null if the member has announced no replica.
         const ReplicaNote* note_of(MemberId id) const;
-        /// Returns the lowest version with which a missing replica may return, or UINT32_MAX if
-        /// there is none. Ignores versions in `absent` below required_version(), which cannot apply
-        /// the stored commands anyway. An `unseen` replica may have any version, so it counts as 0
-        /// and is likewise ignored if a version is required.
+        /// Returns the lowest version among the replicas that are missing but may still start, or
+        /// UINT32_MAX if there are none. A replica that has never started (`unseen`) counts as
+        /// version 0, because its version is unknown. Versions below required_version() are
+        /// ignored, because such a replica could not apply the stored commands anyway.
         std::uint32_t oldest_absent() const;
-        /// Returns the lowest version among the present replicas, or 0 if there is none.
+        /// Returns the lowest version among the running replicas. Returns 0 if there are none, or
+        /// if one of `replicas` has not announced its version yet.
         std::uint32_t common_version() const;
         /// Returns the lowest version that may apply the stored commands.
         std::uint32_t required_version() const;
@@ -135,7 +137,8 @@ public:
     std::optional<Error> add_command(std::uint64_t index, std::uint16_t level, MemberId sender,
                                      std::int64_t timestamp_ns, const AddressedCommand& command);
     /// Applies `command`, which advances a checkpoint or carries information about replicas. If
-    /// `command` creates the machine, Control::unseen starts at `full_members`.
+    /// `command` creates the machine, `full_members` is the number of replicas that the machine
+    /// expects to start (Control::unseen).
     void control(std::uint64_t index, std::uint16_t level, ControlMachine command,
                  std::uint32_t full_members = 0);
     /// Deletes the machine if it exists.
