@@ -45,7 +45,8 @@ private:
     FrameSender& sender_;
     const MakeHello make_hello_;
     std::vector<MemberId> pending_;
-    std::optional<std::uint64_t> nonce_;  ///< Shared by all Hellos, so that a slow reply counts.
+    /// Every resent Hello reuses this nonce, so that a late reply to an earlier Hello still counts.
+    std::optional<std::uint64_t> nonce_;
     Nanos began_at_{};
     Nanos send_at_{};
 };

@@ -95,9 +95,9 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Require a series of three frames, because two late duplicates can be consecutive by chance. A
-    // sender with only one message still sends three frames: the message, and then two empty frames
-    // that report its message count.
+    // Require a series of three frames, because two late duplicates can be consecutive by chance.
+    // Even a sender with only one message reaches three frames, because it follows the message with
+    // two empty frames that report its message count.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 
@@ -193,7 +193,8 @@ MessageOrder::Sender& MessageOrder::sender_of(MemberId id) {
 }
 
 void MessageOrder::forget_one() {
-    // Prefer a departed sender, whose count is no longer needed to detect losses.
+    // Evict a sender that has left the group if there is one, because its message count is not
+    // needed to detect further losses. Otherwise evict the sender that was heard least recently.
     const auto oldest = std::ranges::min_element(senders_, {}, [](const auto& each) {
         return std::pair(!each.second.departed, each.second.heard_at);
     });

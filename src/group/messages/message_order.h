@@ -71,8 +71,9 @@ public:
     /// Counts as lost those of the sender's first `count` messages that have not arrived. The
     /// caller must first drain the sender's buffered frames with skip_gap() and next_held().
     void skip_to(MemberId sender, std::uint64_t count);
-    /// Records whether the sender has left the roster voluntarily. If so, place() treats a lower
-    /// message number as a late frame, and never as a restart of the sender's count.
+    /// Records whether the sender has left the roster voluntarily. If a frame from a departed
+    /// sender has a lower message number than expected, place() always treats it as late. For other
+    /// senders, such a frame can also mean that the sender has restarted its count.
     void set_departed(MemberId sender, bool departed);
     bool has_departed(MemberId sender) const;
 

@@ -159,7 +159,8 @@ std::vector<MemberId> Messages::evicted_receivers() const {
     std::vector<MemberId> evicted;
     for (const auto& [id, receiver] : sent_.all()) {
         const Peer* peer = peers_.find(id);
-        // In a durable group, `left_cleanly` may be stale: the peer may since have rejoined with
+        // Skip a receiver that is in the roster, is dead, or left voluntarily. In a durable group,
+        // ignore `left_cleanly`, which may be stale: after leaving, the peer may have rejoined with
         // the same id and then been evicted.
         if (group_.has(id) || (peer != nullptr && (peer->dead || (peer->left_cleanly &&
                                                                   !context_.options.spec.durable))))
@@ -218,9 +219,10 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         return;
     }
     if (!acquainted && context_.joined && order_.has_departed(from.sender)) {
-        // The sender has already left, so drop these messages and report them as lost. They were
-        // not reported when its Leave entry was applied, because the entry's message counts did not
-        // include them. (Below protocol level 5, a Leave entry has no counts.)
+        // The sender has already left, so drop these messages and report them as lost. This does
+        // not report them twice: on_member_left() reported only the messages that the sender's
+        // Leave entry counted, and these were not among them. (Below protocol level 5, a Leave
+        // entry counts no messages.)
         context_.drops.unknown_sender += messages.messages.size();
         deliver(from.sender, {}, lost + messages.messages.size());
         return;
@@ -244,8 +246,9 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
     if (acquainted) admit_waiting();
 }
 
-/// Records `lost` missing messages, to be reported after the sender's frames in `waiting_` are
-/// delivered. An element with `is_marker` set keeps the report's position in that queue.
+/// Records that `lost` messages from `from.sender` were lost. The loss must be reported after the
+/// sender's earlier frames, so if any are queued in `waiting_`, it is queued behind them as a
+/// placeholder element (`is_marker`).
 void Messages::add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost) {
     const auto last = std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const Waiting& each) {
         return each.header.sender == from.sender;
@@ -301,15 +304,15 @@ void Messages::on_farewell(const wire::Header& from, const wire::Farewell& farew
 
 void Messages::on_member_left(const consensus::RosterLeft& left) {
     const MemberId id = left.member.id;
-    // Report missing messages as lost only if the sender proposed the Leave itself, because an
-    // evicted sender may return and still deliver them. Also skip a sender that has restarted
-    // since, because its new process counts from 0.
+    // Report the sender's missing messages as lost only if it proposed the Leave entry itself. An
+    // evicted sender may return, and its messages may then still arrive. Also report nothing if the
+    // sender has restarted since the entry, because its new process counts messages from 0.
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // A member that is not joined is either evicted or new. An evicted member must report its
-    // losses, but a new member that replays an old Leave entry has lost nothing. To distinguish
-    // them, check whether the entry lists this process as a receiver.
+    // If this member is not joined, it has either been evicted or is new. If evicted, it must
+    // report the messages that it missed. If new, it is replaying an old Leave entry and has missed
+    // nothing. The entry lists this process as a receiver only in the first case.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };
@@ -327,8 +330,8 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
         }
     }
     if (sent != left.sent.end()) order_.skip_to(id, sent->messages);
-    // Frames that were queued while this member was evicted count as lost too, because they cannot
-    // be delivered once their sender has left.
+    // Report the losses. They include the sender's frames that were queued in `waiting_` while this
+    // member was evicted: a queued frame is delivered only if its sender is in the roster.
     deliver(id, {}, order_.take_lost(id) + drop_waiting(id));
     order_.set_departed(id, true);
 }

@@ -47,7 +47,8 @@ public:
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
     /// Returns the number of messages sent to `id`, and the time of the last.
     SentMessages::Receiver sent_to(MemberId id) const { return sent_.peek(id); }
-    /// Returns the recent receivers that were evicted for their silence, and so may return.
+    /// Returns the members that this member recently sent messages to, and that have since been
+    /// evicted for being silent. They may still be running, and may rejoin.
     std::vector<MemberId> evicted_receivers() const;
     /// Returns how many messages this member has sent to each receiver. Its Leave entry carries
     /// these counts, so that the receivers can detect lost messages.
@@ -68,8 +69,8 @@ public:
     /// messages to `id` may have been lost, schedules a frame with the message count, so that `id`
     /// can detect the loss.
     void heard_again(MemberId id, Nanos since);
-    /// These two deliver the held frames of a departing sender, and report its missing messages.
-    /// Call them before posting MemberLeft.
+    /// on_farewell() and on_member_left() deliver a departing sender's buffered out-of-order
+    /// frames, and report its missing messages as lost. Call them before posting MemberLeft.
     void on_farewell(const wire::Header& from, const wire::Farewell& farewell);
     void on_member_left(const consensus::RosterLeft& left);
     void on_member_joined(MemberId id) { order_.set_departed(id, false); }
@@ -101,7 +102,9 @@ private:
         /// The number of the sender's messages that were lost just before this frame.
         std::uint64_t lost = 0;
         Nanos until{};
-        bool is_marker = false;  ///< True if no frame is kept, and this element only holds `lost`.
+        /// True if this element carries no messages, and only queues the report of `lost` behind
+        /// the sender's earlier frames.
+        bool is_marker = false;
     };
 
     void flush(Batch& batch);
@@ -111,8 +114,9 @@ private:
     void take_in_order(const wire::Header& from, const wire::AppMessages& messages);
     void add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost);
     void take_held(MemberId sender);
-    /// Drops the sender's queued frames, and returns the number of messages that are lost with
-    /// them.
+    /// Removes the sender's frames from `waiting_`. Returns the number of messages to report as
+    /// lost: the messages in those frames, plus the earlier losses stored with them
+    /// (Waiting::lost).
     std::uint64_t drop_waiting(MemberId sender);
     bool is_from_replaced_leader(const wire::AppMessages& messages);
     void deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost = 0);

@@ -22,14 +22,15 @@ std::size_t block_window(std::uint64_t bytes) {
         std::clamp<std::uint64_t>((64 << 10) / std::max<std::uint64_t>(bytes, 1), 2, 16));
 }
 
-/// The number of voters that a follower subscribes to as a fallback, if relies_on_leader() is true
-/// but no recent block has arrived.
+/// A follower in a large group normally subscribes only to the leader (relies_on_leader()). If no
+/// recent block has arrived, it also subscribes to up to this many voters.
 constexpr std::size_t backup_senders = 3;
 
 /// Returns whether this member is a follower that normally subscribes only to the leader's blocks.
-/// Followers do so in a group of more than `crowd / 2` members, because subscribing to all voters
-/// takes a quadratic number of requests. They rely on version queries (MirrorRequest::query_term)
-/// to find newer blocks on other members, so every member must support those queries.
+/// In a group of more than `crowd / 2` members, subscribing to all voters would take too many
+/// requests, as their number grows quadratically. A follower instead finds newer blocks on other
+/// members by querying their versions (MirrorRequest::query_term), so every member must support
+/// that query.
 bool relies_on_leader(const Context& context, const GroupState& group) {
     return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
            std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
@@ -37,11 +38,13 @@ bool relies_on_leader(const Context& context, const GroupState& group) {
            });
 }
 
-/// Returns how long a mirror waits before it queries the voters for their newest versions. Only
-/// followers in a large group wait. Their queries would open a connection between each pair of
-/// members, and are unnecessary if a block of the current term arrives first. The wait is shorter
-/// if the mirror has never been up to date (`was_complete` is false), because this member would
-/// then be slow to take over from a failed leader.
+/// Returns how long a mirror waits before it asks the voters for the versions of their newest
+/// blocks. Only followers in a large group wait, because their queries would open a connection
+/// between each pair of members. If a block of the current term arrives during the wait, no query
+/// is needed.
+///
+/// A mirror that has never been up to date (`was_complete` is false) waits less, because a long
+/// wait would delay this member's takeover from a failed leader.
 Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
     if (group.roster().size() <= context.options.crowd || !relies_on_leader(context, group))
         return {};
@@ -90,10 +93,10 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // If the incarnation has changed, discard blocks with an epoch above `founded`, the new
-            // incarnation's first epoch. They are left from another incarnation, but would seem
-            // newer than this one's blocks. A newly opened mirror (`before` is 0) has no such
-            // leftovers, so it keeps all blocks up to the current epoch.
+            // The member has entered a new incarnation, whose first epoch is `founded`. Blocks with
+            // a higher epoch come from the previous incarnation and would outrank the new one's
+            // blocks, so discard them. If instead the mirror was just opened (`before` is 0), it
+            // has no blocks from another incarnation, so keep all blocks up to the current epoch.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
@@ -140,9 +143,10 @@ void Mirrors::update_current(OpenMirror& mirror) {
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
         mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
-            // No peer's oversized block is the newest now, so clear the error that
-            // Mirror::problem() reports for it. Keep any other value of `rejected_bytes`, which
-            // reports that this member's own publish() failed.
+            // The newest block fits into this mirror, so clear the size error that
+            // Mirror::problem() reports for an earlier oversized block from a peer. If
+            // `rejected_bytes` holds a different size, this member's own publish() has failed, and
+            // that error must stay.
             std::size_t received = std::exchange(mirror.rejected_size, 0);
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
@@ -175,8 +179,8 @@ bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) c
     if (!mirror.was_complete) {
         return (is_voter || group_.leads()) && (responds || waited < timing.election_max);
     }
-    // This mirror has been up to date before, so do not wait for a failed member. That would delay
-    // the component's takeover after a leader failure.
+    // This mirror has been up to date before, so do not wait for a response from a former leader
+    // that has gone silent. Waiting would delay the component's takeover from that leader.
     const Peer* const peer = peers_.find(member.id);
     const bool has_failed = member.id == former_leader_ && peer != nullptr &&
                             peer->heard_at + timing.election_min / 2 < context_.now();
@@ -189,8 +193,9 @@ void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
     mirror.checked.push_back(member);
 }
 
-/// Subscribes to the other voters as well as to the leader. One of them may have a newer block than
-/// a new leader, and any of them may publish next. See relies_on_leader() for the exception.
+/// Subscribes to the blocks of the leader and of the other voters. A voter may have a newer block
+/// than a newly elected leader, and any voter may be the next to publish. Followers in a large
+/// group subscribe to fewer members (see relies_on_leader()).
 void Mirrors::subscribe(OpenMirror& mirror) {
     const Nanos now = context_.now();
     const Timing& timing = context_.timing();
@@ -217,10 +222,11 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // A tombstone records the version of an oversized block, without its data. Peers send only
-    // blocks newer than the version returned here, so count a tombstone as the preceding version.
-    // on_turn() can then clear `mirror.rejected` to learn whether a peer still has the oversized
-    // block, without receiving older blocks.
+    // Peers send only blocks that are newer than the version returned here.
+    //
+    // A tombstone stores the version of a block that was too large for this mirror. Count it as the
+    // version just before that block. Once on_turn() clears `mirror.rejected`, a peer that still
+    // has the oversized block then offers it again, but no peer sends an older block.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }
@@ -262,14 +268,16 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
     while (!unacknowledged.empty() && unacknowledged.front() <= request.newest) {
         unacknowledged.pop_front();
     }
-    // A block that stays unacknowledged was probably lost with its connection. Free only one slot
-    // of the window, in case the link is merely slow. Free no slot while the link is held up.
+    // If the last block is still unacknowledged after election_min, it was probably lost with its
+    // connection, so free its slot in the send window. Free only that slot, because the link may
+    // merely be slow. Free none while the link's send queue is congested (is_held_up()).
     const bool timed_out = subscriber.sent_at + context_.timing().election_min < context_.now() &&
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
-    // A follower sends no block to a member that the leader is already supplying, because the
-    // duplicates would halve a slow link's rate.
+    // A follower sends no block if the requester has one from the current term and either is the
+    // leader or presumably still receives the leader's blocks. Duplicates of those blocks would
+    // halve a slow link's rate.
     if (leader_ && !group_.leads() && request.query_term == 0 && request.newest.token == token_ &&
         (from == leader_ || has_fresh_block(context_, *mirror.channel)))
         return;

@@ -44,21 +44,30 @@ private:
     struct OpenMirror {
         io::MirrorChannel* channel = nullptr;  ///< valid until the next Mailbox::mirrors()
         std::uint64_t id = 0;
-        std::uint64_t epoch = 0;  ///< the founding epoch to which the following fields refer
+        /// The first epoch of the incarnation that this mirror last ran in; 0 if newly opened.
+        /// on_turn() compares it to detect a new incarnation.
+        std::uint64_t epoch = 0;
         std::map<MemberId, Subscriber> subscribers = {};
         base::BlockVersion published = {};  ///< the last own block that was offered to subscribers
         base::BlockVersion rejected = {};   ///< the last block that exceeded the capacity
-        std::size_t rejected_size = 0;      ///< its size, until a query shows that it is gone
-        std::size_t unacknowledged = 0;     ///< the blocks received since the last acknowledgement
+        /// The size of the `rejected` block. Reset to 0 once the newest block fits into the mirror.
+        std::size_t rejected_size = 0;
+        std::size_t unacknowledged = 0;  ///< the blocks received since the last acknowledgement
         Nanos ask_leader_at = base::long_ago;
         Nanos ask_voters_at = base::long_ago;
-        /// The members that are known to have no newer block in this term.
+        /// The members that have confirmed, in this term, that they have no newer block than this
+        /// mirror.
         base::RecyclingVector<MemberId> checked = {};
-        Nanos checking_since = base::never;  ///< when the query starts; may lie in the future
+        /// When this mirror starts to ask the members for their newest versions. It lies in the
+        /// future while query_delay() postpones the queries.
+        Nanos checking_since = base::never;
         Nanos query_at = base::long_ago;
-        bool is_complete = false;  ///< true if no member remains to be checked in this term
-        /// True if `is_complete` has been true in any term. Cleared by stop(), and when the mirror
-        /// queries the members again after rejecting an oversized block.
+        /// True once this mirror knows, for the current term, that no member has a newer block, or
+        /// has stopped waiting for the members that have not responded (see must_check()).
+        bool is_complete = false;
+        /// True if the mirror has been up to date (`is_complete`) in this or an earlier term.
+        /// Cleared by stop(), and when the mirror queries the members again after rejecting an
+        /// oversized block.
         bool was_complete = false;
     };
     struct Block {
