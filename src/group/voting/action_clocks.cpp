@@ -65,10 +65,11 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // A seccomp filter might kill the process for asking the kernel whether the clock is
-    // synchronised. So under a filter, a member starts to ask only at its first action. The answer
-    // may move the majority time, which prefers synchronised clocks. Shortly after the first
-    // action, therefore, delay a request that would fail for deviating from the majority time.
+    // Under a seccomp filter, asking the kernel whether the clock is synchronised might kill the
+    // process, so a member does not ask until its first timed action. The answer can move the
+    // majority time, because that prefers synchronised clocks. For 2 * election_min after the first
+    // action, a deviation from the majority time may thus still vanish, so delay the request
+    // instead of rejecting it.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
@@ -134,9 +135,9 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
                 measured->majority_time + measured->error};
     if (!error) return {};
     const Nanos reading = read(clock);
-    // Omit the interval's lower bound until the clock has been checked against the majority time.
-    // The group permanently drops an action once that bound has passed the action's time. So a
-    // clock that is ahead would drop actions that are not yet due.
+    // This wall clock has not been checked against the majority time yet and may be ahead, so
+    // return only an upper bound. The group permanently drops an action once a timestamp's lower
+    // bound is past the action's time, so a wrong lower bound could drop actions that are not due.
     if (is_own_wall_clock(clock) && !measured && is_comparison_pending())
         return {.latest = reading + *error};
     const Nanos strayed = clock == ActionClock::group ? group_clock_.known().strayed : Nanos{0};
@@ -150,9 +151,10 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
     return {now.earliest - shift, now.latest + shift, terms.strayed};
 }
 
-/// Returns the action's terms, normally on this member's configured clock. An action requested with
-/// a delay uses the group clock instead if the wall clocks' error exceeds the action's tolerance.
-/// The wall clock is preferred because it survives a restart of all members.
+/// Returns the action's terms, including the clock on which it is scheduled. That is normally this
+/// member's configured clock. An action requested with a delay (rather than for an absolute time)
+/// moves to the group clock if the wall clocks' error exceeds the action's tolerance. Otherwise it
+/// stays on the wall clock, which unlike the group clock survives a restart of all members.
 consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
                                                   bool may_be_relative) const {
     const MemberOptions& member = context_.options.member;

@@ -21,8 +21,9 @@ public:
         : context_(context), group_clock_(group_clock) {}
 
     Nanos read(ActionClock clock) const;
-    /// Returns the current time to compare with `terms.at`. That is the majority time if this
-    /// member's wall clock is off by more than the tolerance (WallClock::time_for()).
+    /// Returns the current time for deciding whether the action is due. This is normally the
+    /// reading of the action's clock. If that is this member's wall clock, and it is provably off
+    /// by more than the action's tolerance, returns the majority time instead.
     Nanos read_for(const consensus::ActionTerms& terms) const;
     bool is_own_wall_clock(ActionClock clock) const;
     /// Returns true while this member uses a wall clock and waits for the first majority time from
@@ -42,17 +43,18 @@ public:
     /// Returns true if proposing `request` must wait for a pending clock measurement, such as the
     /// first comparison with the majority time (the median of the voters' wall clocks).
     bool must_wait(const io::RequestAction& request) const;
-    /// Returns true if the action seems too late by this leader's wall clock, but that clock still
-    /// awaits its check against the majority time. The leader must not reject the action yet.
+    /// Returns true if the leader must wait before it rejects the action as too late. That is the
+    /// case if the action is too late by the leader's wall clock, but that clock may be wrong
+    /// because its check against the majority time is still pending.
     bool doubts_rejection(const consensus::ActionTerms& terms) const;
     /// Returns an error message if the wall clock is provably too far from the majority time.
     std::optional<std::string> explain_deviation(const consensus::ActionTerms& terms) const;
     /// Returns an error message that explains why good_enough_for() is false and how to fix it.
     std::string explain_unsuitable_clock(const consensus::ActionTerms& terms) const;
-    /// Returns the current time as an interval: the clock's reading plus and minus its error bound,
-    /// or the majority time if that is more exact or contradicts the clock. If the bound is
-    /// unknown, the interval is infinite, so it proves neither that an action's scheduled time is
-    /// still ahead nor that it has passed.
+    /// Returns an interval that contains the current time on `clock`: normally the clock's reading
+    /// plus and minus its error bound. The interval is built from the majority time instead if that
+    /// has a smaller error, or proves the clock wrong. If no error bound is known, the interval is
+    /// infinite.
     consensus::Stamp stamp(ActionClock clock) const;
     /// Like stamp(), but on the group clock, widens the interval by the error that has accumulated
     /// since the action was requested.

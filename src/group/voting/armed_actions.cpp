@@ -14,9 +14,9 @@ namespace quorate::group {
 bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
     if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
     // Version 0.1.0 stores no list of actions, only the time of the last one (`acted_before_`).
-    // Treat every action scheduled up to that time as settled. The group clock, however, may have
-    // restarted, so an earlier time may belong to a new action. On that clock, the action must also
-    // be within its tolerance of `acted_before_`.
+    // Treat every action scheduled up to that time as settled. The group clock is an exception: it
+    // may have restarted at zero, which gives new actions early times too. An action on that clock
+    // is settled only if its time is also within its tolerance of `acted_before_`.
     return terms.at <= acted_before_ &&
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
@@ -24,10 +24,10 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
 /// Returns true if the action may have run before the restart, because it is scheduled at or before
 /// `acted_before_`, the stored time of the last performed action.
 ///
-/// If the clock has since been set back, this test alone would block new actions. So the action
-/// must also be within its tolerance of `acted_before_`; the list in `settled_before_` covers the
-/// earlier ones. That condition is omitted if no list was stored, and on the monotonic clock, which
-/// cannot be set.
+/// If the clock has been set back since, new actions are scheduled before `acted_before_` too, and
+/// must still run. This function therefore normally matches only actions within their tolerance of
+/// `acted_before_`, and was_settled() finds the older ones in the stored list. It matches all older
+/// actions if no list was stored, or if they use the monotonic clock, which cannot be set back.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
@@ -38,8 +38,9 @@ void ArmedActions::agreed(const consensus::Action& action, const consensus::Stat
     arm(request_clocks_.as_requested(action, machine));
 }
 
-/// Returns true if the action seems past, but the host may have booted with a wrong clock that has
-/// not yet been checked against the majority time.
+/// Returns true if the action's time has passed by this member's wall clock, but that clock cannot
+/// be trusted yet. The member has just restarted, so its host may have booted with a wrong clock,
+/// and the check against the majority time is still pending.
 bool ArmedActions::doubts_own_clock(const consensus::ActionTerms& terms) const {
     constexpr Nanos longest_comparison = std::chrono::seconds(5);
     return clocks_.is_comparison_pending() && context_.now() < recovered_at_ + longest_comparison &&
@@ -71,8 +72,9 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
             action,
             "the host rebooted, which reset the monotonic clock on which the action was scheduled");
     }
-    // If `may_recover` is true, an inaccurate wall clock does not make the action count as missed
-    // yet. The host may have just booted, and its time service may correct the clock in time.
+    // A restarted member's host may have just booted, and its time service may still correct the
+    // wall clock before the action is due. In that case (`may_recover`), do not report the action
+    // as missed just because the clock is inaccurate.
     const bool may_recover =
         is_stored && clocks_.is_own_wall_clock(terms.clock) && !may_have_run(terms);
     if (clocks_.waits_for_group_time(terms) || (may_recover && doubts_own_clock(terms))) {

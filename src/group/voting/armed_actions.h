@@ -39,17 +39,20 @@ public:
 
     /// Sets the alarm for `action` if this member is in its electorate. If the action needs the
     /// group time and that is still unknown, follow() sets the alarm later. Reports the action as
-    /// missed instead if the clock is unsuitable or was reset by a reboot, or if the scheduled time
-    /// has passed according to the clock or to begin_recovery().
+    /// missed instead if:
+    /// - this member's clock is unsuitable for the action, or was reset by a reboot;
+    /// - the scheduled time has passed; or
+    /// - the action may have run before this member's restart (see begin_recovery()).
     void arm(const consensus::Action& action) {
         arm(action, context_.run > 1 && !context_.admitted);
     }
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time.
     void on_heartbeat();
-    /// Arms an action that the group has agreed on. First restores the requester's value of
-    /// ActionTerms::strayed, which reveals whether the group clock has restarted since the request.
-    /// A leader of version 0.1.0 overwrites that value (see RequestClocks).
+    /// Arms an action that the group has agreed on. A leader of version 0.1.0 overwrites the
+    /// action's ActionTerms::strayed, so this first restores the requester's value (see
+    /// RequestClocks). The member needs that value to detect a restart of the group clock since the
+    /// request.
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
         if (poll.action) context_.wall_clocks.note_action(context_.now());
@@ -66,9 +69,9 @@ public:
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
-    /// Sets what this member stored before its restart. The actions in `settled` are ignored from
-    /// now on. `acted` is the time of the last performed action, which may_have_run() uses until
-    /// end_recovery() to keep actions from running twice.
+    /// Passes in the state that this member stored before its restart. The actions in `settled` are
+    /// never armed again. `acted` is the time of the last performed action. Until end_recovery(),
+    /// may_have_run() compares each action with that time, so that no action runs twice.
     void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
         acted_before_ = acted;
         recovered_at_ = context_.now();

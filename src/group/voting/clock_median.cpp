@@ -15,9 +15,10 @@ base::Nanos key_of_rank(std::span<wire::WallSample> samples, std::size_t rank, c
     return key(samples[rank]);
 }
 
-/// Returns the `rank`-th smallest clock offset, counting from 0, and its error. That offset lies
-/// between the samples' `rank`-th smallest lower bound and `rank`-th smallest upper bound. Ranking
-/// the bounds separately keeps one imprecise sample from widening the result much.
+/// Returns the `rank`-th smallest clock offset, counting from 0, and its error. Each sample is an
+/// interval, offset ± error. The true `rank`-th offset lies between the `rank`-th smallest lower
+/// end and the `rank`-th smallest upper end of these intervals. Ranking the two ends separately
+/// keeps one imprecise sample from widening the result much.
 base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t rank) {
     const base::Nanos low =
         key_of_rank(samples, rank, [](const auto& each) { return each.offset - each.error; });

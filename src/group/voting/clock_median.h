@@ -14,9 +14,10 @@ namespace quorate::group {
 /// all samples instead if none is trusted, or if a majority agrees on a clearly different time.
 /// Reorders `samples`, which must not be empty.
 ///
-/// With an even count, or with `missing` voters that have no sample, the median lies somewhere
-/// between two clocks. Normally returns their midpoint. If they are far apart and one is close to
-/// the `previous` median, returns that one, because the other has presumably been stepped.
+/// If the number of samples is even, or `missing` voters have sent none, the median is known only
+/// to lie between two of the clocks. The result is normally the midpoint of those two. But if they
+/// are far apart and one of them is close to the `previous` median, the result is that clock,
+/// because the other has presumably been stepped.
 base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
                               const std::optional<base::ClockMedian>& previous);
 

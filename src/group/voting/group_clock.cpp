@@ -14,8 +14,8 @@ constexpr Nanos max_accumulated_error = base::never / 8;
 /// The limit on the time in a ClockReport. Without it, a forged report could advance the clock so
 /// far that followers would reject the leader's timestamps.
 constexpr Nanos max_reported_time = base::never / 8;
-/// A follower adopts a leader's clock that is at most this far behind its own estimate. Readers of
-/// the group time then see it pause, not step back.
+/// A follower adopts the leader's clock only if it is at most this far behind the follower's own
+/// estimate. Such a small correction makes the group time pause for its readers, not step back.
 constexpr Nanos max_setback = GroupTime::longest_standstill / 2;
 
 }  // namespace
@@ -40,8 +40,10 @@ void GroupClock::drop_bound() {
 
 /// Signals that the group time has jumped, by changing the accumulated error (`time_.strayed`) by
 /// at least GroupClock::lost. This invalidates all earlier actions, and makes the followers measure
-/// the clock again. The new value is random, so that a follower also sees a large change if its
-/// last value came from a leader that this member never heard from.
+/// the clock again.
+///
+/// The new value is random rather than a fixed step. A leader that this member never heard from may
+/// have taken the same step, and its followers would then see no change.
 void GroupClock::break_continuity(const Moment& now) {
     base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
                         (time_.term << 40));
@@ -97,8 +99,9 @@ void GroupClock::consider(const wire::ClockReport& report, Nanos asked_at, raft:
                     .drift_ppm = drift_ppm_,
                     .strayed = report.strayed};
     if (is_ahead_of(offer.offset, now)) return;
-    // Trust the voter's error bound only if it dates from `last_term` or later. Otherwise a later
-    // leader, which the voter never heard from, may have shifted the clock.
+    // Trust the voter's error bound only if the voter measured it in `last_term` (the term of this
+    // member's last log entry) or later. If the measurement is older, a leader that the voter never
+    // heard from may have shifted the clock since.
     const bool is_current = report.term > 0 && report.term >= last_term;
     if (is_current && asked_at >= awake_since_ + time_.slept && asked_at <= now.elapsed) {
         const Nanos round_trip = now.elapsed - asked_at;
@@ -169,9 +172,9 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // A follower rejects a leader's clock that lags its own by more than max_setback, so the leader
-    // must then jump forward. Use half that threshold here, because the report has aged in transit,
-    // which makes the lag look smaller than it is.
+    // A follower ignores the leader's clock if it lags the follower's by more than max_setback, so
+    // the leader must jump forward to the reported time. Jump already at half that lag, because the
+    // follower's clock has advanced while the report was in transit, so the true lag is larger.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);

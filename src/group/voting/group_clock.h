@@ -103,8 +103,11 @@ private:
 
     const std::int64_t drift_ppm_;
     GroupTime time_;
-    GroupTime last_bounded_;  ///< While `time_` has no error bound: its last value that had one.
-    GroupTime offered_;       ///< The best estimate from a voter since a leader was last heard.
+    /// The last value of `time_` that had an error bound. report() uses it while `time_` has none.
+    GroupTime last_bounded_;
+    /// The best estimate of the group time that voters have sent to this candidate. lead() uses it
+    /// if `time_` has no error bound. Cleared when a leader's timestamps arrive.
+    GroupTime offered_;
     bool is_ahead_ = false;
     bool leads_ = false;
     /// When the last resume from suspend was detected, or enter() was called (Moment::raw). learn()

@@ -30,10 +30,12 @@ public:
         current_ = known;
     }
 
-    /// Call when `poll` opens. A requester of version 0.1.0 sends no GroupTime::strayed with its
-    /// action, so this stores a guess in `inferred_`, normally the current value. But if the clock
-    /// has just been set back, and the action is in the future even on the old clock, the requester
-    /// probably used the old clock. The guess is then the value in `former_`.
+    /// Call when `poll` opens. A requester of version 0.1.0 does not send the accumulated error
+    /// (GroupTime::strayed) with its action, so this function guesses the value for as_requested().
+    ///
+    /// The guess is normally the current value. It is the value from before the clock's last jump
+    /// if the clock was just set back, and the action is in the future even on the old clock. The
+    /// requester then probably scheduled the action on the old clock.
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine,
                 const Moment& now) {
         if (!poll.action || poll.action->clock != ActionClock::group) return;

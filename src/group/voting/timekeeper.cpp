@@ -54,9 +54,9 @@ std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entri
     if (!keeps()) return std::nullopt;
     Follower& schedule = followers_[follower];
     const std::optional<base::ClockMedian> median = wall_clocks_.median();
-    // If this Append has entries, let the timestamps wait up to one heartbeat interval for an empty
-    // Append. This saves memory: a follower keeps a whole frame, including its timestamps, for as
-    // long as its log holds the frame's entries.
+    // Prefer to put timestamps on an empty Append: if this one has entries, postpone them by up to
+    // one heartbeat interval. This saves memory, because a follower keeps a whole frame, including
+    // its timestamps, for as long as its log holds the frame's entries.
     const bool may_wait = has_entries && schedule.replies > replies_to_measure;
     const bool is_due =
         context_.now() >= schedule.tick_at + (may_wait ? context_.timing().heartbeat : Nanos{}) ||
