@@ -10,21 +10,23 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// Postponed notices stall a proposer that waits for a follower to apply each entry. While it
-/// postpones notices, the leader therefore counts a proposal as stalled if it arrives max_delay or
-/// more after a commit. After two stalls within this period, the leader stops postponing for the
-/// same period.
+/// How long the leader stops postponing commit notices after postponing has stalled a proposer.
+///
+/// A proposer that waits for a follower to apply each entry cannot continue while the notice is
+/// postponed. The leader assumes such a stall if a proposal arrives max_delay or more after the
+/// last commit. Two stalls within this period start the pause.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
-/// While notices are postponed, an Append with entries carries a new commit index only if the last
-/// notice is at least this old. A follower thus applies several entries at once.
+/// While commit notices are postponed, an Append with entries carries a new commit index only if
+/// the leader last reported one at least this long ago. A follower thus applies entries in batches.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
 /// Once this many committed entries are unreported, the leader does not wait for notice_interval.
 /// Applying a larger batch would delay the follower's next acknowledgement.
 constexpr Index entries_per_notice = 100;
 
-/// Returns how soon a proposal must follow a commit of `entries` entries to count as prompt. A
-/// prompt proposal suggests that the proposer waits only for the leader's commit. Postponing the
-/// notice to the followers would then not slow it down.
+/// Returns the longest gap between a commit of `entries` entries and the next proposal for which
+/// the proposal counts as prompt. A prompt proposal suggests that the proposer waits only for the
+/// leader to commit, not for a follower to apply. Postponing the followers' commit notice does not
+/// slow down such a proposer.
 Nanos prompt_within(Index entries) {
     return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
 }
