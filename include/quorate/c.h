@@ -13,13 +13,15 @@
 // destroyed. Do not call the library from a signal handler, or cancel a thread inside it. A coordinator
 // does not work in a child process, so create it after fork() or daemon().
 //
-// Real time. Each function states one of these rules, which hold for valid arguments:
-// - lock-free: it neither allocates nor waits.
-// - real-time: it locks only mutexes with priority inheritance. It does not allocate if the data is
-//   at most 4,000 bytes and at most 4,096 requests are outstanding. However, a request may allocate
-//   if it fails at once with an error other than QUORATE_WOULD_BLOCK or QUORATE_LEFT.
-// - allocates: it may also lock a mutex, but does not wait for the network or the disk.
-// - blocks: it may wait.
+// Real time. Each function's comment ends with the threads that may call it, and with one of these
+// guarantees, which hold for valid arguments:
+// - lock-free: the function neither allocates nor waits.
+// - real-time: the function locks only mutexes with priority inheritance. It does not allocate if
+//   the data is at most 4,000 bytes and at most 4,096 requests are outstanding. However, a request
+//   may allocate if it fails at once with an error other than QUORATE_WOULD_BLOCK or QUORATE_LEFT.
+// - allocates: the function may allocate and lock a mutex, but does not wait for the network or the
+//   disk.
+// - blocks: the function may wait.
 #ifndef QUORATE_C_H
 #define QUORATE_C_H
 
@@ -31,12 +33,18 @@
 extern "C" {
 #endif
 
-typedef struct quorate_options quorate_options;          ///< the options for joining a group
-typedef struct quorate_coordinator quorate_coordinator;  ///< a component, which owns its groups
-typedef struct quorate_group quorate_group;              ///< a component's membership of one group
-typedef struct quorate_mirror quorate_mirror;            ///< a block of state that the lease holder publishes
-typedef struct quorate_replica quorate_replica;          ///< a replica of a state machine
-typedef struct quorate_buffer quorate_buffer;            ///< the output of a state machine's callback
+/// The options for quorate_join().
+typedef struct quorate_options quorate_options;
+/// The application's handle to the library. It owns the groups that the application joins.
+typedef struct quorate_coordinator quorate_coordinator;
+/// A coordinator's membership of one group.
+typedef struct quorate_group quorate_group;
+/// A buffer of application state that the lease holder copies to the other members.
+typedef struct quorate_mirror quorate_mirror;
+/// This member's replica of a state machine.
+typedef struct quorate_replica quorate_replica;
+/// The buffer to which a state machine's callback writes its reply or snapshot.
+typedef struct quorate_buffer quorate_buffer;
 
 #ifdef __GNUC__
 #pragma GCC visibility push(default)
@@ -47,8 +55,8 @@ typedef struct quorate_buffer quorate_buffer;            ///< the output of a st
 
 // ---- errors ----
 
-/// The return codes, which docs/reference/errors.md explains. A comment that begins with "also:"
-/// gives an additional cause of that error, specific to the C interface.
+/// The return codes, which docs/reference/errors.md explains. The comments below give only the
+/// additional causes that are specific to the C interface.
 enum quorate_code {
     QUORATE_OK = 0,
     QUORATE_NO_LEADER = 1,
@@ -60,17 +68,17 @@ enum quorate_code {
     QUORATE_UNKNOWN_POLL = 7,
     QUORATE_ALREADY_VOTED = 8,
     QUORATE_TOO_LATE = 9,
-    QUORATE_TOO_LARGE = 10,  ///< also: the caller's buffer is too short
+    QUORATE_TOO_LARGE = 10,  ///< also returned if the caller's buffer is too short
     QUORATE_WOULD_BLOCK = 11,
     QUORATE_CLOCK_UNSYNCHRONISED = 12,
-    QUORATE_BAD_ARGUMENT = 13,  ///< also: a NULL pointer or an invalid enumerator
+    QUORATE_BAD_ARGUMENT = 13,  ///< also returned for a NULL pointer or an invalid enumerator
     QUORATE_REFUSED = 14,
     QUORATE_CANNOT_BIND = 15,
     QUORATE_LEFT = 16,
     QUORATE_LOST = 17,
-    QUORATE_INTERNAL = 18,  ///< also: a callback threw a C++ exception
+    QUORATE_INTERNAL = 18,  ///< also returned if a callback threw a C++ exception
     QUORATE_NO_ANSWER = 19,
-    QUORATE_NOT_PERMITTED = 20,  ///< also: out of memory
+    QUORATE_NOT_PERMITTED = 20,  ///< also returned if memory has run out
     QUORATE_TIMEOUT = 21,
     QUORATE_NO_NODE = 22,
     QUORATE_NODE_EXISTS = 23,
@@ -104,7 +112,8 @@ typedef struct quorate_id {
 } quorate_id;
 
 /// A fencing token, which identifies one leader's term in a group. `term` is the Raft term. Terms
-/// start over when the group bootstraps again with a new log, so `epoch` distinguishes those logs.
+/// start over when the group bootstraps again with a new log. Each such log has its own `epoch`, so
+/// compare tokens by `epoch` first, as quorate_token_older() does.
 typedef struct quorate_token {
     uint64_t epoch;
     uint64_t term;
@@ -127,55 +136,108 @@ enum quorate_outcome {
     QUORATE_OUTCOME_LOST = 4
 };
 
-/// An entry of the roster.
+/// Describes one member in the roster, the group's agreed list of members.
 typedef struct quorate_member {
     quorate_id id;
     int role;        ///< a quorate_role
-    bool voter;      ///< whether the member holds a Raft seat
+    bool voter;      ///< whether the member votes in Raft elections and counts towards commits
     bool alive;      ///< whether the member was heard from recently
     char name[258];  ///< the component's name in UTF-8, zero-terminated
 } quorate_member;
 
 // ---- events ----
 
-/// The kinds of event. Each comment lists the fields of quorate_event that the kind sets.
+/// The kinds of event. Each comment names the fields of quorate_event that the event sets.
 enum quorate_event_kind {
-    QUORATE_EVENT_STARTED = 1,          ///< This member is listening: member, name, text (its endpoint).
-    QUORATE_EVENT_JOINED = 2,           ///< This member is in the roster: count; see quorate_event_member().
-    QUORATE_EVENT_REFUSED = 3,          ///< The group has rejected this member, which leaves: text.
-    QUORATE_EVENT_LEFT = 4,             ///< This member has left. No event follows.
-    QUORATE_EVENT_EVICTED = 5,          ///< The group has removed this member, which joins again.
-    QUORATE_EVENT_GROUP_RESET = 6,      ///< A new incarnation begins: member (this member's new id), carries_state.
-    QUORATE_EVENT_STATE_RESTORED = 7,   ///< A snapshot replaced missed events: index, count (as for JOINED).
-    QUORATE_EVENT_SPLIT = 8,            ///< Another incarnation of the group exists.
-    QUORATE_EVENT_MEMBER_JOINED = 9,    ///< member, name
-    QUORATE_EVENT_MEMBER_LEFT = 10,     ///< member, name, lost
-    QUORATE_EVENT_MEMBER_CHANGED = 11,  ///< A property has changed: member, name.
-    QUORATE_EVENT_SEATS = 12,           ///< count (how many voters can fail without loss of the quorum)
-    QUORATE_EVENT_QUORUM_LOST = 13,     ///< count (the members that are alive)
-    QUORATE_EVENT_QUORUM_REGAINED = 14,    ///< count (the members that are alive)
-    QUORATE_EVENT_LEADER_ELECTED = 15,     ///< member, name, token. The leader may not hold the lease yet.
-    QUORATE_EVENT_LEADER_LOST = 16,        ///< member, token
-    QUORATE_EVENT_LEASE = 17,              ///< held, token. The event may be stale, so call quorate_fencing_token() before each write to a device or service.
-    QUORATE_EVENT_MESSAGE = 18,            ///< member, data, sent_ns, received_ns, from_leader, token, index (0 if unordered)
-    QUORATE_EVENT_MESSAGE_TO_LEADER = 19,  ///< member, data, sent_ns, received_ns
-    QUORATE_EVENT_MESSAGE_TO_MEMBER = 20,  ///< member, data, sent_ns, received_ns, from_leader, token
-    QUORATE_EVENT_NEWS = 21,               ///< A published message: member, topic, data, sent_ns, received_ns.
-    QUORATE_EVENT_QUESTION = 22,           ///< member, data, id (for quorate_answer())
-    QUORATE_EVENT_MESSAGES_LOST = 23,      ///< member, count
-    QUORATE_EVENT_EVENTS_LOST = 24,        ///< The event queue has overflowed: count.
-    QUORATE_EVENT_VOTE_REQUEST = 25,       ///< id, topic, member (the requester), scheduled_ns (0 unless an action)
-    QUORATE_EVENT_VOTE_RESULT = 26,        ///< id, topic, outcome, yes_votes, no_votes, count (the electorate's size), index, request, error
+    /// This member has started to listen. Sets `member`, `name` and `text` (the endpoint).
+    QUORATE_EVENT_STARTED = 1,
+    /// This member has joined the group. `count` is the number of members, and
+    /// quorate_event_member() reads each of them.
+    QUORATE_EVENT_JOINED = 2,
+    /// The group has permanently rejected this member, for the reason in `text`. QUORATE_EVENT_LEFT
+    /// follows.
+    QUORATE_EVENT_REFUSED = 3,
+    /// This member has left the group. No event follows.
+    QUORATE_EVENT_LEFT = 4,
+    /// The group has removed this member. The member rejoins automatically.
+    QUORATE_EVENT_EVICTED = 5,
+    /// This member has abandoned the group's log, so that the group can bootstrap again with a new
+    /// one. Sets `member` (this member's new id) and `carries_state`.
+    QUORATE_EVENT_GROUP_RESET = 6,
+    /// This member has installed a snapshot at log position `index`, and does not get the events
+    /// that the snapshot covers. `count` is the number of members, and quorate_event_member() reads
+    /// each of them.
+    QUORATE_EVENT_STATE_RESTORED = 7,
+    /// A split brain was detected: the group is running twice, with two separate logs.
+    QUORATE_EVENT_SPLIT = 8,
+    /// A member has joined the group. Sets `member` and `name`.
+    QUORATE_EVENT_MEMBER_JOINED = 9,
+    /// A member has left the group or was evicted. Sets `member`, `name` and `lost`.
+    QUORATE_EVENT_MEMBER_LEFT = 10,
+    /// A member's properties (see quorate_set_property()) have changed. Sets `member` and `name`.
+    QUORATE_EVENT_MEMBER_CHANGED = 11,
+    /// The number of planned or live voters has changed. `count` is the number of voters that can
+    /// still fail without loss of the quorum.
+    QUORATE_EVENT_SEATS = 12,
+    /// This member has lost contact with a quorum. `count` is the number of live members.
+    QUORATE_EVENT_QUORUM_LOST = 13,
+    /// This member is in contact with a quorum again. `count` is the number of live members.
+    QUORATE_EVENT_QUORUM_REGAINED = 14,
+    /// A leader was elected, but may not hold the lease yet. Sets `member`, `name` and `token`.
+    QUORATE_EVENT_LEADER_ELECTED = 15,
+    /// This member has lost its leader. `member` and `token` identify that leader and its term.
+    QUORATE_EVENT_LEADER_LOST = 16,
+    /// This member has gained or lost the lease. Sets `held` and `token`. The lease may have ended
+    /// while the event was queued, so call quorate_fencing_token() before each write to a device or
+    /// service.
+    QUORATE_EVENT_LEASE = 17,
+    /// A message to the whole group has arrived. Sets `member`, `data`, `sent_ns`, `received_ns`,
+    /// `from_leader`, `token` and `index` (0 unless the message went through the log).
+    QUORATE_EVENT_MESSAGE = 18,
+    /// A message from quorate_send_to_leader() has arrived. Sets `member`, `data`, `sent_ns` and
+    /// `received_ns`.
+    QUORATE_EVENT_MESSAGE_TO_LEADER = 19,
+    /// A message from quorate_send_to_member() has arrived. Sets `member`, `data`, `sent_ns`,
+    /// `received_ns`, `from_leader` and `token`.
+    QUORATE_EVENT_MESSAGE_TO_MEMBER = 20,
+    /// A message from quorate_publish() has arrived on a subscribed topic. Sets `member`, `topic`,
+    /// `data`, `sent_ns` and `received_ns`.
+    QUORATE_EVENT_NEWS = 21,
+    /// `member` has sent the request in `data` with quorate_ask(). To respond, pass `id` to
+    /// quorate_answer().
+    QUORATE_EVENT_QUESTION = 22,
+    /// `count` unordered messages from `member` to this member were lost in transit.
+    QUORATE_EVENT_MESSAGES_LOST = 23,
+    /// The event queue has overflowed, and `count` events were dropped.
+    QUORATE_EVENT_EVENTS_LOST = 24,
+    /// `member` has opened the poll `id` on `topic`. Vote with quorate_send_vote(). If the poll is
+    /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0.
+    QUORATE_EVENT_VOTE_REQUEST = 25,
+    /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `count` (how many
+    /// members were entitled to vote) and `index`. For the `on_result` callback of a request, it
+    /// also sets `request` and `error`.
+    QUORATE_EVENT_VOTE_RESULT = 26,
     /// A timed action's scheduled time has come. Sets id, topic and scheduled_ns. The library
     /// checks the action's `tolerance_ns` before it queues this event. quorate_dispatch() does not
     /// check again, so it delivers the event however late you call it.
     QUORATE_EVENT_ACTION_DUE = 27,
-    QUORATE_EVENT_ACTION_MISSED = 28,      ///< id, topic, scheduled_ns, text
-    QUORATE_EVENT_ACTION_CANCELLED = 29,   ///< id, topic, scheduled_ns
-    QUORATE_EVENT_REQUEST_DONE = 30,       ///< request, error; depending on the request, index, id or data
-    QUORATE_EVENT_REPLAY = 31,             ///< Stored ordered messages follow: index (the first).
-    QUORATE_EVENT_DISK_CHANGED = 32,       ///< text, error (QUORATE_UNUSABLE_DATA if the disk is full or has failed)
-    QUORATE_EVENT_SECURITY_NOTICE = 33     ///< text
+    /// This member could not perform a timed action on time, and has skipped it. Sets `id`,
+    /// `topic`, `scheduled_ns` and `text` (the reason).
+    QUORATE_EVENT_ACTION_MISSED = 28,
+    /// An agreed timed action was cancelled. Sets `id`, `topic` and `scheduled_ns`.
+    QUORATE_EVENT_ACTION_CANCELLED = 29,
+    /// A request of this member has completed. Sets `request` and `error`. Some requests also
+    /// return a result in `index`, `id` or `data`, as their functions describe.
+    QUORATE_EVENT_REQUEST_DONE = 30,
+    /// This member is about to redeliver the ordered messages stored in its log, starting at
+    /// `index`.
+    QUORATE_EVENT_REPLAY = 31,
+    /// The state of this member's disk has changed, as `text` describes. `error` is
+    /// QUORATE_UNUSABLE_DATA if the disk is full, has stalled or has failed.
+    QUORATE_EVENT_DISK_CHANGED = 32,
+    /// `text` holds a security notice for the operator, for example that a peer was refused or that
+    /// a key file is unusable.
+    QUORATE_EVENT_SECURITY_NOTICE = 33
 };
 
 /// An event. Fields that its kind does not set are 0 or "". Later releases may append fields.
@@ -183,9 +245,9 @@ typedef struct quorate_event {
     /// sizeof(quorate_event) in the loaded library. Check it before you read a field added after 0.2.0.
     size_t struct_size;
     int kind;           ///< a quorate_event_kind
-    int error;          ///< a quorate_code; `text` has the message
+    int error;          ///< a quorate_code; if it is nonzero, `text` holds the error message
     quorate_id member;  ///< the sender, or the member that the event concerns
-    quorate_id id;      ///< the poll or the question
+    quorate_id id;      ///< identifies a poll, or a request sent with quorate_ask()
     quorate_token token;
     const char* name;   ///< the name of `member`
     const char* text;
@@ -193,19 +255,23 @@ typedef struct quorate_event {
     size_t topic_size;
     const void* data;   ///< `size` bytes, neither aligned nor zero-terminated
     size_t size;
-    uint64_t request;   ///< the request's number, for a retry
+    /// The number of the request that has completed. Pass it to quorate_retry() or
+    /// quorate_replica_retry() to repeat the request.
+    uint64_t request;
     uint64_t index;     ///< a position in the group's log
     uint64_t count;
-    int64_t sent_ns;       ///< on the sender's CLOCK_REALTIME
-    int64_t received_ns;   ///< on this host's CLOCK_REALTIME
-    int64_t scheduled_ns;  ///< on the clock of quorate_action_time()
+    int64_t sent_ns;       ///< when the message was sent, on the sender's CLOCK_REALTIME
+    int64_t received_ns;   ///< when the message arrived, on this host's CLOCK_REALTIME
+    int64_t scheduled_ns;  ///< when the timed action is due, on the clock of quorate_action_time()
     int outcome;           ///< a quorate_outcome
     uint32_t yes_votes;
     uint32_t no_votes;
     bool held;             ///< whether this member holds the lease
     bool from_leader;      ///< whether the sender was the leader, with the fencing token `token`
-    bool lost;             ///< whether the member was evicted instead of leaving
-    bool carries_state;    ///< whether this member offers its state machines to the new incarnation
+    bool lost;             ///< true if `member` was evicted, false if it left voluntarily
+    /// For QUORATE_EVENT_GROUP_RESET: whether this member offers the contents of its state machines
+    /// as the group's initial state after the reset.
+    bool carries_state;
     const void* internal;  ///< private to the library
 } quorate_event;
 
@@ -241,15 +307,20 @@ int quorate_coordinator_create(const char* component, quorate_coordinator** coor
 /// Stops all groups like quorate_stop(), and frees them and the coordinator. Pending callbacks never run.
 /// Ignores NULL. Dispatch thread, outside callbacks; blocks for up to about 2 s.
 void quorate_coordinator_destroy(quorate_coordinator* coordinator);
-/// Starts to join the group TYPE.INSTANCE; QUORATE_EVENT_JOINED reports success. `options` is optional and
-/// is copied. If the group is already joined, it keeps its options. The optional `group` is written only on
-/// success. The coordinator owns that handle, which stays valid even after leaving. Any thread; blocks.
+/// Starts to join the group TYPE.INSTANCE. QUORATE_EVENT_JOINED reports success. `options` is
+/// copied, and may be NULL. On success, stores the handle in `*group` unless `group` is NULL. The
+/// coordinator owns the handle, which stays valid even after the member leaves.
+///
+/// If the coordinator has already joined this group, the member keeps its current options. The call
+/// then fails with QUORATE_BAD_ARGUMENT if a group-wide option, such as "size", differs. Any
+/// thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
-/// Stores in `*group` the handle that quorate_join() will return, but does not join. Use this
-/// function to set the callbacks on the dispatch thread before another thread joins. That thread
-/// should pass NULL as `group` to quorate_join(), so that it does not write a variable that the
-/// dispatch thread reads. The coordinator owns the handle. Any thread; allocates.
+/// Stores in `*group` the handle that quorate_join() will return, but does not join. The
+/// coordinator owns the handle.
+/// Use this function if another thread will call quorate_join(), so that the dispatch thread can
+/// set the callbacks first. The joining thread should then pass NULL as `group`, to avoid a data
+/// race on the variable that holds the handle. Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
@@ -274,9 +345,10 @@ int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
 int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 /// Gets whether this member holds the lease. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
-/// Gets the CLOCK_MONOTONIC time until which the lease lasts, or fails with QUORATE_NOT_LEADER. A
-/// leadership transfer can end the lease earlier. With the option "keeps_lease", no other member
-/// gets the lease before that time, unless this member resigns or leaves. Any thread; allocates.
+/// Gets the CLOCK_MONOTONIC time at which this member's lease expires, or fails with
+/// QUORATE_NOT_LEADER. By default, a leadership transfer can give another member the lease before
+/// that time. With the option "keeps_lease", that happens only if this member resigns or leaves.
+/// Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);
@@ -319,8 +391,8 @@ int quorate_send_ordered_as_leader(quorate_group* group, const void* data, size_
 int quorate_retry(quorate_group* group, uint64_t request, quorate_callback done, void* context);
 /// Sends a copy of `data` to the leader. Any thread; real-time.
 int quorate_send_to_leader(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
-/// Sends a copy of `data` to one member. The zero id means the sender of the last MESSAGE_TO_MEMBER
-/// or MESSAGE_TO_LEADER event that was dispatched. Any thread; real-time.
+/// Sends a copy of `data` to `member`. If `member` is all zero, replies to the sender of the most
+/// recently dispatched MESSAGE_TO_MEMBER or MESSAGE_TO_LEADER event. Any thread; real-time.
 int quorate_send_to_member(quorate_group* group, quorate_id member, const void* data, size_t size,
                            quorate_callback done, void* context);
 /// Sends a copy of `data` to `member`, which receives QUORATE_EVENT_QUESTION and responds with
@@ -345,7 +417,8 @@ int quorate_set_property(quorate_group* group, const char* name, const void* val
                          quorate_callback done, void* context);
 /// Completes when this member has applied everything that was committed before the call. Any thread; real-time.
 int quorate_sync(quorate_group* group, quorate_callback done, void* context);
-/// Releases the lease, transfers leadership, and takes no lease for `pause_ns`. Any thread; real-time.
+/// Releases the lease and transfers leadership to another voter. This member then does not take the
+/// lease again for `pause_ns`. Any thread; real-time.
 int quorate_resign(quorate_group* group, int64_t pause_ns, quorate_callback done, void* context);
 /// Transfers leadership from this member to another voter. Any thread; real-time.
 int quorate_transfer_leadership(quorate_group* group, quorate_id member, quorate_callback done, void* context);
@@ -357,21 +430,31 @@ int quorate_set_priority(quorate_group* group, int priority, quorate_callback do
 typedef struct quorate_poll_options {
     uint64_t struct_size;  ///< must be sizeof(quorate_poll_options)
     int voting;            ///< a quorate_voting
-    uint32_t min_yes;      ///< the fewest yes votes with which the poll passes
+    /// The poll passes only if it gets at least this many yes votes.
+    uint32_t min_yes;
     int64_t timeout_ns;    ///< how long the poll stays open; the default is 1 s
-    int64_t tolerance_ns;  ///< the maximum clock error and lateness of a timed action; the default is 100 ms
-    int64_t margin_ns;     ///< how long before its scheduled time an action must be decided; the default is one heartbeat
+    /// How far from its scheduled time a member may perform a timed action. A member whose clock
+    /// error may exceed this value votes no. The default is 100 ms.
+    int64_t tolerance_ns;
+    /// A timed action must be decided at least this long before its scheduled time. The default is
+    /// one heartbeat interval.
+    int64_t margin_ns;
 } quorate_poll_options;
 
-/// Asks all members to vote on `topic`, which is copied. When the poll is open, `done` receives its id in
-/// quorate_event.id. `options` and `on_result` are optional. `on_result` runs once after `done`, with a
-/// QUORATE_EVENT_VOTE_RESULT and the same `context`, even if `done` reports an error. Any thread; real-time.
+/// Opens a poll that asks all members to vote on `topic`, which is copied. `options` may be NULL.
+/// The two optional callbacks get the same `context`:
+/// - `done` runs when the poll has opened, with the poll's id in quorate_event.id.
+/// - `on_result` runs once after `done`, with a QUORATE_EVENT_VOTE_RESULT. It runs even if `done`
+///   has reported an error.
+///
+/// Any thread; real-time.
 int quorate_request_vote(quorate_group* group, const void* topic, size_t size, const quorate_poll_options* options,
                          quorate_callback done, quorate_callback on_result, void* context);
 /// Casts this member's vote on a QUORATE_EVENT_VOTE_REQUEST. Any thread; real-time.
 int quorate_send_vote(quorate_group* group, quorate_id poll, bool yes, quorate_callback done, void* context);
-/// Like quorate_request_vote(), but if the vote passes, the polled members get QUORATE_EVENT_ACTION_DUE when
-/// quorate_action_time() reaches `at_ns`, which must be after the vote's timeout. Any thread; real-time.
+/// Proposes a timed action, and opens a poll on it like quorate_request_vote(). If the poll passes,
+/// the polled members get QUORATE_EVENT_ACTION_DUE when quorate_action_time() reaches `at_ns`.
+/// `at_ns` must be later than the time at which the poll times out. Any thread; real-time.
 int quorate_request_action(quorate_group* group, const void* topic, size_t size, int64_t at_ns,
                            const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
                            void* context);
@@ -405,15 +488,16 @@ void quorate_mirror_destroy(quorate_mirror* mirror);
 /// and with QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity.
 /// Any thread; real-time, even above the usual limit of 4,000 bytes.
 int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
-/// Copies the newest block to `data`, and describes it in `block`, which is all zero if there is none. If the newest
-/// block exceeds `capacity`, fails with QUORATE_TOO_LARGE but still sets `block`, and may change `data`.
-/// Any thread; lock-free.
+/// Copies the most recently published block to `data`, and describes it in `*block`. If this member
+/// has no block yet, succeeds and zeroes `*block`. If the block exceeds `capacity` bytes, fails
+/// with QUORATE_TOO_LARGE; `*block` is then still set, and `data` may have been overwritten. Any
+/// thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
 /// Gets whether this member has the newest published block, or knows that none exists. After a
 /// leader change, the result is false for at least a round trip.
-/// Call quorate_fencing_token() before this function. If the leader changes between the two calls,
-/// you then hold the old token, which fencing rejects. In the opposite order, you could act on an
-/// outdated block with a valid new token.
+///
+/// Call quorate_fencing_token() before this function. In the opposite order, this member could gain
+/// a new lease between the two calls, and you would act on an outdated block with a valid token.
 /// Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
@@ -432,9 +516,10 @@ typedef struct quorate_command {
     int64_t timestamp_ns;  ///< the leader's CLOCK_REALTIME when it accepted the command
 } quorate_command;
 
-/// A state machine and its options. `apply`, `snapshot` and `restore` are required. They return 0, or any other
-/// value to report a fault (QUORATE_MACHINE_FAILED). Any other field that is 0 has its default. Later releases
-/// may append fields.
+/// The callbacks and options of a state machine. `apply`, `snapshot` and `restore` are required.
+/// Each returns 0 on success; a nonzero result is reported as QUORATE_MACHINE_FAILED. The other
+/// callbacks may be NULL, and an option that is 0 has its default. Later releases may append
+/// fields.
 typedef struct quorate_machine {
     size_t struct_size;  ///< must be sizeof(quorate_machine)
     /// Applies a command deterministically. To reject an invalid command, write an error to `reply` and
@@ -450,14 +535,21 @@ typedef struct quorate_machine {
     /// Reports an error such as QUORATE_MACHINE_FAILED, QUORATE_DIVERGED or QUORATE_LOST.
     void (*on_error)(void* context, int code, const char* message);
     uint64_t snapshot_after_bytes;  ///< take a snapshot after this many bytes of commands; the default is 1 MiB
-    int64_t snapshot_interval_ns;   ///< the time between snapshots; the default is 5 s, and -1 means no limit
-    uint32_t version;               ///< the version of your commands and snapshots
+    /// Take a snapshot this long after the last one, if a command was applied since. The default is
+    /// 5 s, and -1 disables these periodic snapshots.
+    int64_t snapshot_interval_ns;
+    /// Your version number for the format of the commands and snapshots. Raise it when you add
+    /// commands or change the snapshot format.
+    uint32_t version;
     uint32_t flags;                 ///< a bitwise or of quorate_machine_flag values
 } quorate_machine;
 
 enum quorate_machine_flag {
-    QUORATE_REQUIRED_FOR_LEASE = 1,      ///< The member holds the lease only while the replica is current.
-    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2  ///< Lets equal states have different snapshots; divergence is not detected.
+    /// This member holds the leader's lease only while quorate_replica_is_current() gives true.
+    QUORATE_REQUIRED_FOR_LEASE = 1,
+    /// Replicas do not compare their snapshots, so they cannot detect divergence. Use this flag if
+    /// `snapshot` can write different bytes for equal states.
+    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2
 };
 
 /// Appends a copy of `data` to a reply or snapshot. If this call fails, the library treats the
@@ -465,10 +557,11 @@ enum quorate_machine_flag {
 /// Dispatch thread, in the callback that received `buffer`; allocates.
 int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
 
-/// Creates this member's replica of the state machine `name`, and copies `*machine`. The state that
-/// its callbacks manage must have its initial value, because all replicas must start out equal. The
-/// caller must destroy the replica (before or after destroying the coordinator), and keep `context`
-/// valid as long as the replica exists. Dispatch thread; allocates.
+/// Creates this member's replica of the state machine `name`, and copies `*machine`. The
+/// application's state must still have its initial value, because all replicas must start out
+/// equal. `context` is passed to the callbacks, and must stay valid as long as the replica exists.
+/// The caller must destroy the replica, and may do so before or after destroying the coordinator.
+/// Dispatch thread; allocates.
 int quorate_replica_create(quorate_group* group, const char* name, const quorate_machine* machine, void* context,
                            quorate_replica** replica);
 /// Stops and frees the replica. Its pending requests still complete. Ignores NULL. Dispatch thread; allocates.
@@ -483,7 +576,8 @@ int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_ca
 /// Completes when this replica has applied every command that was committed before the call, so a
 /// read in `done` is linearizable. Any thread; real-time.
 int quorate_replica_sync(quorate_replica* replica, quorate_callback done, void* context);
-/// Deletes the machine from the group. The caller must still destroy the replica. Any thread; allocates.
+/// Deletes the state machine's snapshot and commands from the whole group, which stops all its
+/// replicas. The caller must still destroy `replica`. Any thread; allocates.
 int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void* context);
 /// Gets whether the replica has caught up, has no fault and is in contact with a quorum. Any thread; lock-free.
 int quorate_replica_is_current(const quorate_replica* replica, bool* current);

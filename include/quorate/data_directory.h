@@ -51,7 +51,8 @@ struct KeptData {
     /// damage prevents the member from starting, the other fields describe the data that is still
     /// readable.
     std::optional<Error> damage = {};
-    std::vector<MachineStatus> machines = {};  ///< as of the last log entry
+    /// The status of the application's state machines, as of the last log entry.
+    std::vector<MachineStatus> machines = {};
 };
 
 /// Returns a description of the data directory at `path`, without modifying it. Also works on a

@@ -17,7 +17,7 @@ struct ReplicaStatus {
     MemberId id;
     std::string name;           ///< the member's name
     std::uint32_t version = 0;  ///< ReplicatedOptions::version
-    bool current = false;       ///< true if the replica has a valid state and keeps up
+    bool current = false;       ///< true if the replica has a valid state and is not lagging
     /// The size of the commands that the replica has yet to apply. Reported only once a command has
     /// waited for over 2 s; otherwise 0.
     std::uint64_t lag_bytes = 0;
@@ -29,7 +29,7 @@ struct MachineStatus {
     std::string name;
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t command_bytes = 0;        ///< the size of the commands since the snapshot
-    std::uint64_t command_limit_bytes = 0;  ///< the size at which further commands are rejected
+    std::uint64_t command_limit_bytes = 0;  ///< new commands are rejected at this `command_bytes`
     std::vector<ReplicaStatus> replicas = {};
 };
 

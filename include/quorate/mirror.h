@@ -42,10 +42,12 @@ struct MirrorInfo {
     Duration age{};
 };
 
-/// This member's copy of a named block. Only members that have a Mirror with that name receive it.
+/// This member's copy of a named block of application state, which the lease holder publishes. The
+/// block is sent only to members that have created a Mirror with the same name.
 ///
-/// Any thread may call publish(), read(), info() and is_current(), which do not allocate. Construct and
-/// destroy the Mirror on the component's thread. Blocks arrive without dispatch().
+/// Any thread may call publish(), read(), info() and is_current(), which do not allocate. Construct
+/// and destroy the Mirror on the thread that calls dispatch(). New blocks arrive in the background,
+/// even while that thread is not dispatching.
 class Mirror {
 public:
     /// Reserves memory for blocks of up to `capacity` bytes (1 to max_mirror_bytes). `name` must consist of
@@ -68,14 +70,16 @@ public:
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
     /// Returns true if this member has the newest block that any reachable member holds, or knows
-    /// that no block exists. After construction and after each leader change, the result is false
-    /// while this member queries the others. That takes a round trip, or longer on a follower in a
-    /// group of over 16 members, which delays its query to limit traffic. The result is also false
-    /// without a leader, and while the newest block exceeds the capacity. Lock-free.
+    /// that no block exists. Lock-free. The result is false:
+    /// - While there is no leader.
+    /// - While the newest block exceeds this Mirror's capacity.
+    /// - While this member queries the others for their blocks, after construction and after each
+    ///   leader change. The query takes one round trip. In a group of over 16 members, followers
+    ///   also delay it to limit traffic.
     ///
-    /// Call Group::fencing_token() before this function. If the leader changes between the two
-    /// calls, you then hold the old token, which fencing rejects. In the opposite order, you could
-    /// act on an outdated block with a valid new token.
+    /// Call Group::fencing_token() before this function. In the opposite order, this member could
+    /// gain a new lease between the two calls, and you would act on an outdated block with a valid
+    /// token.
     bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in

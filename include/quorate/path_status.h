@@ -12,11 +12,14 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 enum class PathState : std::uint8_t {
-    /// The path has not been measured yet, or cannot be: without datagrams, only the path that
-    /// carries the TCP connection has a known state.
+    /// The path has not been measured yet, or cannot be measured. Paths are measured with UDP
+    /// datagrams. If those are unavailable, every path is `unknown` except the one that carries the
+    /// TCP connection.
     unknown,
     up,        ///< the peer acknowledges datagrams on this path
-    tcp_only,  ///< TCP works, but UDP is blocked, a UDP port is taken, or the peer's version has no datagrams
+    /// The path carries TCP but no datagrams, because UDP is blocked, a UDP port is already in use,
+    /// or the peer's version of Quorate does not support datagrams.
+    tcp_only,
     down,      ///< the peer does not respond on this path
 };
 std::string_view to_string(PathState state);
@@ -25,9 +28,10 @@ std::string_view to_string(PathState state);
 struct PathStatus {
     MemberId id;           ///< the peer's id
     std::string name;      ///< the peer's name
-    std::string endpoint;  ///< the peer's `advertise`, or one of its `also_advertise`
+    /// The peer's address on this path: its option `advertise`, or an entry of `also_advertise`.
+    std::string endpoint;
     PathState state = PathState::unknown;
-    Duration round_trip{};  ///< smoothed; zero unless the path is up
+    Duration round_trip{};  ///< the smoothed round-trip time; zero unless the path is up
     /// The share of recent datagrams that the peer missed, from 0 to 1; zero unless the path is up.
     double loss = 0;
 };

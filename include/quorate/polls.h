@@ -37,7 +37,8 @@ struct PollBallot {
     MemberId voter;
     std::string voter_name;  ///< the voter's member name; empty if it is no longer known
     PollAnswer answer = PollAnswer::none;
-    /// True if the vote came too late to be counted. Only the voter's own record shows such a vote.
+    /// True if the vote came too late to be counted. The flag is set only in the PollRecord of the
+    /// member that cast the vote.
     bool late = false;
     bool operator==(const PollBallot&) const = default;
 };
@@ -80,7 +81,8 @@ struct PollRecord {
     /// For actions: how long after `at` this member woke up; empty if it has not woken up for the
     /// action
     std::optional<Duration> lateness;
-    std::string reason;  ///< a readable explanation if the action was missed, or `min_yes` was unreachable
+    /// Explains why this member missed the action, or why the poll could not reach `min_yes`.
+    std::string reason;
     std::uint32_t min_yes = 0;  ///< VoteOptions::min_yes
     bool operator==(const PollRecord&) const = default;
 };

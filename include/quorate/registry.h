@@ -12,8 +12,9 @@
 //
 // Every member except a witness holds a full replica and reads it in-process. Changes go through
 // the Raft log, so each change is atomic and all members see them in the same order. The data lasts
-// as long as the group's incarnation. A network outage does not end it: a member without a quorum
-// (GroupStatus::quorum) keeps its last registry, which may be outdated. See also GroupReset.
+// until the group is reset, that is, bootstraps again with a new log (see GroupReset). A network
+// outage does not erase the data: a member without a quorum (GroupStatus::quorum) keeps its
+// replica, which may be outdated.
 //
 // A path starts with "/". Apart from the root, it does not end with "/", except that a sequential
 // node may be created at a path such as "/queue/"; its name is then just the number.

@@ -63,12 +63,12 @@ public:
     virtual std::string snapshot() const = 0;
     /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
     ///
-    /// If ReplicatedOptions::compare_snapshots is set, and a replica with the same
-    /// ReplicatedOptions::version wrote the snapshot, then snapshot() must return the restored
-    /// bytes. The library checks this. On a mismatch:
-    /// - If the version is nonzero, the replica is faulty.
-    /// - If the version is 0, the replica keeps running as "unverified": when the group chooses a
-    ///   snapshot to store, it prefers one from a replica without a mismatch.
+    /// Afterwards, the library checks that snapshot() returns the bytes that were just restored.
+    /// The check applies only if ReplicatedOptions::compare_snapshots is set, and the snapshot's
+    /// writer had the same ReplicatedOptions::version as this replica. If the bytes differ:
+    /// - With a nonzero version, the replica reports machine_failed.
+    /// - With version 0, the replica keeps running but is marked "unverified". The group then
+    ///   prefers to store the snapshots of other replicas.
     virtual void restore(std::string_view snapshot) = 0;
 };
 
@@ -116,18 +116,20 @@ public:
     /// Submits a command of at most MemberOptions::message_bytes. The request completes after this
     /// replica has applied the command, with the reply in RequestDone::data.
     ///
-    /// The request can fail like any other (group.h), in which case the command is not applied. These
-    /// errors need attention:
+    /// The request can fail like any other (group.h). After an error the command is not applied,
+    /// unless this list states otherwise:
     /// - unknown_outcome: the command may or may not be applied. Call retry(), not submit().
-    /// - left: the command may be applied if the request had been accepted.
+    /// - left: this member has left the group. The command may still be applied, unless submit()
+    ///   itself returned this error.
     /// - would_block: too many commands have accumulated since the last snapshot.
     /// - refused: a member runs a version of Quorate without replicated state machines.
-    /// - machine_failed: apply() threw for this command. Do not submit it again: it is committed, and a
-    ///   replay or another replica may apply it successfully. If returned immediately, this replica has
-    ///   no valid state, and the command was not submitted.
+    /// - machine_failed, returned by submit() itself: this replica has no valid state, so the
+    ///   command was not submitted.
+    /// - machine_failed, on completion: apply() threw for this command. Do not submit it again: it
+    ///   is committed, and a replay or another replica may apply it successfully.
     /// - reply_lost: the command is committed, but this replica cannot produce the reply.
-    /// - lost: the command was committed, but the group was reset before this replica applied it; or the
-    ///   machine has been removed.
+    /// - lost: either the machine has been removed, or the command was committed but the group was
+    ///   reset before this replica applied it.
     Request submit(std::string command, Completion done = {});
     template <ByteView Bytes>
     Request submit(const Bytes& command, Completion done = {}) {
@@ -163,15 +165,18 @@ public:
     /// Sets the handler that is called when is_current() has changed, replacing any previous handler.
     void on_current(std::function<void(bool current)> handler);
     /// Sets the handler for this replica's errors, replacing any previous handler. The codes are:
-    /// - diverged: the replicas' checksums differ. The minority of the running replicas is restored from
-    ///   the majority's snapshot, unless that would contradict an acknowledged reply. Also reported
-    ///   if ReplicatedOptions::version is 0 and restore() may have lost data.
-    /// - machine_failed: apply(), snapshot() or restore() threw; ReplicatedOptions::version is
-    ///   nonzero and restore() lost data; or the stored data needs a newer version.
+    /// - diverged: the replicas' states have different checksums. Replicas in the minority are
+    ///   restored from the majority's snapshot, unless that state contradicts a reply that a
+    ///   submitter has already received. With ReplicatedOptions::version 0, this code also reports
+    ///   a failed check after StateMachine::restore().
+    /// - machine_failed: apply(), snapshot() or restore() threw, or the stored data needs a newer
+    ///   ReplicatedOptions::version. With a nonzero version, this code also reports a failed check
+    ///   after StateMachine::restore().
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
-    /// - lost: the group was reset and lost commands, or this replica cannot verify that it kept them.
-    ///   When the handler runs, the machine still has its old state. It then gets the new group's state,
-    ///   which is normally the initial state. Also reported after remove().
+    /// - lost: the group was reset (it bootstrapped again with a new log), and may have lost
+    ///   commands. The machine still has its old state while the handler runs. Afterwards it gets
+    ///   the new group's state, which is normally the initial state. This code is also reported
+    ///   after remove().
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
     void on_error(std::function<void(const Error&)> handler);
 

@@ -68,10 +68,12 @@ struct ClusterOptions {
     /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
     /// instead of hanging it. At most one year.
     Duration time_limit = std::chrono::hours(1);
-    /// Connects each host to this many networks (at most 4), which are simulated packet by packet.
-    /// That includes retransmissions, both by TCP and by Quorate's protocol over UDP. Set it to
-    /// predict the effect of loss and outages. With 0, the simulation is faster: one network
-    /// carries whole protocol messages ("frames"), and does not retransmit those that it drops.
+    /// The number of networks to which each host is connected, at most 4. The value also selects
+    /// the network model:
+    /// - 0 is faster. One network carries whole protocol messages ("frames"), and a dropped message
+    ///   is not retransmitted.
+    /// - 1 or more simulates each packet, including retransmissions by TCP and by Quorate's
+    ///   protocol over UDP. Use this model to predict the effect of loss and outages.
     std::size_t networks = 0;
 };
 
@@ -91,10 +93,10 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
-/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. None of these
-/// daemons reports a tight bound on the clock's error. For example, chrony's bound grows by 0.5 ms
-/// per second until it next queries its server. The simulated chrony starts 512 s after a query, so
-/// its bound starts at about 256 ms.
+/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. Each daemon
+/// reports a bound on the clock's error that can be far above the true error. For example, the
+/// bound that chrony reports grows by 0.5 ms per second between queries to its server. The
+/// simulation begins 512 s after such a query, so chrony's initial bound is about 256 ms.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.
@@ -231,8 +233,9 @@ public:
     /// on. Without it, the wall clock has no error bound. request_action() then works only if you
     /// use ActionClock::group, or state a bound in MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
-    /// Makes the host report the clock error that `service` would report. step_clock() then does
-    /// not affect the reported error. By default, a host reports its clock's true error.
+    /// Makes the host report the bound on its clock's error that the daemon `service` would report.
+    /// That bound does not change when step_clock() is called. Without this call, a host reports
+    /// its clock's true error.
     void install_time_service(Coordinator& host, TimeService service);
 
     /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws

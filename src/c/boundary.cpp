@@ -27,8 +27,8 @@ int fail_with_exception(const char* function) {
         std::snprintf(last_message, sizeof last_message, "%s: %s", function, reason);
         return code;
     };
-    // current_exception() is null if the thread is being cancelled. Rethrow, because glibc aborts
-    // if a handler swallows the cancellation.
+    // pthread_cancel() unwinds the stack with a special exception, for which current_exception() is
+    // null. Rethrow it, because glibc aborts if a handler swallows the cancellation.
     if (!std::current_exception()) throw;
     try {
         throw;

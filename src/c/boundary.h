@@ -1,7 +1,8 @@
 // Checks the arguments of C functions, and turns C++ results and exceptions into return codes.
 //
-// The checks throw, so they must run inside guarded(). Throwing allocates, so errors that a correct
-// real-time caller can get, such as QUORATE_NOT_LEADER, are reported through fail().
+// The argument checks throw, so they must run inside guarded(). Throwing allocates memory, which a
+// real-time caller must avoid. Errors that occur in normal operation, such as QUORATE_NOT_LEADER,
+// are therefore returned through fail() instead of being thrown.
 #pragma once
 
 #include <algorithm>
@@ -30,7 +31,8 @@ inline int fail(const Error& error) {
     return fail(to_c(error.code), error.message);
 }
 
-/// Runs the body of the C function `function`. The body returns nothing, a Request or a code.
+/// Runs `body`, which implements the C function named `function`, and converts its result or
+/// exception to a C return code. `body` may return void, a Request or a return code.
 template <class Body>
 [[gnu::always_inline]] inline int guarded(const char* function, Body body) {
     try {
@@ -83,8 +85,9 @@ inline const Group& cpp(const quorate_group* handle) {
     return *reinterpret_cast<const Group*>(required(handle, "group"));
 }
 
-/// Returns a view whose pointer is never null. Rejects a `size` above PTRDIFF_MAX, which is
-/// probably a negative number, such as the -1 of a failed read(2).
+/// Converts a C buffer to a string_view whose data() is never null. Throws if `data` is null and
+/// `size` is nonzero. Also throws if `size` exceeds PTRDIFF_MAX, because such a size is probably a
+/// negative number, such as the -1 of a failed read(2).
 inline std::string_view bytes(const void* data, std::size_t size) {
     if (size == 0) return "";
     if (data == nullptr || size > PTRDIFF_MAX) reject_bytes(data, size);
@@ -97,8 +100,9 @@ inline std::int64_t in_range(std::string_view name, std::int64_t value, std::uin
     return value;
 }
 
-/// Checks a caller's struct of `size` bytes where this library expects a different size, `known`.
-/// Throws unless the struct is larger (compiled against a newer c.h) and its extra bytes are zero.
+/// Checks a caller's struct whose `size` differs from `known`, the struct's size in this library. A
+/// caller compiled against a newer c.h may pass a larger struct, provided that the extra bytes are
+/// all zero. Throws in every other case.
 void check_later_struct(const void* given, std::uint64_t size, std::size_t known);
 
 /// Checks `given.struct_size`, and returns `given`. If a release adds fields to a struct, extend

@@ -16,9 +16,9 @@ int quorate_mirror_create(quorate_group* group, const char* name, size_t capacit
     return guarded(__func__, [&]() -> int {
         output(mirror);
         Mirror created(cpp(group), required(name, "name"), capacity);
-        // Fail on any problem except too_large, which means that another member has published more
-        // than `capacity` bytes. Failing on too_large would make this call's result depend on
-        // whether that data has arrived yet.
+        // Ignore too_large, which means that another member has published more than `capacity`
+        // bytes. That data may arrive at any time, so failing here would make the result of this
+        // call depend on timing. quorate_mirror_problem() reports the error instead.
         const auto problem = created.problem();
         if (problem && problem->code != ErrorCode::too_large) return fail(*problem);
         *mirror = new quorate_mirror{std::move(created), capacity};
@@ -49,8 +49,9 @@ int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacit
         const Mirror& source = required(mirror, "mirror")->mirror;
         if (capacity != 0) required(data, "data");
         std::optional<MirrorInfo> info;
-        // read() fails if the mirror has no data yet, or if the data exceeds `capacity`. info()
-        // shows which. If info() finds data that fits, it arrived between the calls, so retry.
+        // read() returns nullopt if the mirror has no data yet, or if the data exceeds `capacity`.
+        // Call info() to distinguish the two cases. If info() finds data that fits, that data
+        // arrived after read() failed, so read again.
         while (!(info = source.read({static_cast<std::byte*>(data), capacity}))) {
             info = source.info();
             if (!info) return QUORATE_OK;

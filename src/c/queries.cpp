@@ -1,8 +1,8 @@
 // Implements the C functions for Group's queries.
 //
-// An application's control loop sleeps between cycles and wakes with cold caches, so the main cost
-// of these wrappers is an instruction cache miss. The functions that it calls in every cycle are
-// marked gnu::hot, so that the linker places them next to each other.
+// An application's control loop typically calls some of these functions once per cycle, after a
+// sleep that leaves the CPU caches cold. Their main cost is then an instruction cache miss. Those
+// functions are marked gnu::hot, so that the linker places them next to each other.
 #include "c/boundary.h"
 
 using namespace quorate;
