@@ -14,9 +14,10 @@ namespace quorate::apps::page {
 
 class NetworkPaths {
 public:
-    /// Writes the table of paths to now["paths"], and the number of rows that did not fit to
-    /// now["paths_left_out"]. Adds a warning to `findings` for each kind of persistent fault.
-    /// `members` holds one status response per member.
+    /// Adds the table of network paths to `now`, the JSON object that the status page displays. The
+    /// rows go to now["paths"], and the number of rows that did not fit to now["paths_left_out"].
+    /// Also adds a warning to `findings` for each kind of persistent fault. `members` holds one
+    /// status response per member.
     ///
     /// The table and the path warnings are recomputed at most once per second, which keeps the
     /// numbers legible and limits how often browsers reload the data.

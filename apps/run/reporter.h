@@ -39,8 +39,9 @@ private:
     standby::ProgramStatus program_;
     std::string program_text_;
     Duration changed_at_{};
-    /// The time at which expects_standby() concludes that no other member runs a program. Set only
-    /// while all planned members have joined and at most one has published a ProgramStatus.
+    /// The deadline for the other members to publish a ProgramStatus. After it, expects_standby()
+    /// concludes that no other member runs a program. Set only while all planned members have
+    /// joined and at most one has published a status.
     std::optional<Duration> is_only_program_at_;
     std::optional<standby::ProgramStatus> published_;
     std::optional<Duration> unpublished_since_;  ///< set while `program_` differs from `published_`

@@ -18,9 +18,10 @@ constexpr Duration before_retry = 200ms;
 /// `quorate switchover`. The value allows for one retry of the connection and one of the write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// The JSON field that a member adds when it writes the operator's settings back to the registry
-/// after a group reset. It holds Node::changed_at() of the operator's original write. Without this
-/// field, old settings that were just written back would appear newer than a later change.
+/// The name of a JSON field that dates the operator's settings. When a member writes its cached
+/// settings back to the registry after a group reset, it stores the Node::changed_at() of the
+/// operator's original write in this field. Without the field, those old settings would appear
+/// newer than a change that the operator has made since.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {
@@ -109,8 +110,9 @@ bool SharedState::read(KnownNode& node) {
         node.is_outdated = !node.data.empty();
         return false;
     }
-    // After a group reset, `found` may come from a lagging member's registry, and so be older than
-    // the cached `node.data`. In that case keep `node.data`, and mark it to be written back.
+    // A group reset can roll the registry back to a lagging member's copy, so `found` may be older
+    // than the cached `node.data`. In that case keep `node.data`, and set `is_outdated` so that
+    // update() writes it back to the registry.
     const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
                                                     ordered_at_field, found.changed_at());
     const bool is_copy = ordered_at != found.changed_at();
@@ -146,10 +148,12 @@ void SharedState::merge_history() {
     history_ = std::move(merged);
 }
 
-/// Sets `awaits_orders_` if this member has just rejoined after a group reset, some members are
-/// still missing, and a partition may have caused the reset. The missing members may then have
-/// accepted new settings from the operator (the "orders") on their side of the partition. They need
-/// time to join and to write those orders to the new registry.
+/// Decides whether to delay activating the program after a group reset, and if so sets
+/// `awaits_orders_`. "Orders" are the operator's maintenance and switch-over settings.
+///
+/// The delay applies if a partition may have caused the reset, and some members have not rejoined
+/// yet. Those members may have accepted newer orders on their side of the partition, and need time
+/// to rejoin and write them to the new registry.
 void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status) {
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
     if (status.lease || (status.quorum && status.leader && has_joined)) {
@@ -164,23 +168,23 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // A partition is detected only by a timeout, and this member lost its leader and its quorum
-        // sooner than that. So the leader crashed or left. There is no partition behind which the
-        // other members could accept new orders from the operator.
+        // This member lost its leader and its quorum well before a timeout could have expired. Only
+        // a timeout detects a partition, so the leader must have crashed or left. The other members
+        // therefore cannot be accepting operator settings that this member misses.
         may_miss_orders_ = false;
     }
 }
 
-/// Clears `awaits_orders_`, which keeps the program from being activated after a group reset. The
-/// wait lets the other members write back two registry nodes: the operator's settings (the
-/// "orders") and the switch-over history. It ends as soon as one of these conditions holds:
-/// - A member has activated its program since the reset, so that member is no longer waiting.
-/// - All `status.size` members have joined, and either node gets new data. New history suffices,
-///   because a member writes back the orders before the history.
-/// - Either node exists, and the group has had a leader and all its members for `election_max`. The
-///   delay lets the member that joined last overwrite outdated data.
-/// - The group has had a leader for `election_max` + `time_to_restore`. The first part allows for
-///   joins that must wait until the new leader has its lease.
+/// Clears `awaits_orders_` once the program may be activated after a group reset. Until then, this
+/// member waits for the others to restore two registry nodes from their caches: the operator's
+/// settings (the "orders") and the switch-over history. Any of these conditions ends the wait:
+/// - Some member has already activated its program since the reset.
+/// - All `status.size` members have joined, and either node has just received new data. Members
+///   restore the orders before the history, so new history implies that the orders are restored.
+/// - Either node exists, and the group has had a leader and all its members for `election_max`.
+///   That gives the member that joined last time to overwrite outdated data.
+/// - The wait times out, when the group has had a leader for `election_max` + `time_to_restore`.
+///   `election_max` is added because joins may be delayed until the new leader has its lease.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;

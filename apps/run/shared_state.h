@@ -55,7 +55,9 @@ private:
         /// does not advance when a member rewrites the node, for example after a group reset.
         std::uint64_t ordered_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
-        bool is_outdated = false;  ///< true if the registry lacks `data`, which must be restored
+        /// True if the registry's node is missing or older than `data`, so `data` must be written
+        /// back.
+        bool is_outdated = false;
     };
     struct Activation {
         standby::Switchover entry;
@@ -84,7 +86,9 @@ private:
     IncarnationId incarnation_;
     Duration had_leader_at_{};
     MemberId leader_;
-    bool may_miss_orders_ = false;  ///< true if the group may have continued without this member
+    /// True if a partition may hide newer operator settings from this member. False before it has
+    /// first joined, and after it has lost its quorum because the leader crashed or left.
+    bool may_miss_orders_ = false;
     std::optional<Duration> has_leader_since_;
     std::optional<Duration> is_complete_since_;
 

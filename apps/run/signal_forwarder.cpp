@@ -60,8 +60,9 @@ bool has_executed(const std::string& process) {
     return fields >> flags && (flags & forked_without_exec) == 0;
 }
 
-/// Returns the signals for which `thread` sleeps in sigwait(3) or a related call. Returns 0 if this
-/// process lacks the permission to trace the thread.
+/// Returns the mask of signals that `thread` (a /proc directory) is waiting for in sigwait(3) or a
+/// related call. Returns 0 if the thread is not in such a call, or if this process lacks the
+/// permission to trace it.
 std::uint64_t awaited_signals(const std::string& thread) {
     std::istringstream call(read_proc_file(thread + "/syscall"));
     long number = 0;

@@ -27,10 +27,12 @@ public:
     void add(int number);
     /// Returns the time at which to call forward(), or Duration::max() if no signal is pending.
     Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
-    /// Sends each pending signal that would not terminate `process`, and returns the signals that
-    /// it has discarded as unsafe. `process` must be an unreaped child, so that its pid cannot have
-    /// been reused. If the scan of its threads runs past the time `limit`, the scan stops and that
-    /// sample counts as unsafe.
+    /// Samples the signal masks of `process`, and sends each pending signal that would not
+    /// terminate it. Returns the signals that were discarded because they stayed unsafe for too
+    /// long.
+    ///
+    /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` is the
+    /// deadline for reading its threads' masks. A sample that misses the deadline counts as unsafe.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:

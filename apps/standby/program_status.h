@@ -34,9 +34,10 @@ struct ProgramStatus {
     std::string last_exit = {};  ///< how it last ended unasked, such as "exit status 3"; or empty
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
-    /// Whether this member expects another member to run a standby program. A member without a
-    /// ProgramStatus either runs no program (a witness, for example) or has only just joined. So
-    /// the flag becomes false only after all members have joined and had time to publish a status.
+    /// Whether this member expects another member to run a standby copy of the program. In a group
+    /// of several members, the flag starts out true. It becomes false if all members have joined,
+    /// and none of the others publishes a ProgramStatus within a grace period. That happens if the
+    /// others are witnesses, for example.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };
