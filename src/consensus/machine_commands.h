@@ -77,8 +77,8 @@ struct CommandRecord {
 /// Describes the snapshot that one replica took for a checkpoint.
 struct SnapshotReport {
     MemberId replica;
-    /// False if snapshot() failed, or if the replica offers no snapshot because its state may lack
-    /// the effects of some commands.
+    /// False if snapshot() failed, or if the replica withholds its snapshot because the state may
+    /// be incomplete, for example because apply() threw for a command.
     bool has_snapshot = false;
     bool leads = false;  ///< the replica's member is the leader, which breaks a tie
     /// True if apply() threw and the replica has not yet replayed the commands to see whether it
@@ -113,17 +113,20 @@ struct ReplicaNote {
     /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if this replica's Replicated::common_version(), the lowest version among the replicas,
-    /// also counts stopped replicas that may return (UserMachine::Control::absent). False if the
-    /// replica runs a Quorate release older than 0.3.0.
+    /// True if this replica includes stopped replicas that may return
+    /// (UserMachine::Control::absent) when it computes Replicated::common_version(), the lowest
+    /// version among the replicas. Quorate sets this flag from release 0.3.0 on, so false
+    /// identifies an older release.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };
 
-/// A *claim*: a digest of the replies that a member has received for its own commands since the
-/// stored snapshot. Before other replicas compact those commands, they check that they computed the
-/// same replies. They normally compare with the submitter's SnapshotReport::own_replies, and use
-/// the claim if the submitter has sent no report for the checkpoint.
+/// A digest of the replies that a member (the submitter) has received for its own commands since
+/// the stored snapshot.
+///
+/// Before another replica replaces those commands with its snapshot, it checks that it computed the
+/// same replies as the submitter. It normally finds the digest in the submitter's
+/// SnapshotReport::own_replies. A ReplyClaim is the fallback if the submitter sends no such report.
 struct ReplyClaim {
     MemberId submitter;
     std::uint64_t digest = 0;
@@ -166,9 +169,9 @@ struct ControlMachine {
     /// `claim` covers the commands since the snapshot with this id. It is ignored unless that is
     /// the stored snapshot.
     std::uint64_t claim_snapshot = 0;
-    /// If set, the group expects at most this many stopped replicas to return: it keeps only the
-    /// lowest `max_absent` versions in UserMachine::Control::absent. It also stops expecting the
-    /// replicas that have never started, by setting Control::unseen to 0.
+    /// If set, the group stops waiting for replicas that will not start. The list of stopped
+    /// replicas (UserMachine::Control::absent) is truncated to its `max_absent` lowest versions,
+    /// and the count of replicas that have never started (Control::unseen) is set to 0.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }

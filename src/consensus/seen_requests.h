@@ -51,14 +51,13 @@ public:
         std::uint64_t last_index = 0;
     };
 
-    /// Decides whether the caller must apply `request` of `member`, which is at log index `index`.
-    /// - For a new request, records it and returns nullopt: the caller must apply it.
-    /// - For a duplicate, returns the original's log index, with the `refused` bit set if the
-    ///   original was rejected.
-    /// - For a serial number below OfMember::base, returns 0: the caller must skip the request.
-    /// - For a request that arrives after one with a higher serial number, also returns 0, and the
-    ///   sender reports an unknown outcome. The exception is a retry (`request.again`), which
-    ///   counts as new.
+    /// Deduplicates `request` of `member`, which is at log index `index`. Returns nullopt if the
+    /// request is new: it is then recorded, and the caller must apply it. Otherwise the caller must
+    /// skip the request, and the result is:
+    /// - the original's log index for a duplicate, with the `refused` bit set if it was rejected;
+    /// - 0 if the serial number is too old to check (below OfMember::base);
+    /// - 0 if a request with a higher serial number has overtaken it. The sender then reports an
+    ///   unknown outcome. A retry (`request.again`) is exempt: it may be applied out of order.
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
     /// Records all requests of `range` as apply() would, and returns true. Returns false and

@@ -59,9 +59,9 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
-    // `absent` lists the versions of stopped replicas, so that the group keeps a snapshot that
-    // those replicas can restore when they return. A replica cannot restore a snapshot of a higher
-    // version, so the versions below the new snapshot's need no further tracking.
+    // `absent` lists the versions of stopped replicas, so that the group can avoid storing a
+    // snapshot that is too new for them to restore. The snapshot just stored is already too new for
+    // the lower versions, so stop tracking those.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -209,10 +209,9 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Accounts for a new command from `sender` in Control::after_checkpoint, which holds the versions
-/// needed for the commands since the latest checkpoint. Raises CommandVersions::submitter to the
-/// version of the sender's replica, and CommandVersions::common to the lowest version among the
-/// replicas.
+/// Updates the version requirements of the commands since the latest checkpoint
+/// (Control::after_checkpoint) to cover a new command from `sender`. See CommandVersions for the
+/// two requirements. Neither ever decreases here.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);
@@ -407,9 +406,9 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
 
 void UserMachines::remove(std::uint64_t index, std::string_view name) {
     std::erase_if(machines_, [name](const UserMachine& each) { return each.name() == name; });
-    // index_base_ is added to log indexes so that they keep rising across incarnations. A Raft
-    // snapshot without machines omits it, so a member that installs such a snapshot gets 0. Reset
-    // it here too, because all members must have the same value.
+    // Reset index_base_, the offset that keeps command indexes rising across incarnations. All
+    // members must agree on its value, but a Raft snapshot stores it only if a machine exists. A
+    // member that installs a snapshot without machines gets 0, so this member must use 0 too.
     if (machines_.empty()) index_base_ = 0;
     changed_at_ = control_changed_at_ = index;
 }

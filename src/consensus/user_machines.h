@@ -43,9 +43,9 @@ struct CommandVersions {
     /// The highest version among the replicas that submitted these commands. A replica of a lower
     /// version may not understand them, so its snapshot must not replace them.
     std::uint32_t submitter = 0;
-    /// The version that a replica needs to apply these commands. Each command may use the features
-    /// of the lowest version that any replica had when the command was stored. This field is the
-    /// highest of those per-command versions.
+    /// The version that a replica needs to apply these commands. When a command is stored, it may
+    /// use any feature that all replicas support, so it requires the lowest replica version at that
+    /// time. This field is the highest such requirement among the commands.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };

@@ -95,9 +95,9 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Require a series of three frames, because two late duplicates can be consecutive by chance.
-    // Even a sender with only one message reaches three frames, because it follows the message with
-    // two empty frames that report its message count.
+    // Two consecutive frames could just be late duplicates, so require at least three. A sender of
+    // a single message still produces three frames: the message, and then two empty frames that
+    // repeat its message count.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 
@@ -142,9 +142,9 @@ void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
     if (count == 0) return;
     Sender& sender = sender_of(id);
     if (count <= sender.next) return;
-    // Count the missing messages as lost, unless forget_one() may have erased this sender's earlier
-    // record. In that case `sender.next` has restarted at 0, and the messages that seem to be
-    // missing may already have been delivered.
+    // Count the skipped messages as lost, with one exception. If this record is new and
+    // forget_one() has erased a record (`forgot_`), the erased one may have been this sender's. The
+    // messages that seem to be missing may then have been delivered already.
     if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
     sender.next = count;
 }

@@ -159,9 +159,9 @@ std::vector<MemberId> Messages::evicted_receivers() const {
     std::vector<MemberId> evicted;
     for (const auto& [id, receiver] : sent_.all()) {
         const Peer* peer = peers_.find(id);
-        // Skip a receiver that is in the roster, is dead, or left voluntarily. In a durable group,
-        // ignore `left_cleanly`, which may be stale: after leaving, the peer may have rejoined with
-        // the same id and then been evicted.
+        // Skip receivers that are still in the roster, are dead, or left voluntarily. In a durable
+        // group, `left_cleanly` does not rule out an eviction: the peer may have left, rejoined
+        // with the same id, and then been evicted.
         if (group_.has(id) || (peer != nullptr && (peer->dead || (peer->left_cleanly &&
                                                                   !context_.options.spec.durable))))
             continue;
@@ -219,10 +219,10 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         return;
     }
     if (!acquainted && context_.joined && order_.has_departed(from.sender)) {
-        // The sender has already left, so drop these messages and report them as lost. This does
-        // not report them twice: on_member_left() reported only the messages that the sender's
-        // Leave entry counted, and these were not among them. (Below protocol level 5, a Leave
-        // entry counts no messages.)
+        // The sender has already left, so drop these messages and report them as lost.
+        // on_member_left() has not reported them yet: it reports losses only up to the message
+        // count in the sender's Leave entry, and these messages lie beyond that count. (Below
+        // protocol level 5, the entry has no count.)
         context_.drops.unknown_sender += messages.messages.size();
         deliver(from.sender, {}, lost + messages.messages.size());
         return;
@@ -304,15 +304,18 @@ void Messages::on_farewell(const wire::Header& from, const wire::Farewell& farew
 
 void Messages::on_member_left(const consensus::RosterLeft& left) {
     const MemberId id = left.member.id;
-    // Report the sender's missing messages as lost only if it proposed the Leave entry itself. An
-    // evicted sender may return, and its messages may then still arrive. Also report nothing if the
-    // sender has restarted since the entry, because its new process counts messages from 0.
+    // The rest of this function reports the missing messages of the departed member `id` as lost.
+    // Skip that in two cases:
+    // - The member was evicted rather than leaving by itself. It may return, and its messages may
+    //   still arrive.
+    // - The member has restarted since this Leave entry. Its new process numbers messages from 0,
+    //   so the entry's message counts do not apply.
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // If this member is not joined, it has either been evicted or is new. If evicted, it must
-    // report the messages that it missed. If new, it is replaying an old Leave entry and has missed
-    // nothing. The entry lists this process as a receiver only in the first case.
+    // A new member that is replaying an old Leave entry has missed no messages, and must report
+    // none. An evicted member must report the ones that it missed. Neither is `joined`, so
+    // distinguish them by whether the entry lists this process as a receiver.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };
@@ -330,8 +333,8 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
         }
     }
     if (sent != left.sent.end()) order_.skip_to(id, sent->messages);
-    // Report the losses. They include the sender's frames that were queued in `waiting_` while this
-    // member was evicted: a queued frame is delivered only if its sender is in the roster.
+    // Report the losses. Any frames of this sender that are still queued in `waiting_` are lost
+    // too, because a queued frame is delivered only if its sender is in the roster.
     deliver(id, {}, order_.take_lost(id) + drop_waiting(id));
     order_.set_departed(id, true);
 }
@@ -399,8 +402,9 @@ void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::ui
     }
 }
 
-/// Records the frame's term, and returns whether it was sent by the leader of an older term. Epochs
-/// need no comparison, because frames of other incarnations are never delivered.
+/// Returns whether `messages` came from the leader of an older term, and updates
+/// newest_leader_term_. The terms are comparable, because frames from other incarnations are never
+/// delivered.
 bool Messages::is_from_replaced_leader(const wire::AppMessages& messages) {
     if (!messages.from_leader) return false;
     newest_leader_term_ = std::max(newest_leader_term_, messages.term);

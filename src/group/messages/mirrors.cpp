@@ -26,11 +26,12 @@ std::size_t block_window(std::uint64_t bytes) {
 /// recent block has arrived, it also subscribes to up to this many voters.
 constexpr std::size_t backup_senders = 3;
 
-/// Returns whether this member is a follower that normally subscribes only to the leader's blocks.
-/// In a group of more than `crowd / 2` members, subscribing to all voters would take too many
-/// requests, as their number grows quadratically. A follower instead finds newer blocks on other
-/// members by querying their versions (MirrorRequest::query_term), so every member must support
-/// that query.
+/// Returns whether this member should subscribe only to the leader's blocks, rather than to those
+/// of all voters. Followers in a large group do so, because the number of subscriptions would
+/// otherwise grow quadratically.
+///
+/// Such a follower needs a query (MirrorRequest::query_term) to find out whether another member has
+/// a newer block, so all members must support that query.
 bool relies_on_leader(const Context& context, const GroupState& group) {
     return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
            std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
@@ -38,13 +39,13 @@ bool relies_on_leader(const Context& context, const GroupState& group) {
            });
 }
 
-/// Returns how long a mirror waits before it asks the voters for the versions of their newest
-/// blocks. Only followers in a large group wait, because their queries would open a connection
-/// between each pair of members. If a block of the current term arrives during the wait, no query
-/// is needed.
+/// Returns how long a mirror waits before it asks the voters whether they have a newer block. The
+/// delay is 0 except on followers in a large group, where the queries would open a connection
+/// between each pair of members. If a block of the current term arrives during the delay, the
+/// queries are skipped.
 ///
-/// A mirror that has never been up to date (`was_complete` is false) waits less, because a long
-/// wait would delay this member's takeover from a failed leader.
+/// The delay is shorter for a mirror that has never been up to date (`was_complete` is false), so
+/// that this member is soon ready to take over if the leader fails.
 Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
     if (group.roster().size() <= context.options.crowd || !relies_on_leader(context, group))
         return {};
@@ -93,19 +94,19 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // The member has entered a new incarnation, whose first epoch is `founded`. Blocks with
-            // a higher epoch come from the previous incarnation and would outrank the new one's
-            // blocks, so discard them. If instead the mirror was just opened (`before` is 0), it
-            // has no blocks from another incarnation, so keep all blocks up to the current epoch.
+            // The member has entered a new incarnation, whose first epoch is `founded`. After a
+            // split brain, the previous incarnation can have had a higher epoch. Its blocks would
+            // look newer than the new incarnation's, so discard them. A newly opened mirror
+            // (`before` is 0) has no such blocks, and keeps everything up to the current epoch.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
             mirror.subscribers.clear();
         }
         if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
-            // The newest block was rejected as too large for this mirror. Forget the rejection and
-            // query the members again. The block may no longer exist, if every member that had it
-            // has restarted with a smaller mirror.
+            // The newest block was too large for this mirror, so the mirror cannot become current
+            // while that block exists. Forget the rejection and query the members again: the block
+            // is gone if every member that had it has restarted with a smaller mirror.
             mirror.rejected = {};
             mirror.was_complete = false;
             mirror.checking_since = base::never;
@@ -143,10 +144,10 @@ void Mirrors::update_current(OpenMirror& mirror) {
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
         mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
-            // The newest block fits into this mirror, so clear the size error that
-            // Mirror::problem() reports for an earlier oversized block from a peer. If
-            // `rejected_bytes` holds a different size, this member's own publish() has failed, and
-            // that error must stay.
+            // The newest block fits, so stop reporting an earlier oversized block from a peer in
+            // Mirror::problem(). A failed local publish() also sets `rejected_bytes`, and that
+            // error must stay. So clear the field only if it still holds the size of the peer's
+            // block.
             std::size_t received = std::exchange(mirror.rejected_size, 0);
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
@@ -179,8 +180,9 @@ bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) c
     if (!mirror.was_complete) {
         return (is_voter || group_.leads()) && (responds || waited < timing.election_max);
     }
-    // This mirror has been up to date before, so do not wait for a response from a former leader
-    // that has gone silent. Waiting would delay the component's takeover from that leader.
+    // Do not wait for a response from a former leader that has gone silent. It has probably failed,
+    // and the application may need this mirror to be current in order to take over. This shortcut
+    // applies only to a mirror that has been up to date before.
     const Peer* const peer = peers_.find(member.id);
     const bool has_failed = member.id == former_leader_ && peer != nullptr &&
                             peer->heard_at + timing.election_min / 2 < context_.now();
@@ -222,11 +224,11 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // Peers send only blocks that are newer than the version returned here.
+    // This result goes into requests, and peers send only blocks that are newer than it.
     //
-    // A tombstone stores the version of a block that was too large for this mirror. Count it as the
-    // version just before that block. Once on_turn() clears `mirror.rejected`, a peer that still
-    // has the oversized block then offers it again, but no peer sends an older block.
+    // A tombstone records the version of a block that was too large for this mirror. Subtract one
+    // from that version, so that a peer offers the same block again, but no older one. This takes
+    // effect only when on_turn() clears `mirror.rejected` in order to retry.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }
@@ -275,9 +277,10 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
-    // A follower sends no block if the requester has one from the current term and either is the
-    // leader or presumably still receives the leader's blocks. Duplicates of those blocks would
-    // halve a slow link's rate.
+    // On a follower, send nothing to a requester that does not need this member's copy: duplicates
+    // of the leader's blocks would halve a slow link's rate. A requester with a block of the
+    // current term needs no copy if it is the leader itself, or if the leader is still publishing
+    // (has_fresh_block()) and so presumably supplies it directly.
     if (leader_ && !group_.leads() && request.query_term == 0 && request.newest.token == token_ &&
         (from == leader_ || has_fresh_block(context_, *mirror.channel)))
         return;

@@ -65,11 +65,13 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, asking the kernel whether the clock is synchronised might kill the
-    // process, so a member does not ask until its first timed action. The answer can move the
-    // majority time, because that prefers synchronised clocks. For 2 * election_min after the first
-    // action, a deviation from the majority time may thus still vanish, so delay the request
-    // instead of rejecting it.
+    // If this clock deviates from the majority time (the median of the voters' clocks) just after
+    // this member's first timed action, delay the request instead of rejecting it, because the
+    // majority time may be about to change.
+    //
+    // This happens only under a seccomp filter. There, a member does not ask the kernel whether its
+    // clock is synchronised until its first timed action, as the system call might kill the
+    // process. The answer can move the median, which prefers synchronised clocks.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
@@ -136,8 +138,9 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
     if (!error) return {};
     const Nanos reading = read(clock);
     // This wall clock has not been checked against the majority time yet and may be ahead, so
-    // return only an upper bound. The group permanently drops an action once a timestamp's lower
-    // bound is past the action's time, so a wrong lower bound could drop actions that are not due.
+    // return an interval without a lower bound. The group uses lower bounds to decide that an
+    // action's time has passed, and then drops the action for good. A clock that is ahead could
+    // thus drop actions that are not due yet.
     if (is_own_wall_clock(clock) && !measured && is_comparison_pending())
         return {.latest = reading + *error};
     const Nanos strayed = clock == ActionClock::group ? group_clock_.known().strayed : Nanos{0};
@@ -151,10 +154,12 @@ consensus::Stamp ActionClocks::stamp_for(const consensus::ActionTerms& terms) co
     return {now.earliest - shift, now.latest + shift, terms.strayed};
 }
 
-/// Returns the action's terms, including the clock on which it is scheduled. That is normally this
-/// member's configured clock. An action requested with a delay (rather than for an absolute time)
-/// moves to the group clock if the wall clocks' error exceeds the action's tolerance. Otherwise it
-/// stays on the wall clock, which unlike the group clock survives a restart of all members.
+/// Chooses the clock on which to schedule the action, and returns the action's parameters. The
+/// default is this member's configured clock. A wall clock is kept where possible, because it
+/// survives a restart of all members and the group clock does not.
+///
+/// The group clock is chosen instead if the action was requested with a delay (rather than for an
+/// absolute time), and only the group clock is accurate enough for the action's tolerance.
 consensus::ActionTerms ActionClocks::choose_clock(const io::RequestAction& request,
                                                   bool may_be_relative) const {
     const MemberOptions& member = context_.options.member;
@@ -232,7 +237,8 @@ void ActionClocks::put_stamp_on(consensus::Command& command,
                                 const consensus::StateMachine& machine) const {
     if (auto* open = std::get_if<consensus::OpenPoll>(&command)) {
         open->stamp = stamp(open->action->clock);
-        // A requester of version 0.1.0 sends no accumulated error, so use the leader's.
+        // `strayed` is the group clock's accumulated error at the time of the request. A requester
+        // that runs Quorate 0.1.0 leaves it at 0, so fill in the leader's current value.
         if (open->action->strayed == Nanos{0}) open->action->strayed = open->stamp.strayed;
         return;
     }

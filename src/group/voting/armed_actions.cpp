@@ -13,21 +13,23 @@ namespace quorate::group {
 /// Returns true if the action was missed, performed or about to be performed before a restart.
 bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms) const {
     if (settled_before_) return std::ranges::find(*settled_before_, poll) != settled_before_->end();
-    // Version 0.1.0 stores no list of actions, only the time of the last one (`acted_before_`).
-    // Treat every action scheduled up to that time as settled. The group clock is an exception: it
-    // may have restarted at zero, which gives new actions early times too. An action on that clock
-    // is settled only if its time is also within its tolerance of `acted_before_`.
+    // Quorate 0.1.0 stored no list of settled actions, only the time of the last performed action
+    // (`acted_before_`). Assume that every action scheduled up to that time is settled.
+    //
+    // The group clock may have restarted at zero, so even a new action on it can be scheduled
+    // before `acted_before_`. On that clock, match only actions within their tolerance of that
+    // time.
     return terms.at <= acted_before_ &&
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if the action may have run before the restart, because it is scheduled at or before
-/// `acted_before_`, the stored time of the last performed action.
+/// Returns true if the action may have run before the restart, judging by `acted_before_`, the
+/// stored time of the last performed action.
 ///
-/// If the clock has been set back since, new actions are scheduled before `acted_before_` too, and
-/// must still run. This function therefore normally matches only actions within their tolerance of
-/// `acted_before_`, and was_settled() finds the older ones in the stored list. It matches all older
-/// actions if no list was stored, or if they use the monotonic clock, which cannot be set back.
+/// An action that is scheduled after that time has not run. One that is scheduled well before it
+/// (by more than its tolerance) can still be new, if the clock has been set back since. Such an
+/// action is left to was_settled(), which checks the stored list of actions. It is assumed to have
+/// run only if there is no list, or if it uses the monotonic clock, which cannot be set back.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&

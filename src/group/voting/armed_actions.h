@@ -49,10 +49,10 @@ public:
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time.
     void on_heartbeat();
-    /// Arms an action that the group has agreed on. A leader of version 0.1.0 overwrites the
-    /// action's ActionTerms::strayed, so this first restores the requester's value (see
-    /// RequestClocks). The member needs that value to detect a restart of the group clock since the
-    /// request.
+    /// Arms an action that the group has agreed on. First restores the requester's value of
+    /// ActionTerms::strayed (the group clock's accumulated error), which a leader that runs Quorate
+    /// 0.1.0 overwrites. That value reveals whether the group clock has restarted since the request
+    /// (see RequestClocks).
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
         if (poll.action) context_.wall_clocks.note_action(context_.now());
@@ -69,9 +69,9 @@ public:
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
-    /// Passes in the state that this member stored before its restart. The actions in `settled` are
-    /// never armed again. `acted` is the time of the last performed action. Until end_recovery(),
-    /// may_have_run() compares each action with that time, so that no action runs twice.
+    /// Loads the state that this member stored before its restart, so that no action runs twice.
+    /// The actions in `settled` are never armed again. `acted` is the time of the last performed
+    /// action; may_have_run() checks each action against it until end_recovery().
     void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
         acted_before_ = acted;
         recovered_at_ = context_.now();

@@ -10,14 +10,14 @@
 
 namespace quorate::group {
 
-/// Returns the median of the trusted samples, whose clocks are believed to be synchronised. Uses
-/// all samples instead if none is trusted, or if a majority agrees on a clearly different time.
-/// Reorders `samples`, which must not be empty.
+/// Returns the median of the clocks in `samples`. Reorders `samples`, which must not be empty.
 ///
-/// If the number of samples is even, or `missing` voters have sent none, the median is known only
-/// to lie between two of the clocks. The result is normally the midpoint of those two. But if they
-/// are far apart and one of them is close to the `previous` median, the result is that clock,
-/// because the other has presumably been stepped.
+/// Only trusted samples (from clocks believed to be synchronised) count. All samples count if none
+/// is trusted, or if a majority agrees on a time that clearly differs from the trusted median.
+///
+/// With an even number of samples, or with `missing` voters that have sent none, two clocks bracket
+/// the median, and the result is their midpoint. If the two are far apart and one is close to the
+/// `previous` median, the other has presumably been stepped, so the result is the close one.
 base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
                               const std::optional<base::ClockMedian>& previous);
 

@@ -38,12 +38,12 @@ void GroupClock::drop_bound() {
     time_.error = base::never;
 }
 
-/// Signals that the group time has jumped, by changing the accumulated error (`time_.strayed`) by
-/// at least GroupClock::lost. This invalidates all earlier actions, and makes the followers measure
-/// the clock again.
+/// Announces that the group time has jumped. Members detect a jump by a change of at least
+/// GroupClock::lost in the clock's accumulated error (`time_.strayed`), so this function makes such
+/// a change. All earlier actions then become invalid, and the followers measure the clock again.
 ///
-/// The new value is random rather than a fixed step. A leader that this member never heard from may
-/// have taken the same step, and its followers would then see no change.
+/// The new value is random. With a fixed increment, two successive leaders that never heard from
+/// each other could pick the same value, and followers would miss the second jump.
 void GroupClock::break_continuity(const Moment& now) {
     base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
                         (time_.term << 40));
@@ -172,9 +172,9 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // A follower ignores the leader's clock if it lags the follower's by more than max_setback, so
-    // the leader must jump forward to the reported time. Jump already at half that lag, because the
-    // follower's clock has advanced while the report was in transit, so the true lag is larger.
+    // Jump forward to a follower's reported time if this leader's clock is too far behind it,
+    // because the follower ignores a leader that lags by more than max_setback. The threshold here
+    // is half of max_setback: the report has aged in transit, so it understates the lag.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);

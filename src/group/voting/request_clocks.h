@@ -30,12 +30,13 @@ public:
         current_ = known;
     }
 
-    /// Call when `poll` opens. A requester of version 0.1.0 does not send the accumulated error
-    /// (GroupTime::strayed) with its action, so this function guesses the value for as_requested().
+    /// Call when `poll` opens. If its action lacks the group clock's accumulated error
+    /// (GroupTime::strayed), guesses that value for as_requested(). Only requesters that run
+    /// Quorate 0.1.0 omit it.
     ///
-    /// The guess is normally the current value. It is the value from before the clock's last jump
-    /// if the clock was just set back, and the action is in the future even on the old clock. The
-    /// requester then probably scheduled the action on the old clock.
+    /// The guess is normally the current value. But if the clock was set back within the last
+    /// second, the requester may still have used the old clock. If the action's time is also in the
+    /// future on the old clock, the guess is the old clock's value.
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine,
                 const Moment& now) {
         if (!poll.action || poll.action->clock != ActionClock::group) return;

@@ -16,9 +16,9 @@ void Timekeeper::on_raft_step() {
         clock_.lead(context_.time, group_.term());
     } else {
         last_term_ = group_.raft->log().last_term();
-        // Stop being the source of the group time. A leader that has lost its majority may take
-        // 2 * election_max to step down, during which a successor may already be the source. rest()
-        // therefore adds the clock drift over that period to the error bound.
+        // Stop being the source of the group time. A partitioned leader may take 2 * election_max
+        // to step down, so a new leader may have defined the group time for that long already.
+        // rest() widens this member's error bound by the possible clock drift over that period.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
         followers_.clear();
     }
@@ -54,9 +54,9 @@ std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entri
     if (!keeps()) return std::nullopt;
     Follower& schedule = followers_[follower];
     const std::optional<base::ClockMedian> median = wall_clocks_.median();
-    // Prefer to put timestamps on an empty Append: if this one has entries, postpone them by up to
-    // one heartbeat interval. This saves memory, because a follower keeps a whole frame, including
-    // its timestamps, for as long as its log holds the frame's entries.
+    // Prefer to send the timestamps in an Append without entries, and wait up to one heartbeat
+    // interval for one. Timestamps next to entries waste memory, because a follower keeps the whole
+    // frame for as long as its log holds those entries.
     const bool may_wait = has_entries && schedule.replies > replies_to_measure;
     const bool is_due =
         context_.now() >= schedule.tick_at + (may_wait ? context_.timing().heartbeat : Nanos{}) ||

@@ -58,8 +58,8 @@ bool WallClockMonitor::trusts_own_clock() {
 
 /// Discards the stored median of the voters' wall clocks. Call this when the median cannot be
 /// refreshed, because the leader or too many voters run a version that does not measure wall
-/// clocks. Otherwise, if all wall clocks were corrected later, this member's clock would differ
-/// from the stale median and appear faulty.
+/// clocks. A stale median would be harmful: after a correction of all wall clocks, it would make
+/// this member's correct clock appear faulty.
 void WallClockMonitor::forget_median() {
     mailbox_.publish_majority_time(context_.wall_clocks.majority_time = {});
 }
