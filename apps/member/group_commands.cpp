@@ -98,9 +98,10 @@ void GroupSession::execute(const CommandName& name, const command::RequestAction
     const Duration at = group_.action_time() + command.in;
     const ActionOptions options{
         .kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes};
-    // request_action() takes an absolute time, and requires a known bound on the clock's error. If
-    // no bound is known (without NTP, for example), use request_action_in(), which can fall back to
-    // the group's own clock. The time `at` that this command reports is then only approximate.
+    // Prefer request_action(), which schedules the action exactly at `at`, the time that this
+    // command reports. It requires a known bound on the clock's error, for example from NTP.
+    // Without a bound, use request_action_in(). It computes the time itself, so `at` is only
+    // approximate.
     expect({.name = name, .at = at},
            group_.action_time_error()
                ? group_.request_action(command.topic, at, options)

@@ -52,12 +52,11 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
     return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
 }
 
-/// Returns whether another member is expected to run a standby copy of the program. The result is
-/// false if the group's planned size is 1, or if the group turns out to run only one program.
+/// Returns whether another member is expected to run a standby copy of the program.
 ///
-/// Each member that runs a program publishes a ProgramStatus. If all members have joined and at
-/// most one has published a status, the others may just be slow. So the result stays true for a
-/// grace period, which ends at `is_only_program_at_`.
+/// Each member that runs a program publishes a ProgramStatus. If all members have joined but at
+/// most one has published a status, the group seems to have no standby. A status may merely be
+/// late, however, so this function waits until `is_only_program_at_` before it returns false.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();
@@ -88,9 +87,9 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
-    // Until `is_only_program_at_`, it is unknown whether the group is meant to have a standby at
-    // all. Start the delay of the "degraded" alert only at that time. Otherwise a group that runs a
-    // single program would raise a false alert whenever a member restarts.
+    // Avoid a false "degraded" alert in a group that is meant to run only one program. After a
+    // member restarts, expects_standby() is true until `is_only_program_at_`, so a standby appears
+    // to be missing. Count the alert's delay from that time.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

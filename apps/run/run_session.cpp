@@ -139,9 +139,9 @@ void RunSession::exit() {
 /// because the program can ask for more time with EXTEND_TIMEOUT_USEC=.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
-    // Count `shutdown_within` twice, because a stop can have two phases that each take that long.
-    // First, a --warm program (one that also runs while on standby) must read the command "standby"
-    // from QUORATE_FD. Then the program must exit.
+    // Count `shutdown_within` twice, because a --warm program (one that keeps running on standby)
+    // may need that time twice: first to read the command "standby" from QUORATE_FD, and then to
+    // exit.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 

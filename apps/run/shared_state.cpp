@@ -13,15 +13,14 @@ constexpr const char* ending_topic = "quorate.run.ended";
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
-/// How long to wait after a group reset for the other members to rejoin and write their cached
-/// "orders" back to the registry. The orders are the settings of `quorate maintenance` and
-/// `quorate switchover`. The value allows for one retry of the connection and one of the write.
+/// A group reset (a new bootstrap with a new log) can lose the operator's settings in the registry.
+/// This is how long to wait for other members to rejoin and restore the settings from their caches.
+/// It allows for one retry of the connection and one of the write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// The name of a JSON field that dates the operator's settings. When a member writes its cached
-/// settings back to the registry after a group reset, it stores the Node::changed_at() of the
-/// operator's original write in this field. Without the field, those old settings would appear
-/// newer than a change that the operator has made since.
+/// The JSON field that records when the operator wrote the settings, as a Node::changed_at() value.
+/// The node's own changed_at() is not enough, because it also advances when a member restores its
+/// cached copy. That old copy would then appear newer than the operator's latest change.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {
@@ -168,23 +167,16 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // This member lost its leader and its quorum well before a timeout could have expired. Only
-        // a timeout detects a partition, so the leader must have crashed or left. The other members
-        // therefore cannot be accepting operator settings that this member misses.
+        // This member lost its leader and quorum too quickly for a partition, which only a timeout
+        // detects. So the leader crashed or left. Without a partition, there is no majority
+        // elsewhere that could accept new operator settings unseen by this member.
         may_miss_orders_ = false;
     }
 }
 
-/// Clears `awaits_orders_` once the program may be activated after a group reset. Until then, this
-/// member waits for the others to restore two registry nodes from their caches: the operator's
-/// settings (the "orders") and the switch-over history. Any of these conditions ends the wait:
-/// - Some member has already activated its program since the reset.
-/// - All `status.size` members have joined, and either node has just received new data. Members
-///   restore the orders before the history, so new history implies that the orders are restored.
-/// - Either node exists, and the group has had a leader and all its members for `election_max`.
-///   That gives the member that joined last time to overwrite outdated data.
-/// - The wait times out, when the group has had a leader for `election_max` + `time_to_restore`.
-///   `election_max` is added because joins may be delayed until the new leader has its lease.
+/// Clears `awaits_orders_` once the program may be activated after a group reset. The wait gives
+/// the other members time to restore two registry nodes from their caches: first the operator's
+/// settings (the "orders"), and then the switch-over history.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;
@@ -192,12 +184,19 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
     const bool has_node = control_node_.version || history_node_.version;
     if (!has_leader) has_leader_since_.reset();
     if (!has_leader || !is_complete) is_complete_since_.reset();
+    // Stop waiting if some member has already activated its program since the reset. Also stop if
+    // all members have joined and new data has arrived. Even new history proves that the orders are
+    // restored, because members write the orders first.
     if (was_activated || (has_new_data && is_complete)) {
         awaits_orders_ = false;
     } else if (has_leader) {
         if (!has_leader_since_) has_leader_since_ = now;
         if (is_complete && !is_complete_since_) is_complete_since_ = now;
+        // Otherwise wait for `time_to_restore`, plus `election_max` because joins may be delayed
+        // until the new leader has its lease.
         Duration until = *has_leader_since_ + time_to_restore;
+        // Shorten the wait if the orders or the history exist and all members have joined. The last
+        // member to join then needs only `election_max` to overwrite outdated data.
         if (has_node && is_complete_since_) until = std::min(until, *is_complete_since_);
         awaits_orders_ = now < until + status.timing->election_max;
     }

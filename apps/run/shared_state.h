@@ -82,12 +82,13 @@ private:
     std::optional<std::uint64_t> withdrawn_revision_;
     const bool may_lose_orders_;
     bool awaits_orders_;
-    // The next three fields are updated only while this member has a leader.
+    // The last time at which this member had a leader, and the incarnation and leader at that time.
     IncarnationId incarnation_;
     Duration had_leader_at_{};
     MemberId leader_;
-    /// True if a partition may hide newer operator settings from this member. False before it has
-    /// first joined, and after it has lost its quorum because the leader crashed or left.
+    /// True if the operator may have changed the settings on the other side of a partition, unseen
+    /// by this member. False until this member first joins. Also false after it loses its quorum
+    /// because the leader crashed or left, as that is not a partition.
     bool may_miss_orders_ = false;
     std::optional<Duration> has_leader_since_;
     std::optional<Duration> is_complete_since_;

@@ -18,7 +18,7 @@ constexpr Duration longest_signal_hold = std::chrono::milliseconds(500);
 constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
 
 enum class SignalSample {
-    safe,     ///< the program handles, ignores, awaits or specifically blocks the signal
+    safe,     ///< the signal is handled, ignored, awaited, or blocked while others are not
     masked,   ///< every thread blocks all signals, perhaps only briefly
     exposed,  ///< the signal may terminate the program
 };

@@ -28,11 +28,11 @@ public:
     /// Returns the time at which to call forward(), or Duration::max() if no signal is pending.
     Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
     /// Samples the signal masks of `process`, and sends each pending signal that would not
-    /// terminate it. Returns the signals that were discarded because they stayed unsafe for too
-    /// long.
+    /// terminate it. The other signals stay pending for up to half a second. Returns the signals
+    /// that were discarded because that time ran out.
     ///
     /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` is the
-    /// deadline for reading its threads' masks. A sample that misses the deadline counts as unsafe.
+    /// deadline for reading the masks. If it passes, this call assumes that the signal is fatal.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:
