@@ -16,9 +16,9 @@
 // Real time. Each function's comment ends with the threads that may call it, and with one of these
 // guarantees, which hold for valid arguments:
 // - lock-free: the function neither allocates nor waits.
-// - real-time: the function locks only mutexes with priority inheritance. It does not allocate if
-//   the data is at most 4,000 bytes and at most 4,096 requests are outstanding. However, a request
-//   may allocate if it fails at once with an error other than QUORATE_WOULD_BLOCK or QUORATE_LEFT.
+// - real-time: the function locks only mutexes with priority inheritance, and normally does not
+//   allocate. It may allocate if the data exceeds 4,000 bytes, if over 4,096 requests are
+//   outstanding, or if a request returns an error other than QUORATE_WOULD_BLOCK or QUORATE_LEFT.
 // - allocates: the function may allocate and lock a mutex, but does not wait for the network or the
 //   disk.
 // - blocks: the function may wait.
@@ -105,7 +105,7 @@ const char* quorate_version(void);
 
 // ---- values ----
 
-/// Identifies a member, a poll or a question (see quorate_ask()). All zero means none.
+/// Identifies a member, a poll, or a request sent with quorate_ask(). All zero means none.
 typedef struct quorate_id {
     uint64_t high;
     uint64_t low;
@@ -128,7 +128,7 @@ static inline bool quorate_token_older(quorate_token a, quorate_token b) {
 
 enum quorate_role { QUORATE_ROLE_MEMBER = 0, QUORATE_ROLE_OBSERVER = 1, QUORATE_ROLE_WITNESS = 2 };
 enum quorate_voting { QUORATE_VOTING_MAJORITY = 0, QUORATE_VOTING_CONSENSUS = 1 };
-/// The outcome of a poll. The values start at 1.
+/// The outcome of a poll (an application-level vote; see quorate_request_vote()). No value is 0.
 enum quorate_outcome {
     QUORATE_OUTCOME_YES = 1,
     QUORATE_OUTCOME_NO = 2,
@@ -176,8 +176,8 @@ enum quorate_event_kind {
     QUORATE_EVENT_MEMBER_LEFT = 10,
     /// A member's properties (see quorate_set_property()) have changed. Sets `member` and `name`.
     QUORATE_EVENT_MEMBER_CHANGED = 11,
-    /// The number of planned or live voters has changed. `count` is the number of voters that can
-    /// still fail without loss of the quorum.
+    /// The configured number of Raft voters, or the number of live ones, has changed. `count` is
+    /// how many more voters can fail without loss of the quorum.
     QUORATE_EVENT_SEATS = 12,
     /// This member has lost contact with a quorum. `count` is the number of live members.
     QUORATE_EVENT_QUORUM_LOST = 13,
@@ -213,13 +213,13 @@ enum quorate_event_kind {
     /// `member` has opened the poll `id` on `topic`. Vote with quorate_send_vote(). If the poll is
     /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0.
     QUORATE_EVENT_VOTE_REQUEST = 25,
-    /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `count` (how many
-    /// members were entitled to vote) and `index`. For the `on_result` callback of a request, it
-    /// also sets `request` and `error`.
+    /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `index` and
+    /// `count` (how many members were entitled to vote). When passed to the `on_result` callback of
+    /// quorate_request_vote() or a similar function, it also sets `request` and `error`.
     QUORATE_EVENT_VOTE_RESULT = 26,
-    /// A timed action's scheduled time has come. Sets id, topic and scheduled_ns. The library
-    /// checks the action's `tolerance_ns` before it queues this event. quorate_dispatch() does not
-    /// check again, so it delivers the event however late you call it.
+    /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. The event is
+    /// queued within the action's `tolerance_ns` of the scheduled time. If you call
+    /// quorate_dispatch() late, it still delivers the event.
     QUORATE_EVENT_ACTION_DUE = 27,
     /// This member could not perform a timed action on time, and has skipped it. Sets `id`,
     /// `topic`, `scheduled_ns` and `text` (the reason).
@@ -269,8 +269,8 @@ typedef struct quorate_event {
     bool held;             ///< whether this member holds the lease
     bool from_leader;      ///< whether the sender was the leader, with the fencing token `token`
     bool lost;             ///< true if `member` was evicted, false if it left voluntarily
-    /// For QUORATE_EVENT_GROUP_RESET: whether this member offers the contents of its state machines
-    /// as the group's initial state after the reset.
+    /// For QUORATE_EVENT_GROUP_RESET: true if this member offers to carry its state machines over
+    /// the reset. The group restarts from the most up-to-date state that any member offers.
     bool carries_state;
     const void* internal;  ///< private to the library
 } quorate_event;
@@ -316,11 +316,12 @@ void quorate_coordinator_destroy(quorate_coordinator* coordinator);
 /// thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
-/// Stores in `*group` the handle that quorate_join() will return, but does not join. The
-/// coordinator owns the handle.
-/// Use this function if another thread will call quorate_join(), so that the dispatch thread can
-/// set the callbacks first. The joining thread should then pass NULL as `group`, to avoid a data
-/// race on the variable that holds the handle. Any thread; allocates.
+/// Creates a group's handle without joining the group, and stores it in `*group`. The coordinator
+/// owns the handle, and a later quorate_join() uses the same one.
+///
+/// This lets the dispatch thread set the callbacks before another thread calls quorate_join(). That
+/// thread should pass NULL as `group`, so that it does not write your handle variable while the
+/// dispatch thread reads it. Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
@@ -346,9 +347,9 @@ int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 /// Gets whether this member holds the lease. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
 /// Gets the CLOCK_MONOTONIC time at which this member's lease expires, or fails with
-/// QUORATE_NOT_LEADER. By default, a leadership transfer can give another member the lease before
-/// that time. With the option "keeps_lease", that happens only if this member resigns or leaves.
-/// Any thread; allocates.
+/// QUORATE_NOT_LEADER. By default, a leadership transfer can end the lease earlier. With the option
+/// "keeps_lease", no other member gets the lease before that time, unless this member resigns or
+/// leaves. Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);
@@ -545,7 +546,7 @@ typedef struct quorate_machine {
 } quorate_machine;
 
 enum quorate_machine_flag {
-    /// This member holds the leader's lease only while quorate_replica_is_current() gives true.
+    /// Prevents this member from holding the lease while quorate_replica_is_current() gives false.
     QUORATE_REQUIRED_FOR_LEASE = 1,
     /// Replicas do not compare their snapshots, so they cannot detect divergence. Use this flag if
     /// `snapshot` can write different bytes for equal states.

@@ -1,5 +1,5 @@
-// Lock is a distributed lock. Components queue at a path in their group's registry, and by default
-// one of them holds the lock at a time. To use a lock as an election, let the holder keep it.
+// Lock is a distributed lock. Contenders queue at a path in their group's registry (registry.h),
+// and by default one of them holds the lock at a time. For a leader election, never release it.
 //
 //   quorate::Lock disk(plant.registry(), "/disk");
 //   disk.on_granted([&](std::uint64_t token) {
@@ -10,8 +10,8 @@
 //
 // A holder that is killed, stopped or partitioned loses the lock. Its held() becomes false before
 // another component is granted the lock, under the same conditions that make am_leader() safe
-// (docs/concepts/guarantees.md). Check held() immediately before you act, or change the registry in
-// a transaction that includes `held(lock)`.
+// (docs/concepts/guarantees.md). Check held() immediately before you act. To guard a change to the
+// registry, add Transaction::held() to its transaction, which then fails if the lock is lost.
 //
 // With MemberOptions::component_timeout, a hung component also loses the lock, or its position in
 // the queue. It queues again when it resumes.

@@ -1,5 +1,5 @@
-// Mirror copies a block of state from the lease holder to the other members in every cycle, so that a
-// successor continues where its predecessor stopped (a bumpless takeover).
+// Mirror copies a control loop's state (a "block") from the lease holder to the other members in
+// every cycle. After a failover, the new lease holder continues from there (a bumpless takeover).
 //
 //   quorate::Mirror mirror{plant, "pid", sizeof state};
 //
@@ -73,9 +73,9 @@ public:
     /// that no block exists. Lock-free. The result is false:
     /// - While there is no leader.
     /// - While the newest block exceeds this Mirror's capacity.
-    /// - While this member queries the others for their blocks, after construction and after each
-    ///   leader change. The query takes one round trip. In a group of over 16 members, followers
-    ///   also delay it to limit traffic.
+    /// - After construction and after each leader change, until this member has queried the others
+    ///   for their blocks. That takes one round trip. In a group of over 16 members, a follower
+    ///   waits before it sends the query, to limit traffic.
     ///
     /// Call Group::fencing_token() before this function. In the opposite order, this member could
     /// gain a new lease between the two calls, and you would act on an outdated block with a valid

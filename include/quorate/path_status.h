@@ -12,9 +12,8 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 enum class PathState : std::uint8_t {
-    /// The path has not been measured yet, or cannot be measured. Paths are measured with UDP
-    /// datagrams. If those are unavailable, every path is `unknown` except the one that carries the
-    /// TCP connection.
+    /// The path has not been measured yet, or cannot be measured. Measuring needs UDP. Without UDP,
+    /// only the path of the TCP connection has a known state, and the other paths are `unknown`.
     unknown,
     up,        ///< the peer acknowledges datagrams on this path
     /// The path carries TCP but no datagrams, because UDP is blocked, a UDP port is already in use,

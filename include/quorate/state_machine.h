@@ -63,12 +63,14 @@ public:
     virtual std::string snapshot() const = 0;
     /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
     ///
-    /// Afterwards, the library checks that snapshot() returns the bytes that were just restored.
-    /// The check applies only if ReplicatedOptions::compare_snapshots is set, and the snapshot's
-    /// writer had the same ReplicatedOptions::version as this replica. If the bytes differ:
+    /// Afterwards, the library calls snapshot() and expects the bytes that were just restored. If
+    /// they differ, the result depends on ReplicatedOptions::version:
     /// - With a nonzero version, the replica reports machine_failed.
-    /// - With version 0, the replica keeps running but is marked "unverified". The group then
-    ///   prefers to store the snapshots of other replicas.
+    /// - With version 0, the replica keeps running, but the group prefers to store the snapshots of
+    ///   other replicas. Such a replica is called "unverified".
+    ///
+    /// The library skips this check if the snapshot was written with another `version`, or if
+    /// ReplicatedOptions::compare_snapshots is false.
     virtual void restore(std::string_view snapshot) = 0;
 };
 
@@ -154,9 +156,10 @@ public:
     /// sync() waits for them. Lock-free.
     bool is_current() const;
     /// Returns the lowest ReplicatedOptions::version among the replicas, or 0 while a replica's
-    /// version is unknown. Replicas that have stopped and may return also count. If version N adds
-    /// a kind of command, submit that command only once the result is at least N, so that every
-    /// replica can apply it.
+    /// version is unknown. The replica of a member that is down also counts, as it may return.
+    ///
+    /// Use this during a rolling upgrade: if version 2 adds a command, submit that command only
+    /// once the result is at least 2, so that every replica can apply it.
     std::uint32_t common_version() const;
     /// Returns the last error passed to the handler of on_error(), unless it concerns another replica or
     /// this one has since recovered.
@@ -166,18 +169,18 @@ public:
     void on_current(std::function<void(bool current)> handler);
     /// Sets the handler for this replica's errors, replacing any previous handler. The codes are:
     /// - diverged: the replicas' states have different checksums. Replicas in the minority are
-    ///   restored from the majority's snapshot, unless that state contradicts a reply that a
-    ///   submitter has already received. With ReplicatedOptions::version 0, this code also reports
-    ///   a failed check after StateMachine::restore().
+    ///   restored from the majority's snapshot, unless that state contradicts a reply that submit()
+    ///   has already delivered.
     /// - machine_failed: apply(), snapshot() or restore() threw, or the stored data needs a newer
-    ///   ReplicatedOptions::version. With a nonzero version, this code also reports a failed check
-    ///   after StateMachine::restore().
+    ///   ReplicatedOptions::version.
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
-    /// - lost: the group was reset (it bootstrapped again with a new log), and may have lost
-    ///   commands. The machine still has its old state while the handler runs. Afterwards it gets
-    ///   the new group's state, which is normally the initial state. This code is also reported
-    ///   after remove().
+    /// - lost: the machine was removed, or the group was reset (it bootstrapped again with a new
+    ///   log) and may have lost commands. After a reset, the machine keeps its old state until the
+    ///   handler returns. It then gets the new group's state, which is normally the initial state.
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
+    ///
+    /// If snapshot() does not reproduce the bytes that restore() was given, the code is diverged
+    /// with ReplicatedOptions::version 0, and machine_failed with any other version.
     void on_error(std::function<void(const Error&)> handler);
 
 private:

@@ -68,12 +68,12 @@ struct ClusterOptions {
     /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
     /// instead of hanging it. At most one year.
     Duration time_limit = std::chrono::hours(1);
-    /// The number of networks to which each host is connected, at most 4. The value also selects
-    /// the network model:
-    /// - 0 is faster. One network carries whole protocol messages ("frames"), and a dropped message
-    ///   is not retransmitted.
-    /// - 1 or more simulates each packet, including retransmissions by TCP and by Quorate's
-    ///   protocol over UDP. Use this model to predict the effect of loss and outages.
+    /// The number of networks to which each host is connected, at most 4. With 1 or more, the
+    /// cluster simulates each packet, including retransmissions over TCP and UDP. Use that to
+    /// predict the effect of loss and outages.
+    ///
+    /// 0 selects a simpler and faster model: one network that carries whole protocol messages
+    /// ("frames"), and does not retransmit a dropped message.
     std::size_t networks = 0;
 };
 
@@ -93,10 +93,10 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
-/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. Each daemon
-/// reports a bound on the clock's error that can be far above the true error. For example, the
-/// bound that chrony reports grows by 0.5 ms per second between queries to its server. The
-/// simulation begins 512 s after such a query, so chrony's initial bound is about 256 ms.
+/// A clock synchronisation daemon that Cluster::install_time_service() can simulate. The error
+/// bound that a daemon reports can be far above the clock's true error. With chrony, for example,
+/// the bound starts at about 256 ms: it grows by 0.5 ms per second after each query to the time
+/// server, and the simulation begins 512 s after such a query.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.

@@ -44,8 +44,8 @@ struct ServeTls {
 /// A server metric, with the name and unit that Apache's server uses. docs/reference/metrics.md
 /// lists the metrics.
 struct ServerMetric {
-    /// The name that `mntr` prints after its prefix: zk_, or for a summary zk_avg_, zk_cnt_ and
-    /// zk_sum_.
+    /// The name without a prefix. ZooKeeper's `mntr` command prints it as zk_NAME, or for a summary
+    /// as zk_avg_NAME, zk_cnt_NAME and zk_sum_NAME.
     std::string name;
     std::string meaning;  ///< a one-sentence description
     /// The metric type. A counter only increases. For a summary, `value` is the sum of `count`
