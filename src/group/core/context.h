@@ -65,8 +65,8 @@ struct Context {
     bool was_joined = false;  ///< True if this member has ever posted the Joined event.
     bool leaving = false;     ///< True once the component has requested to leave the group.
     /// True if this member may join an incarnation but must not take part in founding one. Set by
-    /// MemberOptions::join_only. Also set if `quorate repair` or auto_repair replaces this member's
-    /// unusable data, which it must then get from the other members.
+    /// MemberOptions::join_only. Also set if `quorate repair` or auto_repair discards this member's
+    /// data. The member must then get the group's data from an existing incarnation.
     bool only_joins = false;
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
     /// options.spec.max_voters cannot show this, because the default there is overwritten with the
@@ -88,9 +88,10 @@ struct Context {
         /// wait for its first measurement, but only until this deadline. The deadline is
         /// base::never while no leader is known, and long_ago if there is nothing to wait for.
         Nanos pending_until = base::never;
-        /// When this member first requested or saw a timed action. If the process runs under a
-        /// seccomp filter, the worker thread does not call adjtimex() before this time. The filter
-        /// might kill the process for that call, so the worker avoids it until an action needs it.
+        /// When this member first requested or saw a timed action (one that the members perform
+        /// together at a scheduled time). Only timed actions need adjtimex(), and a seccomp filter
+        /// might kill the process for calling it. So under such a filter, the worker thread does
+        /// not call adjtimex() before this time.
         Nanos first_action_at = base::never;
 
         void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }
@@ -102,9 +103,10 @@ struct Context {
     /// The state of run-time changes to the heartbeat interval and timeouts. The RetimingTracker
     /// class (reconfiguration/retiming_tracker.h) maintains it.
     struct Retimed {
-        /// The longest lease that the leader of an earlier incarnation may have granted. It starts
-        /// as this member's configured election_min. RetimingTracker::consider() raises it to the
-        /// election_min that a peer reports.
+        /// The longest lease that a leader of an earlier incarnation may have granted. A lease
+        /// lasts at most election_min, and that leader may have used a different value than this
+        /// member. So this field starts as this member's configured election_min, and
+        /// RetimingTracker::consider() raises it if a peer reports a greater one.
         Nanos configured_lease{};
         /// The number of timing changes that led to timing() (consensus::Founding::retimings).
         std::uint32_t count = 0;

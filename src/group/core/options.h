@@ -45,10 +45,10 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long a user state machine's compaction is postponed for a member that has disappeared.
-    /// This applies if the member submitted commands whose results were not yet compared across
-    /// replicas. It may have reported such a command as successful, although the other replicas'
-    /// snapshots lack the effect. Keeping the commands lets the member replay them if it returns
+    /// How long to postpone a user state machine's compaction if a member disappears before the
+    /// results of its commands were checked against the other replicas. If the replicas have
+    /// diverged, that member may have acknowledged a command whose effect is missing from their
+    /// snapshots. Keeping the commands lets it replay them if it returns
     /// (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };

@@ -48,11 +48,13 @@ struct WallClock {
     /// Returns `stated_error` (MemberOptions::clock_error) if set, or else the kernel's error
     /// bound. Returns nullopt if neither is available.
     std::optional<base::Nanos> reported_error() const;
-    /// Returns whether error() may use the measured distance from the majority time
-    /// (Deviation::bound()) as the clock's error bound. Always returns false if `stated_error` is
-    /// set. For an action at an absolute time, the clock must be synchronised, because the voters'
-    /// clocks can agree and all be wrong. For an action scheduled as a delay from now
-    /// (`is_relative`), it is enough that the clocks agree.
+    /// Returns whether error() may treat closeness to the majority time as proof that the clock is
+    /// accurate, and so use Deviation::bound() as the error bound.
+    /// - If the user has set `stated_error`, returns false.
+    /// - For an action scheduled as a delay from now (`is_relative`), returns true, because the
+    ///   members' clocks only need to agree with each other.
+    /// - For an action at an absolute time, returns true only if this clock is synchronised (by
+    ///   NTP, for example), because the voters' clocks can agree and all be wrong.
     bool may_use_agreement(bool is_relative) const;
     /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
     /// least Deviation::proven.

@@ -12,13 +12,14 @@ Nanos Leadership::hung_at() const {
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
-/// Computes two flags from the local state machine replicas that have `required_for_lease` set:
-/// - replicas_ready_: each replica has caught up at least once since its last fault or restore.
-///   While this is false, the member declines leadership.
+/// Computes two flags from this member's state machine replicas that have `required_for_lease` set:
+/// - replicas_ready_: each replica has caught up at least once since its last fault or restore. The
+///   member needs this to be elected.
 /// - replicas_current_: each replica is caught up right now, as confirmed by a sync with the
-///   leader. While this is false, the member may be elected but gets no lease.
-/// An election requires only the first flag. A loss of quorum clears the second flag on every
-/// member, so waiting for it would delay the election.
+///   leader. Once elected, the member needs this to get the lease.
+///
+/// An election does not wait for replicas_current_, because after a loss of quorum that flag is
+/// false on every member.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

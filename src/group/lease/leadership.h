@@ -20,9 +20,9 @@ public:
         : context_(context), group_(group), mailbox_(mailbox) {}
 
     /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
-    /// enough for this member to lead and to hold the lease. `synced` is io::MachineView::synced.
-    /// It is nonzero if this member has completed a sync and has stayed in contact with the group
-    /// since, and it takes a new value for each such period.
+    /// enough for this member to lead and to hold the lease. `synced` (io::MachineView::synced)
+    /// numbers the current period of unbroken contact with the group. It is 0 until this member has
+    /// completed a sync with the leader in that period.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;

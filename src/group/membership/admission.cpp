@@ -258,11 +258,14 @@ bool Admission::may_seat_all() const {
     return context_.all_vote && supports_level(group_, peers_, consensus::level_of_fleets);
 }
 
-/// Returns the maximum number of seats (voter slots) that the group may have now. If max_voters was
-/// set explicitly, that is the limit. Otherwise the limit rises to the group's size once the
-/// members support protocol level 6 (level_of_fleets) and more than half of the planned members are
-/// alive. To exceed max_explicit_voters, the group must also have adopted that level. If it has
-/// not, this function proposes the level and returns the current limit.
+/// Returns the maximum number of seats (voter slots) that the group may have now. An explicit
+/// max_voters is a fixed limit. With the default max_voters, the limit rises to the group's size
+/// once both of these hold:
+/// - The members support protocol level 6 (level_of_fleets).
+/// - More than half of that size is alive, so that the enlarged configuration has a quorum.
+///
+/// A size above max_explicit_voters also needs the switch to level 6 to be committed. Until it is,
+/// this function proposes the switch and returns the unchanged limit.
 std::uint32_t Admission::max_seats(const std::function<bool(MemberId)>& is_alive) {
     const consensus::StateMachine& machine = *group_.machine;
     if (!context_.all_vote) return machine.spec().max_voters;

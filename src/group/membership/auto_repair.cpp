@@ -8,7 +8,8 @@ bool continues_history(const wire::HelloReply& leader, const io::Remains& remain
     if (!remains.incarnation) return true;
     if (leader.standing.incarnation != remains.incarnation) return false;
     const wire::Provenance& log = leader.provenance;
-    // A leader of an older Quorate version does not describe its log, so assume that it matches.
+    // A leader that runs an older Quorate version sends no information about its log. Assume that
+    // its log extends the one in this member's data directory.
     if (log.tokens.empty()) return true;
     const raft::TermHistory::Span& entry = remains.committed;
     return log.commit >= std::max(entry.first, remains.readable) &&

@@ -18,8 +18,9 @@ namespace quorate::group {
 /// member must be in an incarnation.
 bool holds_state(const GroupState& group);
 
-/// Returns whether crashes alone have made a quorum impossible. Voters that left voluntarily count
-/// as alive here. This member must be in an incarnation.
+/// Returns whether so many voters have crashed that the rest cannot form a quorum. A voter that is
+/// merely silent, or that left voluntarily, does not count as crashed. This member must be in an
+/// incarnation.
 bool majority_has_crashed(const GroupState& group, const Peers& peers);
 
 /// Returns whether the next incarnation should inherit the current incarnation's registry. Returns
@@ -31,9 +32,9 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers);
 /// This member must be in an incarnation.
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
 
-/// Returns the epoch, last term and last index of the log whose registry this member would carry
-/// over to the next incarnation. Heirs compare these to find the most recent registry. Returns
-/// nullopt if this member has no registry to carry over.
+/// Returns how recent the registry is that this member offers to the next incarnation, as the
+/// epoch, term and index of its last log entry. The member with the greatest value founds that
+/// incarnation. Returns nullopt if this member has no registry to carry over.
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
                                              const Peers& peers);
 

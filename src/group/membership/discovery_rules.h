@@ -46,8 +46,8 @@ inline Nanos greeting_beat(const Context& context, const Peers& peers,
 /// or by a quarter of election_min if that is longer.
 inline Nanos fresh_for(const Context& context, const Peers& peers) {
     const Timing& timing = context.timing();
-    // Hellos are sent less often during congestion, and the next one may have been scheduled before
-    // the congestion ended. So the third argument makes greeting_beat() treat the network as
+    // A Hello that was scheduled during congestion keeps its longer delay even if the congestion
+    // ends. To allow for that, the third argument makes greeting_beat() treat the network as
     // congested for one more Hello interval.
     return greeting_beat(context, peers, timing.heartbeat * peers.peer_count()) +
            std::max<Nanos>(3 * timing.heartbeat, timing.election_min / 4);

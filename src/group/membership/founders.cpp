@@ -38,8 +38,10 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         voter_is_returning |= configuration.is_voter(id) && id != context.self &&
                               !answers(context, peers, peer) &&
                               peer.heard_indirectly_at + fresh_for(context, peers) >= context.now();
-        // Count a peer even if its group size differs. If a resize was in progress, the members
-        // converge on one size only after they have abandoned the incarnation (resize_tracker.h).
+        // Count a peer even if it reports a different group size. After an interrupted resize,
+        // members agree on the size only once they have abandoned the incarnation
+        // (resize_tracker.h), so requiring equal sizes here could keep them from ever abandoning
+        // it.
         if (!may_found(context, peers, peer, peer.size)) continue;
         const wire::Standing& theirs = peer.standing;
         const bool is_here = theirs.incarnation == group.incarnation();
@@ -55,7 +57,8 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
             if (peer.answered_at - uptime > latest_start) newest = id;
             latest_start = std::max(latest_start, peer.answered_at - uptime);
         }
-        // Two things count as evidence that the peer has started or restarted:
+        // Founding again needs evidence that a member has died or started, so that a mere partition
+        // does not trigger it. This peer counts as newly started in two cases:
         // - It is outside this incarnation.
         // - It is not a voter, although the group is small enough for every member to vote. It has
         //   then probably just joined, and has not been promoted yet.

@@ -13,8 +13,9 @@ namespace quorate::group {
 
 namespace {
 /// Returns the median of the founders' wall clocks. With an even count, returns the middle value
-/// nearer to `own`. The new incarnation's epoch is computed from the result. With the median, a
-/// single clock that is far ahead cannot push the epoch above those of later incarnations.
+/// nearer to `own`. The result determines the new incarnation's epoch, and epochs must increase
+/// from one incarnation to the next. Using the median keeps one clock that is far ahead from
+/// producing an epoch that later foundings would not exceed.
 Nanos median_time(Nanos own, const std::map<MemberId, Nanos>& others) {
     std::vector<Nanos> all{own};
     for (const auto& [id, time] : others) all.push_back(time);
@@ -119,9 +120,10 @@ void Founding::begin_if_possible() {
     const std::size_t present = members + std::min(witnesses, members);
     if (waits_for_better_claim()) return restart_wait();
     if (present < spec.founders()) {
-        // Too few founders are present. With many peers, a single late reply often causes that for
-        // a moment. So keep the timer for proposing a founding running, unless the shortfall
-        // persists or is so large that the network may have failed.
+        // Too few founders are present. In a large group, one late HelloReply often causes a brief
+        // shortfall, which should not restart this member's wait before it proposes a founding. So
+        // restart the wait only if the shortfall persists, or is large enough to suggest a network
+        // failure.
         const bool is_short = context_.now() < majority_last_seen_at_ + fresh_for(context_, peers_);
         if (!is_short || 2 * present <= spec.founders() + 1) restart_wait();
         return;

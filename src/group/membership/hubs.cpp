@@ -37,10 +37,12 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
 void prolong_use_of_hubs(Context& context, bool has_committed) {
     const GroupSpec& spec = context.options.spec;
     const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
-    // When `uses_hubs_until` passes, this member falls back to contacting all members. That should
-    // happen before refound_after expires, because members must know all their peers to found the
-    // group again. If nothing has committed yet, extend the period with the group's size: the
-    // probable cause is overload, which more connections would worsen.
+    // When `uses_hubs_until` passes, this member falls back to contacting all members. Founding the
+    // group again needs that contact, so `limit` makes the fallback happen before refound_after
+    // expires.
+    //
+    // If no entry has committed yet, a large group waits longer. Its slow start is probably due to
+    // overload, which more connections would worsen.
     const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
     context.uses_hubs_until =
         context.now() + std::min(usual, limit) * (has_committed ? 1 : 1 + spec.size / 64);
@@ -49,8 +51,8 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
     // Keep the normal Hello interval in two cases:
     // - This member knows many peers, so greeting_beat() has already lengthened the interval.
-    // - A founding needs so few members that the known peers may be enough for it. A peer counts as
-    //   a founder only while its last reply is recent, so Hellos to it must stay frequent.
+    // - The group is small enough that this member might found it with the few peers that it knows.
+    //   That needs a recent reply from each of them.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -138,12 +138,13 @@ void Joining::note_size(const wire::HelloReply& reply) {
 }
 
 /// Returns whether to keep trying to join after the leader has refused with the message `refusal`.
-/// Returns true in three cases:
-/// - The timing differs (`refusal` names a `Timing::` field), and this member knows that the group
-///   has changed its timing at run time. The next HelloReply supplies the current timing.
-/// - The group is full, and either waits_for_place is set or this process was a member before.
-/// - The spec differs, and the request carried a group size that note_size() took from a peer. That
-///   size may be outdated, and the next HelloReply supplies the current one.
+/// Three refusals may be temporary:
+/// - The timeouts differ (`refusal` names a `Timing::` field), and the group is known to have
+///   changed them at run time. The next HelloReply supplies the current values.
+/// - The group is full. This member waits for a vacancy if the waits_for_place option is set, or if
+///   this process has been a member before.
+/// - The GroupSpec differs, and the request used a group size learned from a peer (note_size()).
+///   That size may be outdated, and the next HelloReply supplies the current one.
 bool Joining::waits_after(const std::string& refusal) {
     const bool of_timing =
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;

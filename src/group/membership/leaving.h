@@ -24,10 +24,10 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
-    /// Makes this member propose a Leave entry even if begin() was called with `stays_member`. The
-    /// member then evicts itself, instead of waiting for the leader to evict it. Only its own entry
-    /// states how many messages it has sent (Leave::sent), and receivers need that count to detect
-    /// that they have missed its last messages.
+    /// Makes this member propose a Leave entry even if begin() was called with `stays_member`. Call
+    /// it if peers may have missed this member's last application messages. The entry states how
+    /// many messages were sent (Leave::sent), so the peers can detect the loss. If the leader
+    /// evicted the stopped member instead, they would not learn that count.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has

@@ -21,11 +21,12 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether enough founders became available, at the time `since`, because the peer
-/// `founders.newest` had just started. The alternative cause is the end of a network outage, after
-/// which the caller must wait longer, because more voters may reconnect. Returns false if there are
-/// signs of such reconnection: this member reaches a quorum, or a peer reaches a voter that this
-/// member cannot reach yet.
+/// Returns whether the start of the peer `founders.newest` explains why enough founders have been
+/// available from the time `since`. If so, the caller may shorten its wait for the missing voters.
+///
+/// Returns false if the end of a network outage may be the cause instead, because more voters may
+/// then reconnect. There are two signs of that: this member reaches a quorum, or a peer reaches a
+/// voter that this member cannot reach yet.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // `latest_start` is the reply's arrival time minus the reported uptime, so it is later than the
@@ -296,9 +297,9 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     } else if (seen_.founders_at + context_.timing().election_max < now) {
         seen_.founders_since = base::never;
     }
-    // Enough peers are outside any incarnation to found a new one. They do not proceed while this
-    // member offers to carry its registry over, because they wait for it to be the founder. So
-    // abandon this incarnation at once.
+    // Abandon this incarnation at once if it has no quorum and a new founding is waiting for this
+    // member. That is the case if enough peers are ready to found, and this member offers its
+    // registry for the next incarnation: the peers then leave it to this member to propose.
     if (founders.outsiders_suffice && !seen_.has_quorum && !founders.include_quorum &&
         carry_over_claim(context_, group_, peers_)) {
         return "a majority of the members has restarted";
@@ -352,11 +353,11 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 /// Normally it cannot, because committed entries are on a majority of disks and become available
 /// again when those members restart.
 ///
-/// The exception is an incarnation whose founding too few members wrote to disk. It can be
-/// abandoned if both of these hold:
+/// The exception is a founding that failed halfway, because too few founders wrote it to disk. Such
+/// an incarnation can be abandoned if both of these hold:
 /// - It has committed no application data, so none is lost.
 /// - It can never reach a quorum, because too many members have left it or are free to found
-///   another one (count_ungrouped()).
+///   another incarnation (count_ungrouped()).
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
     // Data commits only if a quorum stores it. Voters that abandoned this incarnation with no data
@@ -380,10 +381,10 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // If is_unused() is false here, this member has seen entries commit, though none with
-        // application data. The other founders may have missed those commits and abandoned the
-        // incarnation. This member does the same only if the peers that are in no incarnation reach
-        // `needed` without counting this member.
+        // The log holds no application data here, so !is_unused() means that this member has seen
+        // other entries commit, such as roster changes. The other founders may have missed those
+        // commits and abandoned the incarnation. Follow them only under a stricter test: count only
+        // the peers that are in no incarnation, and do not count this member.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };

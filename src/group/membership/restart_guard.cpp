@@ -110,11 +110,12 @@ bool RestartGuard::note_reply(const wire::Header& from, const wire::HelloReply& 
     return true;
 }
 
-/// Returns whether the contender's data directory is a suspected copy, a confirmed copy, or
-/// neither. A process must stop if its directory is a confirmed copy. So this member confirms a
-/// copy only if the contender conflicts with the committed log, or if this member holds the lease.
-/// If any follower could confirm a copy, two followers that had accepted different processes could
-/// each stop the other's, and neither process would survive.
+/// Returns whether `contender`, a new process with a known member id, runs on a copied data
+/// directory. The result is `none`, `suspected` or `confirmed`, and `confirmed` stops the process.
+///
+/// A copy is confirmed only if its start tokens conflict with the committed log, or if this member
+/// holds the leader lease. If a follower could decide alone, two followers might each take a
+/// different process for the copy, and both processes would be stopped.
 wire::Objection RestartGuard::objection_to(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
@@ -137,9 +138,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
     if (start == accepted) return true;
-    // Accept the contender if the last Join entry for this id records the contender's run and
-    // token. But if that run is not later than the accepted process's run, the contender's frames
-    // may be delayed frames from a dead process. In that case it must first reply to a Hello.
+    // Accept the new process (`contender`) if the log's last Join entry for this id names it.
+    // However, if it did not start after the currently accepted process, it may be dead, and its
+    // frames merely delayed. It must then first prove that it is alive by replying to a Hello.
     if (start == logged_start(contender.id))
         return start.run > accepted.run || contender.has_replied;
     if (!contender.introduction) return false;

@@ -36,10 +36,11 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // This tests whether `peer` is the former `voter`, which has moved to `destination`. If
-            // `destination` is empty (no incarnation), accept only a recent reply under the new id
-            // that the voter took when it left (derive_id()). An older reply also shows no
-            // incarnation if it dates from before the voter joined, so it proves nothing.
+            // Test whether `peer` is `voter`, and has left for `destination` without data. Such a
+            // voter takes a new id that is derived from its old one (derive_id()).
+            //
+            // An empty `destination` means "in no incarnation". The voter's replies also said that
+            // before it joined, so in this case require a recent reply under the new id.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -56,10 +57,12 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
 
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // Uncommitted entries count as data if they may have committed. The exception is a rival below
-    // protocol level 6 (level_of_fleets), against which only committed entries count. A member with
-    // data never leaves its incarnation for such a rival (see meet()). So if the other founders had
-    // joined the rival, uncommitted entries would leave this member stuck without a quorum.
+    // Committed entries always count as data. Uncommitted entries count too if they may have
+    // committed without this member knowing.
+    //
+    // Uncommitted entries do not count if the rival runs an older Quorate version (below
+    // level_of_fleets), because meet() never lets a member with data join such a rival. If the
+    // other founders had joined it, this member would be left without a quorum forever.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -148,9 +151,9 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
         context_.now() < raise_at_ || !supports_level(group_, peers_, consensus::level_of_fleets))
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
-    // Compute the new epoch from the wall clock, because the rival's epoch plus 1 may be too small.
-    // A lock's fencing token grows with both the epoch and the log index, so a rival with a longer
-    // log could still have issued higher tokens.
+    // Take the new epoch from the wall clock (in seconds), because the rival's epoch plus 1 may be
+    // too small. A lock's fencing token is a multiple of the epoch plus the log index, so a rival
+    // with a much longer log could still have issued higher tokens.
     const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
     const std::uint64_t epoch =
         consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);

@@ -22,11 +22,12 @@ bool prevails(const wire::Standing& one, const wire::Standing& other);
 /// the bits differ, peers must assume that the member acknowledged writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
-/// Returns whether application data beyond this member's commit index may have committed. A commit
-/// needs a quorum that stored the data. So this function excludes the voters that are known to have
-/// abandoned `group` without data (see derive_id()), and returns whether the rest form a quorum. It
-/// excludes only voters that have moved to the incarnation `destination`, or, if `destination` is
-/// empty, voters that are in no incarnation.
+/// Returns whether application data may have committed without this member knowing. A commit needs
+/// a quorum that stored the data, so the result is false if too many voters are known to have
+/// abandoned `group` without any data (see derive_id()).
+///
+/// A voter counts as having abandoned `group` only if it is now in the incarnation `destination`.
+/// Pass an empty `destination` to count the voters that are in no incarnation.
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 

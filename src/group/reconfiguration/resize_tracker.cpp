@@ -26,10 +26,10 @@ void ResizeTracker::agreed(std::uint32_t size) {
     context_.log_info("group size is now " + std::to_string(size));
 }
 
-/// Returns how many seats (voter slots, filled or not) the Raft configuration must have before the
-/// group's pending growth takes effect. Normally that is the new size, capped at max_voters. The
-/// cap does not apply if `may_seat_all` is true and the roster already holds a majority of the new
-/// size. With fewer members, the group could not form a quorum of that many seats.
+/// Returns how many seats (voter slots, filled or not) the Raft configuration must have before an
+/// increase of the group's size can complete. That is the new size if `may_seat_all` is true and
+/// the roster already holds a majority of the new size, enough for a quorum of those seats.
+/// Otherwise it is the new size, capped at max_voters.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;

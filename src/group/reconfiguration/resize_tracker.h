@@ -44,12 +44,12 @@ public:
     /// this member, because the state machine's size is then at least as recent.
     void joined() { inside_.came_with = 0; }
     void agreed(std::uint32_t size);
-    /// Returns the FinishResize command that the leader must propose to complete an increase of the
-    /// group's size, or nullopt if none is due. The command is due once the Raft configuration has
-    /// the new number of seats, and every roster member has acknowledged both that configuration
-    /// and the Resize entry. From then on, no member can found an incarnation with the old size.
-    /// The command is returned at most once per election_max. Pass `may_seat_all` as true if the
-    /// group may give every member a seat.
+    /// Returns the FinishResize command with which the leader completes an increase of the group's
+    /// size, or nullopt if none is due. Returns a command at most once per election_max.
+    ///
+    /// The command is due once every roster member has acknowledged both the Resize entry and the
+    /// Raft configuration with the new number of seats. From then on, no member can found an
+    /// incarnation with the old size. `may_seat_all` is true if every member may become a voter.
     std::optional<consensus::FinishResize> finish(bool may_seat_all = false);
     /// Sets this member's size to the largest size that may have taken effect. Called when the
     /// member abandons its incarnation.
