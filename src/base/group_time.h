@@ -11,10 +11,10 @@
 
 namespace quorate::base {
 
-/// A group time that the application has read, together with the local time of that reading.
+/// One reading of the clock that all members share, and the local time at which it was taken.
 struct GroupTimeReading {
     Nanos time{};
-    Nanos taken_at{};  ///< Moment::elapsed when `time` was read
+    Nanos taken_at{};  ///< the local clock (Moment::elapsed) when `time` was read
 };
 
 struct GroupTime {

@@ -8,8 +8,9 @@ namespace quorate::base {
 
 /// The result of comparing the voters' wall clocks.
 struct ClockMedian {
-    /// The majority time minus a reference clock. If this struct is part of a wire::Tick, the
-    /// reference is the group clock. If it is part of a MajorityTime, the reference is Moment::raw.
+    /// The median of the voters' wall clocks minus a reference clock. In a message from the leader
+    /// (wire::Tick), the reference is the group's shared clock. In a MajorityTime, it is the local
+    /// CLOCK_MONOTONIC_RAW.
     Nanos offset{};
     Nanos error = never;  ///< bounds the measurement error; `never` if nothing was measured
     /// If the number of voters is even, or some voters' clocks were not sampled, the median is only
@@ -22,7 +23,7 @@ struct ClockMedian {
 };
 
 struct MajorityTime {
-    ClockMedian median;  ///< relative to Moment::raw
+    ClockMedian median;  ///< its offset is relative to CLOCK_MONOTONIC_RAW (Moment::raw)
     /// The time (Moment::raw) at which the error bound was `median.error`. Because clocks drift,
     /// the bound grows by `drift_ppm` millionths of the time that has passed since.
     Nanos since{};

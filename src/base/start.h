@@ -1,5 +1,6 @@
-// Identifies each start of a durable member by a run number and a random token. The number alone is
-// ambiguous, because a copy of the data directory reuses the original's run numbers.
+// Identifies each process start of a durable member (one with a data directory). A start has a *run
+// number*, which the directory counts up, and a random *token*. The number alone is ambiguous,
+// because a directory and a copy of it would count through the same numbers.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +10,8 @@
 namespace quorate::base {
 
 struct Start {
-    std::uint64_t run = 0;  ///< counted from 1; 0 for a volatile member
+    /// How many times the member has started, including this start; 0 if it has no data directory.
+    std::uint64_t run = 0;
     /// A random number that identifies this start. It is 0 if the member is volatile, or runs a
     /// version of Quorate below protocol level 6.
     std::uint32_t token = 0;

@@ -10,9 +10,9 @@ namespace quorate::base {
 /// below protocol level 6 cannot decode a configuration with more voters than this.
 inline constexpr std::uint32_t max_explicit_voters = 15;
 
-/// Returns the max_voters that members exchange and store. The default (no limit) is encoded as 7,
-/// which was the default below level 6. A default GroupSpec thus still matches the one that older
-/// members send or have stored on disk.
+/// Returns the value of max_voters to send to peers and to store on disk. The default (no limit) is
+/// written as 7, because 7 is the default of older members (below protocol level 6). Old and new
+/// members that both use the default therefore have equal GroupSpecs.
 constexpr std::uint32_t exchanged_max_voters(const GroupSpec& spec) {
     return spec.max_voters == GroupSpec::max_size ? 7 : spec.max_voters;
 }

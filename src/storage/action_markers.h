@@ -1,7 +1,7 @@
-// Records that this member has performed a timed action (one that the members agree to perform
-// together at a scheduled time) when the disk is too full for a log write. Without a record, the
-// member would report the action as missed after a restart. The record is an empty *marker file*,
-// which needs no data block.
+// Records in an empty *marker file* that this member has performed a timed action (an action that
+// the members perform together at an agreed time). Markers are used when the disk is too full for a
+// log write, because an empty file needs no data block. Without the marker, the member would report
+// the action as missed after a restart.
 #pragma once
 
 #include <string>

@@ -36,9 +36,9 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState lo
 
 Result<> Journal::begin() {
     key_ = next_key();
-    // Increment the run number, and record a random nonzero token that identifies this start. An
-    // automatic repair calls begin() a second time with the same run number. That call adds no
-    // token, because `lineage` already holds one for this run.
+    // Count this process start, and record a random nonzero token that identifies it. Skip the
+    // token if this start already has one. That happens when an automatic repair replaces the log
+    // and calls begin() again in the same process.
     base::Lineage& lineage = log_state_.manifest.lineage;
     if (++log_state_.end.run > lineage.run)
         lineage.add({run(), static_cast<std::uint32_t>(key_.salt) | 1});
@@ -232,10 +232,10 @@ void Journal::close_entries() {
 }
 
 Result<> Journal::add(const Identity& identity) {
-    // A new member id is followed in the log by a hard state and a snapshot, and must not become
-    // durable without them. Starting a new segment syncs the log, so all of them must go into one
-    // segment. Make room now for four blocks: the id (2 words), the hard state (3 words), the block
-    // that refers to the snapshot (4 words) and an empty sync marker.
+    // A new member id must not become durable without the hard state and the snapshot that follow
+    // it in the log. A switch to a new segment between them would sync the id too early. So switch
+    // now, unless this segment has room for four blocks: the id (2 words), the hard state (3
+    // words), the reference to the snapshot (4 words) and an empty sync marker.
     constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;

@@ -26,9 +26,9 @@ Result<> LogWriter::start_empty_log() {
     if (writer_) drop_state();
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
-    // Carry the run number (the count of this member's starts) and the record of recent starts over
-    // to the empty log. The run number forms the high bits of the member's request numbers, so
-    // resetting it could make them repeat. Subtract 1 because Journal::begin() increments it.
+    // The empty log keeps the old log's run number (the count of this member's starts) and its list
+    // of recent starts. Request numbers contain the run number in their high bits, so they could
+    // repeat if it were reset. Subtract 1 because Journal::begin() increments it.
     LogState empty;
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();

@@ -17,12 +17,14 @@ namespace quorate::storage {
 
 class LogWriter {
 public:
-    /// Moves the member's files into a subdirectory, for an automatic repair. Then initializes the
-    /// data directory again under a new id, and returns that id.
+    /// A callback that clears a damaged or copied data directory (MemberOptions::auto_repair). It
+    /// moves the member's files into a subdirectory, gives the data directory a new id, and returns
+    /// that id.
     using SetAside = std::function<Result<MemberId>()>;
 
-    /// `set_aside` is called for a write that has io::LogStore::Write::sets_aside set. It may be
-    /// omitted if there will be no such write.
+    /// The writer calls `set_aside` when a write asks it to start over with an empty log
+    /// (io::LogStore::Write::sets_aside). The callback may be omitted if no write will ask for
+    /// that.
     LogWriter(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
               const JournalLimits& limits = {}, SetAside set_aside = {})
         : folder_(folder),

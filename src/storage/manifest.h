@@ -21,7 +21,8 @@ struct Manifest {
     /// The number of a log block that is known to be synced. A log that ends before it is damaged.
     std::uint64_t last_block = 0;
     /// The last entry known to be committed when the log was synced up to `last_block`. `first` is
-    /// its index, and `token` is the start token of its leader. `term` is 0 if none is known.
+    /// the entry's index, and `term` is its term, or 0 if no such entry is known. `token`
+    /// identifies the process that was leader in that term (base::Start::token).
     raft::TermHistory::Span committed = {};
     IncarnationId incarnation = {};
     base::Lineage lineage = {};

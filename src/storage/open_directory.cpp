@@ -43,10 +43,11 @@ Result<bool> only_joins_groups(Folder& folder, bool has_data) {
     return false;
 }
 
-/// Handles `problem`, the error that find_owner() returned. If the cause is a damaged metadata
-/// file, loads whatever is still readable, for an automatic repair. For any other cause, returns
-/// `problem`, because an operator must intervene. For example, the directory may belong to another
-/// group, have a newer format, or hold an unfinished `quorate recover`.
+/// Handles a failure to get the directory's id from its metadata file; `problem` is the error. If
+/// the file is damaged, loads whatever else is readable, so that the member can repair itself.
+/// Returns `problem` for any other cause, because an operator must intervene. For example, the
+/// directory may belong to another group, have a newer format, or hold an unfinished `quorate
+/// recover`.
 Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
                                         const Error& problem) {
     const auto found = find_metadata(folder, path);

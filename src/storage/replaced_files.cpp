@@ -97,11 +97,11 @@ Result<std::string> places_aside(const Steps& steps) {
     return steps.in(names->size() == 1 ? names->front() : aside_prefix + std::string("*"));
 }
 
-/// Moves the member's files into a subdirectory. `aside` names the subdirectory, which may already
-/// exist; if `aside` is empty, an unused name is chosen. The `joins` marker file stays in place.
+/// Moves the member's files into the subdirectory `aside`, which may already exist. Picks an unused
+/// name if `aside` is empty. Leaves the `joins` file, which forbids founding a group, in place.
 ///
-/// The metadata file and the entries named in `first` are moved and synced before the rest. A
-/// member refuses a log without a metadata file, so it never uses a partly moved log.
+/// Moves and syncs the metadata file and the files in `first` before all others. This makes a crash
+/// halfway safe: a member refuses to load a log that has no metadata file.
 Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -194,10 +194,10 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const auto names = folder.names();
     if (!names) return names.error();
 
-    // `aside` may hold the files of the previous repair. Delete them, unless that repair was
-    // interrupted and this call resumes it. A repair moves the metadata file first and the manifest
-    // last. So it counts as interrupted if the metadata file is missing, except when both the data
-    // directory and `aside` hold a manifest: then it finished and began a new log.
+    // Delete the files that the previous repair left in `aside`, unless it was interrupted and this
+    // call resumes it. A repair moves the metadata file first, so a missing metadata file suggests
+    // an interruption. But it moves the manifest last, so a manifest in both directories shows that
+    // it finished and began a new log.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

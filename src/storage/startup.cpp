@@ -45,8 +45,8 @@ Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOp
 }
 
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem) {
-    // `owner`, the directory's id, comes from the metadata file, which may itself be damaged.
-    // Unless a readable manifest has the same id, take the id from a segment or snapshot header.
+    // `owner` (the directory's id) was read from the metadata file, which may be damaged. Trust it
+    // only if the manifest confirms it. Otherwise use the id in a segment or snapshot header.
     if (const auto manifest = read_manifest(folder, owner); !manifest || manifest->sequence == 0)
         owner = owner_of(folder).value_or(owner);
     const auto read = read_manifest(folder, owner);

@@ -8,12 +8,12 @@
 
 namespace quorate::storage {
 
-/// Loads the member's state with recover(). In two cases, the result holds no state and has
-/// LogState::is_frozen set, which prevents writes to the directory:
-/// - `member.auto_repair` is set, and the directory is damaged, outdated or cloned.
-///   `stored.remains` then describes its readable part.
-/// - An earlier run marked the directory as unusable, and no automatic repair applies.
-///   `stored.refusal` then holds the reason.
+/// Loads the member's state with recover(). In two cases, returns no state and forbids writes to
+/// the directory (LogState::is_frozen):
+/// - The directory needs a repair, and `member.auto_repair` is set. It needs one if it is damaged,
+///   or is known to be a stale copy or a clone. `stored.remains` describes what is still readable.
+/// - The member marked the directory as unusable before it restarted, and cannot repair it
+///   automatically. `stored.refusal` holds the reason.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
 /// Salvages what is readable in a damaged or copied directory, for an automatic repair. The result

@@ -26,9 +26,8 @@ constexpr std::uint64_t one_mebibyte = 1 << 20;
 /// This much spare memory is enough for the default size limits of the log and the queues, and for
 /// a malloc arena for each thread.
 constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
-/// Only a sanitizer's shadow memory is assumed to make a process map this many bytes. For such a
-/// process, Quorate skips its RLIMIT_MEMLOCK check, because sanitizers turn mlockall() into a
-/// no-op.
+/// A process that maps at least this many bytes is assumed to run under a sanitizer, whose shadow
+/// memory is huge. Sanitizers turn mlockall() into a no-op, so the RLIMIT_MEMLOCK check is skipped.
 constexpr std::uint64_t shadow_memory = std::uint64_t{1} << 40;
 /// The minimum heap that a member needs, and the extra heap for each preallocated request.
 constexpr std::uint64_t least_heap = 11 * one_mebibyte / 4;
@@ -39,9 +38,9 @@ constexpr std::uint64_t mailbox_slot_bytes = 192;
 constexpr std::uint64_t arena_bytes = 64 * one_mebibyte;
 /// Once more than this many arenas exist, glibc freezes its arena limit and ignores M_ARENA_MAX.
 constexpr std::size_t max_arenas_before_limit = 9;
-/// The number of the library's threads, besides the worker, that may each create a malloc arena.
-/// There is one each for libzmq, the beacon, key look-ups, address look-ups, the disk and timed
-/// actions.
+/// The number of helper threads, each of which may create its own malloc arena. They run libzmq,
+/// send discovery beacons, reload authorized keys, watch the host's addresses, write to disk and
+/// perform timed actions.
 constexpr std::uint64_t helper_threads = 6;
 /// fit_default_bounds() lowers no option below this value.
 constexpr std::uint64_t least_fitted_bound = 512;
@@ -100,7 +99,8 @@ struct MemoryLimit {
     /// includes the threads that the member starts later.
     std::uint64_t stacks_of(const MemberOptions& member) const {
         const std::uint64_t full = member.data_dir.empty() ? 2 : 3;  // worker, actions, disk
-        const std::uint64_t small = 4;  // libzmq, beacon, keys, addresses
+        // Four threads have small stacks: libzmq's, the beacon's, KeyWatch's and AddressWatch's.
+        const std::uint64_t small = 4;
         return full * full_stack + small * io::stack_bytes(io::Stack::small);
     }
 };
@@ -246,9 +246,9 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     if (spare == ample_memory) return {};
     if (std::ranges::any_of(memory_limits_for(member), &MemoryLimit::counts_arenas) &&
         new_threads_create_arenas()) {
-        // Each helper thread may reserve a malloc arena, so subtract one arena per helper thread.
-        // Stop subtracting at `arena_bytes`, because the worker can still allocate that much from
-        // its own arena.
+        // Each helper thread may reserve a malloc arena, so subtract those arenas from `spare`. Do
+        // not reduce it below the size of one arena, because the worker thread can still allocate
+        // that much from its own arena.
         spare = std::max(std::min(spare, arena_bytes),
                          spare - std::min(spare, helper_threads * arena_bytes));
     }

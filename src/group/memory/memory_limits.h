@@ -40,10 +40,9 @@ void limit_malloc_arenas(const MemberOptions& member);
 /// changes, or an empty string if there are none.
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
 
-/// Returns true if the whole stack of the thread that performs timed actions should be locked, so
-/// that deep calls in the application's callback cause no page fault. This requires that the
-/// process locks its memory, that the thread runs at real-time priority, and that no memory limit
-/// is tight.
+/// Returns whether to lock the whole stack of the thread that runs the application's timed-action
+/// callback, so that deep calls in the callback cause no page fault. Returns true only if the
+/// process locks its memory, the thread has real-time priority, and no memory limit is tight.
 bool locks_whole_stack(const ThreadOptions& action);
 
 /// Lowers the process's default thread stack size while this object exists, so that libzmq's thread

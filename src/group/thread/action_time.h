@@ -39,7 +39,8 @@ public:
         return base::Nanos(latest);
     }
 
-    /// Returns the group time, and remembers the reading for last_reading().
+    /// Reads the group clock on behalf of the application, and stores the result so that
+    /// last_reading() can return it.
     base::Nanos read_for_component(const base::Moment& now) const {
         const base::Nanos time = read(now.raw);
         read_offset_.store((time - now.elapsed).count(), std::memory_order_relaxed);
@@ -77,7 +78,8 @@ private:
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
 
     MultiReaderValue<base::GroupTime> newest_;
-    mutable std::atomic<std::int64_t> shown_{0};  ///< the highest result of read()
+    /// The latest result of read(), which read() repeats to hide a small backward step.
+    mutable std::atomic<std::int64_t> shown_{0};
     // read_for_component() stores its reading in two parts: the local time (Moment::elapsed) in
     // `read_at_`, and the group time minus that local time in `read_offset_`. The offset hardly
     // changes between calls, so the sum is a valid group time even if the two parts come from
@@ -120,16 +122,18 @@ public:
         const base::Moment now = sources_.host.now();
         return {sources_.group_time.read(now.raw), now.elapsed};
     }
-    /// On the group clock, returns the time that the component last read (see
-    /// SharedGroupTime::last_reading()). On any other clock, returns the current time.
+    /// If this object reads the group clock, returns the time that the application last obtained
+    /// (see SharedGroupTime::last_reading()). For any other clock, returns the current time.
     base::GroupTimeReading last_reading() const {
         if (clock_ != ActionClock::group) return {read()};
         return sources_.group_time.last_reading(sources_.host.now());
     }
-    /// Returns the error bound for Group::action_time_error(), or nullopt if it is unknown. For a
-    /// wall clock, it uses the bound that is configured or that the kernel reports, which is
-    /// relative to the true time. If neither exists, it uses the clock's distance from the median
-    /// of the voters' clocks. That is only a fallback, because the median may itself be wrong.
+    /// Returns a bound on the clock's error, or nullopt if it is unknown. This implements
+    /// Group::action_time_error().
+    ///
+    /// For a wall clock, prefers the bound that the user configured or the kernel reports. The
+    /// distance from the median of the voters' clocks is only a fallback, because that median may
+    /// itself differ from the true time.
     std::optional<base::Nanos> error() const {
         if (clock_ == ActionClock::group) return sources_.group_time.error(sources_.host.now());
         const std::optional<base::Nanos> reported = wall().reported_error();

@@ -77,10 +77,11 @@ private:
         std::uint64_t changed_at = 0;
     };
     SingleReaderValue<PublishedTree> shown_;
-    /// The size of the registry changes that publish() has sent and follow() has not yet passed on.
+    /// The backlog in bytes: the size of the tree changes that the worker has sent with publish(),
+    /// and that the application's thread has not yet consumed with follow().
     std::atomic<std::size_t> bytes_{0};
-    /// The updates that the component has received but follow() has not passed on yet. Only the
-    /// component's thread uses them.
+    /// The updates that add() has queued and follow() has not yet consumed. Only the application's
+    /// thread uses this queue.
     std::deque<io::ClientNews> news_;
 };
 

@@ -75,20 +75,23 @@ public:
     /// raises the flag again. During a concurrent raise(), the flag may stay raised until the next
     /// call.
     void lower();
-    /// Returns a descriptor that is readable while the flag is raised. Any thread may call it. Once
-    /// get() has returned the descriptor, release_descriptor() does not close it. Returns -1 if
-    /// release_descriptor() has already closed it and a new one cannot be opened.
+    /// Returns a descriptor that is readable while the flag is raised. It stays open for the flag's
+    /// lifetime, even if release_descriptor() is called later. Returns -1 if the descriptor was
+    /// released earlier and cannot be reopened. Any thread may call this function.
     int get() const;
     /// Returns a duplicate of the flag's descriptor, which the caller must close. The flag must be
     /// in a WakeSet. Returns -1 if the flag's descriptor is closed, or if the process is out of
     /// descriptors.
     ///
-    /// Unlike after get(), release_descriptor() can still close the flag's own descriptor. From
-    /// then on, the duplicate never becomes readable.
+    /// This call does not stop release_descriptor() from closing the original descriptor. Once the
+    /// original is closed, the duplicate never becomes readable again.
     int duplicate() const;
-    /// Closes the flag's descriptor, or, if the flag is raised, makes lower() close it. Raising the
-    /// flag still wakes its WakeSet, through a descriptor that all such flags share. Does nothing
-    /// if the flag is in no WakeSet or get() has been called. Any thread may call it.
+    /// Closes the flag's descriptor. If the flag is raised, the close is deferred until lower().
+    /// The flag can still wake its WakeSet afterwards, through a shared descriptor
+    /// (WakeSet::proxy_).
+    ///
+    /// Does nothing if the flag is in no WakeSet, or if get() has handed out the descriptor. Any
+    /// thread may call this function.
     void release_descriptor();
     /// Undoes release_descriptor(). Returns false if the process is out of descriptors.
     bool retain_descriptor();
@@ -143,12 +146,12 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Lowers `proxy_`, the flag that wakes the set on behalf of all flags whose descriptors are
-    /// closed. `proxy_` stays raised if one of those flags is still raised.
+    /// Lowers `proxy_` unless it is still needed. A flag whose own descriptor is closed wakes the
+    /// set by raising `proxy_`, so `proxy_` is needed while any such flag is raised.
     ///
-    /// The waiting thread must call this before each wait, although WakeFlag::lower() also calls
-    /// it. A raise() that races with lower() can leave `proxy_` raised while all flags are lowered,
-    /// and every wait would then return at once.
+    /// The waiting thread must call this before each wait. The call in WakeFlag::lower() is not
+    /// enough: a concurrent raise() can raise `proxy_` just after it, and every wait would then
+    /// return at once.
     void refresh();
 
 private:

@@ -258,9 +258,9 @@ void PacketLink::receive_offer(const Incoming& from, Life addressee) {
 void PacketLink::stream(base::OutgoingFrame frame) {
     if (!is_open_) return unsent_.push_back(std::move(frame));
     const auto receive = [bytes = frame.whole()](PacketLink& link, Incoming& from) {
-        // The receiver's `channel_` tracks only the sender's latest process, `peer_`. A frame from
-        // a process that ran before the sender restarted bypasses the channel. It is therefore not
-        // deduplicated, and may be delivered twice.
+        // If the sender has restarted, this frame may come from its old process. The receiver's
+        // channel tracks only the newest process (`peer_`), so deliver such a frame directly. That
+        // skips the channel's deduplication, so the frame may be delivered twice.
         if (from.sender != link.peer_) return link.owner_.post(io::FrameArrived{bytes, from.id});
         link.channel_.receive_frame(from.position, bytes, link.now());
     };

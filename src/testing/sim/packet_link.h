@@ -11,9 +11,9 @@ namespace quorate::sim {
 
 class PacketTransport;
 
-/// A simulated process's link to one peer. The real transport distinguishes a restarted peer from
-/// its predecessor by a channel id and a net::DatagramKey. This class uses the simulated process's
-/// id (Life) in place of both.
+/// A simulated process's link to one peer. It detects that the peer has restarted by a change in
+/// the peer's simulated process id (Life). The real transport uses a channel id and a
+/// net::DatagramKey for that purpose.
 class PacketLink final : channel::Carrier {
 public:
     PacketLink(PacketTransport& owner, std::string endpoint);

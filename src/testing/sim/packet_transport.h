@@ -56,8 +56,8 @@ private:
     std::map<std::string, PacketLink> links_;
     std::vector<std::pair<Life, Input>> unread_;
     Nanos serve_at_ = base::never;
-    /// True if input or a timer came due while the process was paused. The next begin_turn() clears
-    /// it and handles that work.
+    /// True if input arrived or a timer expired while the process was paused. That work waits until
+    /// the member's event loop runs again and calls begin_turn(), which clears this flag.
     bool is_overdue_ = false;
 };
 

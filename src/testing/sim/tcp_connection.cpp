@@ -13,8 +13,8 @@ constexpr std::size_t tcp_timestamp_bytes = 12;
 constexpr std::uint64_t tcp_unsent_bytes = 128 << 10;
 constexpr Nanos tcp_least_timeout = 200ms;
 constexpr Nanos tcp_timer_tick = 4ms;
-/// A host's timer ticks are shifted by this much times its node number, so that hosts do not time
-/// out in lockstep. A multiple of tcp_timer_tick would leave their ticks aligned.
+/// Host number n shifts its timer ticks by n times this offset, so that the hosts' timers do not
+/// all fire at the same instants. The offset must not be a multiple of tcp_timer_tick.
 constexpr Nanos tcp_wheel_offset = 11ms;
 constexpr int tcp_most_timeouts = 8;
 }  // namespace

@@ -77,8 +77,9 @@ private:
         bool is_acknowledged = false;
         bool is_lost = false;
         bool is_retransmitted = false;
-        /// True if a tail loss probe resent this segment before it had reached the receiver. Its
-        /// ACK then counts as evidence of a loss, and starts fast recovery.
+        /// True if a tail loss probe resent this segment while the original had not arrived. The
+        /// sender then treats the original as lost, and enters fast recovery when the segment is
+        /// acknowledged.
         bool needed_probe = false;
     };
 
