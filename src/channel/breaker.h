@@ -15,8 +15,8 @@ public:
     /// not enough.
     bool has_heavy_loss() const { return excess_losses_ >= 3; }
 
-    /// Reports that the peer has acknowledged a packet. The channel reports packets without data
-    /// only while it sends new frames over TCP.
+    /// Reports that the peer has acknowledged a packet. Normally only packets with data are
+    /// reported. While new frames go over TCP, such packets are rare, so empty ones count too.
     void note_delivery();
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.

@@ -22,7 +22,7 @@ public:
     virtual void stream_marker(Position position) = 0;
     /// Sends one datagram to the peer's endpoint with the index `path`. It may be lost.
     virtual void send_packet(std::size_t path, std::string_view packet) = 0;
-    /// Passes a received frame to the member.
+    /// Delivers a frame received from the peer to the layer above the channel.
     virtual void deliver(Payload frame) = 0;
     /// Reports that the peer responds again after an outage that lasted for `silence`.
     virtual void restored(Nanos silence) = 0;

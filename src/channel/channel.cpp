@@ -88,15 +88,16 @@ void Channel::suspend(Nanos now) {
 void Channel::stream_failed(Nanos now) {
     // Count the failure only while datagrams work. Otherwise the network is down, not just TCP.
     if (!is_up() || age_of(silent_since_, now) >= keepalive_interval) return;
-    // After three failures without progress, stop resending the same frames on each new connection.
-    // Tripping the breaker frees the channel's copies, so frames in transit are lost with the
+    // If three connections in a row fail without delivering a frame, give up resending the frames.
+    // Tripping the breaker drops the channel's copies of them, so they are lost with the
     // connection, as with plain TCP.
     if (++stream_failures_ > 2) {
         breaker_.trip(now);
         follow_breaker(now);
     }
-    // Send the frames as datagrams on all paths while TCP reconnects. send_spare_copies() is not
-    // enough: it avoids TCP's new path, and so may choose the one that has just failed.
+    // While TCP reconnects, send the frames as datagrams on all paths. send_spare_copies() would
+    // use just one path that TCP is not using. Once TCP has moved to another path, that may be the
+    // path that has just failed.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -119,9 +120,9 @@ bool Channel::may_be_held_up(Nanos now) const {
 
 void Channel::send(base::OutgoingFrame frame, Nanos now) {
     const bool is_bulk = frame.size() > max_repaired_frame;
-    // On a slow link, bulk data fills the network's queues, so the next heartbeat may be late or
-    // lost. First repeat the last heartbeat, although it has arrived. The duplicate restarts the
-    // peer's election timer, which gives the next heartbeat more time.
+    // A long frame can fill a slow link's queues and delay the next heartbeat. So before sending
+    // the frame, send the previous heartbeat again, even though the peer already has it. The
+    // duplicate restarts the peer's election timer, which gives the next heartbeat more time.
     const Nanos heartbeat_age = now - heartbeat_at_;
     if (is_bulk && queued_heartbeat_.size > 0 && queued_heartbeat_.position < queue_.begin() &&
         is_up() && heartbeat_age > ack_delay_ && heartbeat_age < oldest_repeated_heartbeat) {
@@ -140,8 +141,9 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
-    // On a slow link, is_held_up() needs more than a heartbeat interval to notice a backlog, so
-    // also check the backlog's size.
+    // The frame overtakes only if there is a backlog. is_held_up() detects one by an overdue
+    // acknowledgement, which takes over a heartbeat interval on a slow link. To react sooner there,
+    // also check how many bytes are unacknowledged.
     const bool has_slow_backlog =
         route(now) == Route::tcp_first && kept_bytes() > max_repaired_frame;
     if (!is_held_up(now) && !has_slow_backlog) {
@@ -193,9 +195,10 @@ void Channel::choose_route(Nanos now) {
         if (is_burst && !is_stream_impaired(now)) return stream_all(now);
         routed_ = queue_.end();
     }
-    // Resend stalled frames over TCP. Wait a little longer if there was no recent loss: the
-    // datagrams are then probably queued in the network, and a copy would lengthen that queue. The
-    // margin must be short, or the lease would expire if UDP has just been blocked.
+    // If the datagrams have stalled, resend their frames over TCP. Without recent loss, the
+    // datagrams are probably just queued in the network, so wait an extra `margin`. Keep it short:
+    // if a firewall has started to block UDP, heartbeats must switch to TCP before the leader's
+    // lease expires.
     const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 5;
     if (age_of(stalled_since_, now) >= stall_time(now) + margin) stream_all(now);
 }
@@ -260,21 +263,23 @@ void Channel::send_segment(Segment segment, Nanos now) {
     ++in_flight_segments_;
 }
 
-/// On a slow link, copies the frames queued since the last call into datagrams on a path that TCP
-/// does not use. On such a link, the peer deliberately delays acknowledgements by up to a heartbeat
-/// interval. Resending only after a detected loss would thus be too late for the leader's lease.
+/// Sends *spare copies*: on a slow link, each new TCP frame is also sent in datagrams on a path
+/// that TCP does not use. A slow link delays its acknowledgements by up to a heartbeat interval, so
+/// it detects losses late. Without the copy, a lost heartbeat could be resent too late to renew the
+/// leader's lease.
 void Channel::send_spare_copies(Nanos now) {
     Position position = std::max({std::exchange(copied_, queue_.end()), queue_.begin(), routed_});
-    // The check of kept_bytes() also ensures that no single frame is too long for datagrams.
+    // kept_bytes() is the total size of the queued frames, so limiting it also excludes any single
+    // frame that is too long for datagrams.
     if (!is_up() || route(now) != Route::tcp_first || kept_bytes() > max_repaired_frame) return;
     const auto is_overloaded = [this](const Path& path) {
         return LinkSpeed::has_queue(path) &&
                path.round_trip > path.least_round_trip + std::max(heartbeat_, least_overload_delay);
     };
     while (position < queue_.end()) {
-        // Stop copying if either path is overloaded. On the spare path, copies would add to the
-        // load. If TCP's path is overloaded, copies would get the frames acknowledged anyway, so
-        // the sender would never slow down, and TCP's backlog would keep growing.
+        // Stop if the spare path is overloaded, because copies would add to its load. Also stop if
+        // TCP's path is overloaded. The peer would acknowledge the copies, which would hide the
+        // overload from the sender and let TCP's backlog keep growing.
         const auto spare = paths_.beside_stream();
         if (!spare || is_overloaded(paths()[*spare]) || is_overloaded(paths_.of_stream())) return;
         std::array<char, max_packet_bytes> bytes;
@@ -286,10 +291,9 @@ void Channel::send_spare_copies(Nanos now) {
         packet.data = {bytes.data(), size};
         fill_header(packet);
         emit(packet, spare, now).copied_bytes = size;
-        // The peer may wait a heartbeat interval before it acknowledges a spare copy, but a path
-        // with too many unconfirmed packets is declared down at `down_at`. If that could come
-        // first, schedule an empty packet. send_packet() makes it request a prompt acknowledgement
-        // (see Paths::doubtful_after).
+        // The peer delays its acknowledgement of a spare copy. If the path could be declared down
+        // (`down_at`) during that delay, schedule an empty packet, which will request a prompt
+        // acknowledgement (see Paths::doubtful_after).
         if (paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first))
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -300,10 +304,10 @@ void Channel::send_probe_or_ack(Nanos now) {
     std::array<char, max_packet_bytes> padding;
     const bool is_trial = now >= probe_at_ && breaker_.wants_trial(now);
     if (is_trial) {
-        // Pad the probe, to test whether full-size packets arrive. The peer must not deliver the
-        // padding, so send it at position 0, where it is dropped as a duplicate. A peer that has
-        // just reset its channel does accept position 0. It reads the first two bytes as a frame
-        // length of 0xffff, and the padding is too short to complete that frame.
+        // Pad the probe, to test whether full-size packets arrive. The padding is sent as data at
+        // position 0, so the peer drops it as a duplicate. If the peer has just reset its channel,
+        // it buffers the padding instead, but still delivers nothing: the 0xff bytes look like the
+        // start of a 65,535-byte frame, which is incomplete.
         padding.fill('\xff');
         packet.data = {padding.data(), static_cast<std::size_t>(std::min<Position>(
                                            size_.data_bytes(now), reported_delivered_))};
@@ -323,13 +327,14 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     if (packet.is_ahead || packet.data.empty()) packet.position = static_cast<Position>(route(now));
     fill_header(packet);
     const bool is_probe = now >= probe_at_;
-    // A packet that carries an acknowledgement requested by the peer need not request one in turn.
-    // If it is lost, the peer probes. The reply to that probe requests an acknowledgement, which
-    // reveals the loss. On an idle link, a heartbeat and its response therefore take only two
-    // datagrams.
+    // A response (a packet that carries an acknowledgement which the peer requested) need not be
+    // acknowledged itself. On an idle link, a heartbeat and its response thus take only two
+    // datagrams. A lost response is still detected: the peer misses its acknowledgement and sends a
+    // probe, and the exchange that follows reveals the loss.
     const bool is_response = peer_waits_ && !is_hurried(now);
-    // Request an acknowledgement at most once per segment. Otherwise the two sides would
-    // acknowledge each other's acknowledgements forever.
+    // Request an acknowledgement for data only if some was sent since the last request. If empty
+    // packets repeated the request, each side would acknowledge the other's acknowledgements
+    // forever.
     const bool asks_for_data = awaited_ < last_data_ &&
                                (in_flight_segments_ > 0 || (!packet.data.empty() && !is_response));
     const bool needs_ack = is_probe || asks_for_data ||

@@ -67,18 +67,18 @@ public:
     void suspend(Nanos now);
     /// Reports that the connection was abandoned because its retransmissions went unanswered.
     void stream_failed(Nanos now);
-    /// Returns whether TCP keeps failing at the same frame while datagrams work. Heartbeats may
-    /// then no longer overtake that frame, so followers time out and replace a leader that cannot
-    /// replicate.
+    /// Returns whether TCP keeps failing at the same frame while datagrams work. If so, the channel
+    /// stops sending heartbeats ahead of that frame. This is deliberate: a leader that cannot
+    /// replicate falls silent, so its followers time out and replace it.
     bool is_blocked() const { return stream_failures_ > 1 && paths_.any_is_up(); }
     /// Queues a marker on the TCP link, to give the peer the Position of the next TCP frame.
     void mark() { carrier_.stream_marker(queue_.take_marker()); }
 
     // ---- sending ----
     void send(base::OutgoingFrame frame, Nanos now);
-    /// Sends `frame`, such as a heartbeat, as a datagram that overtakes the queued frames, if those
-    /// frames would delay it (see is_held_up()). Returns false if the caller must still send the
-    /// frame itself. The peer may receive the frame twice.
+    /// If the queued frames would delay `frame` (such as a heartbeat), sends it at once as a
+    /// datagram that overtakes them. Returns false if it was not sent, or if UDP may be blocked.
+    /// The caller must then send the frame the usual way, so the peer may receive it twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
     void transmit(Nanos now);
@@ -102,11 +102,12 @@ public:
     bool is_up() const { return keeps_frames_ && paths_.any_is_up(); }
     /// Returns whether a new frame would wait noticeably behind earlier ones.
     bool is_held_up(Nanos now) const;
-    /// Like is_held_up(), but also returns true while a burst or long frame on TCP awaits its
-    /// acknowledgement, even before that acknowledgement is overdue.
+    /// Returns true if is_held_up(), or if a burst or long frame is still in transit on TCP and so
+    /// might delay a new frame.
     bool may_be_held_up(Nanos now) const;
-    /// Returns whether long datagrams vanish while short ones arrive. Full TCP segments then
-    /// probably vanish too. Becomes false once set_packet_limit() rules out long datagrams.
+    /// Returns whether long datagrams are lost while short ones arrive (an MTU black hole).
+    /// Full-size TCP segments are then probably lost too. Returns false once set_packet_limit() has
+    /// limited the channel to short datagrams.
     bool loses_only_long_packets(Nanos now) const { return size_.loses_only_long_packets(now); }
     /// Returns whether the channel still has a copy of every unacknowledged frame, so that it could
     /// resend all of them on a new connection.
@@ -138,8 +139,8 @@ private:
         Nanos at{};
         Segment segment = {};   ///< of size 0 if the packet has no data
         bool is_trial = false;  ///< true for a full-size probe
-        /// Declaring the packet lost clears `segment`. This field saves its size, which is reported
-        /// to size_ if the packet arrives after all.
+        /// The size that `segment` had before the packet was declared lost. If the packet arrives
+        /// after all, PacketSize learns from this field that the path can carry that size.
         std::size_t lost_bytes = 0;
         /// For a packet that took only one path: that path, and its Packet::sequence there.
         std::optional<std::size_t> only_path = std::nullopt;
@@ -194,7 +195,7 @@ private:
     /// Until this time, new frames go over TCP. Set after a datagram is lost, in case the network
     /// drops only UDP. Cleared if TCP stalls too.
     Nanos prefers_stream_until_ = base::long_ago;
-    Nanos may_prefer_stream_at_ = base::long_ago;  ///< the earliest time for another such attempt
+    Nanos may_prefer_stream_at_ = base::long_ago;  ///< when prefers_stream_until_ may be set again
 
     SendQueue queue_;
     std::size_t queued_frames_ = 0;
@@ -207,18 +208,19 @@ private:
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// The last heartbeat that send_ahead() declined because there was no backlog to overtake. The
-    /// caller then queues it with send(). This copy is sent as a datagram if is_held_up() becomes
-    /// true or a long frame follows. Sending the copy clears this field.
+    /// A copy of the last heartbeat that took the normal queue because there was no backlog (see
+    /// send_ahead()). If the queue then stalls or a long frame follows, the copy is sent once as a
+    /// datagram.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
     std::size_t in_flight_segments_ = 0;
-    Nanos loss_at_ = base::never;  ///< when the next overtaken packet counts as lost
+    /// The loss timer: when detect_losses() can next declare an unacknowledged packet lost.
+    Nanos loss_at_ = base::never;
     /// The link is assumed to reorder packets until this time. Each late arrival extends it.
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
-    /// Counts the recent outages that followed each other closely. A long one counts as several.
+    /// Counts outages in quick succession, to detect congestion collapse (see end_outage()).
     int outages_in_series_ = 0;
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
@@ -227,18 +229,18 @@ private:
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// The value of sent_at_ when receive_frame() last reported losses to the breaker, because a
-    /// TCP frame arrived while datagrams went unacknowledged (a sign that UDP is blocked).
-    /// Comparing this field with sent_at_ limits these reports to one per sent packet.
+    /// The value of sent_at_ when receive_frame() last reported to the breaker that UDP seems
+    /// blocked. It does not report again until another packet has been sent.
     Nanos outrun_ = base::long_ago;
     std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
-    Nanos silent_since_ = base::never;   ///< since when an acknowledgement is outstanding
+    Nanos silent_since_ = base::never;   ///< when the wait for an acknowledgement began
     Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
     Nanos probe_at_ = base::never;
     Nanos sent_at_ = base::long_ago;  ///< when the last packet other than a spare copy was sent
 
     Reassembly reassembly_;
-    std::uint64_t newest_ = 0;  ///< with received_, the replay window (see Packet)
+    /// The highest packet number received. Bit N of received_ is set if packet newest_ - N arrived.
+    std::uint64_t newest_ = 0;
     std::uint64_t received_ = 0;
     Nanos ack_at_ = base::never;
     Nanos frame_at_ = base::long_ago;  ///< when the last frame arrived over TCP

@@ -8,23 +8,23 @@ namespace quorate::channel {
 
 namespace {
 
-/// Replaces most_in_flight under Route::tcp_first, where a burst of retransmitted datagrams would
-/// fill the slow link's queue.
+/// The limit on datagram bytes in flight on a slow link (Route::tcp_first). It is lower than
+/// most_in_flight, because a burst of retransmitted datagrams would fill that link's queue.
 constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 /// Under heavy loss, 1 + round_trip / round_trip_per_packet packets may be in flight. A fixed limit
 /// would starve a high-latency link that loses packets at random.
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
-/// If heartbeat_ is at least this long, as in the `wan` profile, is_hurried() is always false. A
-/// group with such long timeouts gains little from immediate acknowledgements, and its link may
-/// have little capacity for them.
+/// With a heartbeat interval this long or longer, as in the `wan` profile, packet loss does not
+/// switch the channel to immediate acknowledgements (is_hurried()). A group with such long timeouts
+/// gains little from them, and its link may have little capacity to spare.
 constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 
 }  // namespace
 
 bool Channel::is_lossy(Nanos now) const {
-    // A lossy link sends its frames as datagrams on all paths, which costs bandwidth. A slow link
-    // with a lossless path therefore does not count as lossy: it is cheaper to move TCP to that
-    // path, or to resend TCP's lost frames on it.
+    // While this returns true, frames are sent as datagrams on all paths, which costs bandwidth. So
+    // return false for a slow link that also has a lossless path: it is cheaper to move TCP to that
+    // path, or to resend only the lost frames on it.
     return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
@@ -62,8 +62,8 @@ bool Channel::may_send_data(Nanos now) const {
 std::size_t Channel::window(Nanos now) const {
     const std::size_t usual = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
     // Shrink the window under heavy loss. A rate limiter may be the cause, and resending a whole
-    // window would make it drop more packets, including TCP's. Keep the usual window if
-    // is_hurried(): on a LAN, losses count as random until one segment is lost repeatedly.
+    // window would make it drop more packets, including TCP's. The exception is a LAN with no sign
+    // of a rate limiter (is_hurried()), where the loss is assumed to be random.
     if (!breaker_.has_heavy_loss() || is_hurried(now)) return usual;
     const auto packets =
         static_cast<std::size_t>(paths_.fastest().round_trip / round_trip_per_packet);
@@ -75,15 +75,15 @@ Nanos Channel::ack_delay_for(Route route) const {
     return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
-/// Returns how long to wait for an acknowledgement before probing. The interval backs off (RFC
-/// 9002, section 6.2) only up to a fifth of a heartbeat, or 1/64 of the outage if that is more. The
-/// end of a short outage is thus detected before the lease expires.
+/// Returns how long to wait for an acknowledgement before probing. The wait grows while the peer is
+/// silent (RFC 9002, section 6.2). The growth is capped at a fifth of the heartbeat interval, so
+/// that the end of a short outage is noticed before the leader's lease expires. In a long outage,
+/// the wait is 1/64 of the outage so far.
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
     // Probe slowly while TCP alone carries the frames, because their delivery does not depend on
-    // probes. A new link starts in this state, and its timeout() may be far too short until a round
-    // trip has been measured.
+    // probes. timeout() alone could be far too short: a new link has not measured a round trip yet.
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // Probe less often if the peer has acknowledged a probe since delivery stalled: the peer is
     // reachable, and TCP is merely slow.

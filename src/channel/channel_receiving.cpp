@@ -11,27 +11,30 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// The maximum number of losses reported to the breaker for one burst. The same number is reported
-/// if a frame's datagrams stall but its copy over TCP arrives, which suggests that UDP is blocked.
+/// The most losses that one event, such as a lost burst, reports to the breaker. A sign that UDP is
+/// blocked (a frame arrives over TCP, but its datagrams do not) counts as this many losses.
 constexpr int max_losses_per_event = 8;
 /// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
 /// repeated losses (see backs_off_until_).
 constexpr Nanos loss_memory = std::chrono::seconds(5);
-/// Random loss rarely delays a segment by three timeouts plus this margin. A longer delay counts as
-/// persistent congestion, much as in RFC 9002, section 7.6.
+/// The channel assumes persistent congestion (much as in RFC 9002, section 7.6) if a segment is
+/// lost persistent_losses times and has been undelivered for three timeouts plus this margin.
+/// Random loss rarely delays a segment that long.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
-constexpr int persistent_losses = 3;  ///< that segment must also have been lost this often
+constexpr int persistent_losses = 3;
 /// How long TCP carries the frames of a fast link whose datagrams are being lost.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
-/// This many outages, less than collapse_gap apart and at a loss rate of at least collapse_loss,
-/// count as congestion collapse. After a long outage, one more is enough.
+/// This many outages, less than collapse_gap apart, count as congestion collapse if the loss rate
+/// is at least collapse_loss. An outage as long as a lease (and at least 150 ms) counts as four.
 constexpr int collapse_outages = 5;
 constexpr Nanos collapse_gap = std::chrono::milliseconds(500);
-/// Random loss alone causes shorter outages than this with tight timing, so they do not count.
+/// Shorter outages do not count towards congestion collapse. With a short heartbeat interval,
+/// random loss alone causes them.
 constexpr Nanos least_counted_outage = std::chrono::milliseconds(25);
 constexpr double collapse_loss = 0.3;
-/// How long TCP alone then carries the frames: time to drain the backlog and elect a leader.
+/// The minimum time for which only TCP is used after a congestion collapse. It lets the backlog
+/// drain and the group elect a leader.
 constexpr Nanos collapse_hold_off = std::chrono::seconds(8);
 
 }  // namespace
@@ -88,8 +91,9 @@ bool Channel::is_new(std::uint64_t number) const {
 void Channel::record_arrival(const Packet& packet, Nanos now) {
     if (packet.number > newest_) {
         const std::uint64_t step = packet.number - newest_;
-        // A gap in the packet numbers marks the link as lossy, unless the peer sends spare copies.
-        // These take only a path that TCP does not use, so their loss does not affect TCP.
+        // A gap in the packet numbers means that a packet was lost, so mark the link as lossy.
+        // Ignore gaps while the peer sends over TCP with spare copies on another path: the missing
+        // packet is probably such a copy, and its loss does not affect TCP's path.
         const bool expects_copies = peer_route_ == Route::tcp_first && paths_.peer_uses_several();
         if (step > 1 && !expects_copies && newest_ != 0 && now >= reorders_until_) {
             lossy_until_ = now + loss_memory;
@@ -101,9 +105,9 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (expects_copies && packet.ack == Packet::Ack::not_needed) {
-            // The packet is a spare copy of a TCP frame, so acknowledge it like that frame. The
-            // acknowledgement goes out on all paths. If TCP's path has failed, unconfirmed packets
-            // thus accumulate on it, and it is declared down.
+            // The packet is a spare copy of a TCP frame, so acknowledge it as if that frame had
+            // arrived. This also detects a failure of TCP's path: acknowledgements are sent on
+            // every path, and a path is declared down if the peer reports none of its packets.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -142,8 +146,9 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
     if (was_silent) end_outage(silence, now);
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
-    // The peer has responded, so cancel the scheduled probe, unless it is the first one after
-    // unacknowledged TCP frames. That probe shows whether TCP has lost them (is_overtaken below).
+    // The peer has responded, so cancel the scheduled probe. Keep it only if TCP frames are
+    // unacknowledged and no probe has followed them yet. That probe is needed to find out whether
+    // TCP has lost them (see is_overtaken below).
     if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames_) probe_at_ = base::never;
     if (breaker_.is_closed()) keeps_frames_ = !is_suspended_;
 
@@ -154,8 +159,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
     if (speed_.is_congested(now) && LinkSpeed::has_queue(paths_.fastest()) &&
         !size_.has_black_hole(now)) {
-        // TCP loses frames because the link is congested. Do not resend them as datagrams, which
-        // would halve the link's throughput.
+        // The link is congested, so leave retransmission to TCP. Sending the same frames as
+        // datagrams too would halve the link's useful throughput.
         if (routed_ <= queue_.streamed()) routed_ = next_;
     } else if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
         routed_ = std::max(routed_, queue_.repairable_end());
@@ -171,8 +176,9 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
 /// network shows signs of congestion collapse.
 ///
 /// An outage longer than a lease can start an election, in which all members contact each other. On
-/// a shared medium, the probes and retransmissions of that many links can sustain an overload
-/// forever, at a loss rate below the breaker's usual threshold.
+/// a shared medium, their probes and retransmissions can keep the network overloaded forever. The
+/// loss rate can stay too low to trip the breaker, so this function counts repeated outages
+/// instead.
 void Channel::end_outage(Nanos length, Nanos now) {
     const bool is_lossy_everywhere = std::ranges::all_of(paths(), [](const Path& path) {
         return path.state != PathState::up || path.loss >= collapse_loss;
@@ -224,9 +230,9 @@ bool Channel::may_be_queued(const Sent& sent) const {
 /// Handles the loss of the packet that carried `segment` at `sent_at`.
 void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     lossy_until_ = now + loss_memory;
-    // Suspect a rate limiter (see backs_off_until_) if `segment` is long overdue and was lost
-    // several times. Delay alone could be due to a stalled process. Never extend a running
-    // back-off: it delays retransmissions itself, so random loss could keep it going forever.
+    // Back off if `segment` was lost several times and is long overdue, which suggests a rate
+    // limiter. Do not extend a back-off that is in progress: backing off itself makes segments
+    // overdue, so random loss could keep it going forever.
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;

@@ -40,9 +40,9 @@ public:
     bool is_congested(Nanos now) const { return now < congested_.until; }
 
 private:
-    /// A condition with hysteresis. It becomes active once `holds` has been true for 100 ms
-    /// (CoDel's interval, RFC 8289), or at once by activate(). It stays active for 10 s: switching
-    /// to TCP may itself lower the round trip, and the channel must not switch straight back.
+    /// A flag with hysteresis. It is set when update() has been passed true for 100 ms (CoDel's
+    /// interval, RFC 8289), or at once by activate(). It stays set for 10 s, because switching to
+    /// TCP may itself lower the round trip, and the channel must not switch straight back.
     struct Condition {
         Nanos since = base::never;
         Nanos until = base::long_ago;

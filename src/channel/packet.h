@@ -60,7 +60,8 @@ struct Packet {
 
     /// If true, `data` is one whole frame that may overtake others, and has no position.
     bool is_ahead = false;
-    /// The position of `data`. If `data` is empty or `is_ahead` is set, holds the sender's Route.
+    /// The position of `data`. If `data` is empty or `is_ahead` is set, no position is needed, and
+    /// this field carries the sender's current Route instead.
     Position position = 0;
     std::string_view data = {};
 };

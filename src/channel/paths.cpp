@@ -9,9 +9,9 @@ namespace {
 
 /// Allows for the time that the peer's worker needs to wake up and respond.
 constexpr Nanos least_timeout_margin = std::chrono::milliseconds(1);
-/// A packet is unconfirmed until a PathReport covers it. At Paths::doubtful_after unconfirmed
-/// packets, a path starts a timer of at least `least_outage`. The path is down once that timer has
-/// expired and `down_after` packets are unconfirmed.
+/// A path is declared down once this many packets are unconfirmed (no PathReport covers them) and a
+/// timer has expired. The timer starts at Paths::doubtful_after unconfirmed packets, and runs for
+/// at least `least_outage`.
 constexpr std::uint32_t down_after = 2 * Paths::doubtful_after;
 constexpr Nanos least_outage = std::chrono::milliseconds(100);
 constexpr Nanos down_path_interval = std::chrono::milliseconds(100);

@@ -56,8 +56,9 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // Leave a path that is down. "Down" refers to datagrams, so a path that was never up may only
-    // block UDP, while `best_path` may block TCP. Stay on such a path for least_time_on_spare.
+    // Move off a path that is down, that is, whose datagrams do not arrive. If they never arrived,
+    // a firewall may just be blocking UDP there while TCP works. TCP might not work on `best_path`,
+    // so in that case stay until the connection is least_time_on_spare old.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

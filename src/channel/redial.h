@@ -18,9 +18,8 @@ struct DialHistory {
     bool path_was_up = false;
     Nanos left_lossy_path_at = base::long_ago;
     /// The TCP maximum segment size for later connections. Set when a connection stalls because the
-    /// path drops long packets. Never cleared, because a second stall might go undetected. Only
-    /// lost long datagrams reveal the fault, and a channel sends no long datagrams while it waits
-    /// for a frame that only TCP can carry.
+    /// path drops long packets. It is never cleared, because the channel might not detect the fault
+    /// again: detection needs long datagrams, and none are sent while TCP is stuck on a long frame.
     std::optional<std::size_t> segment_limit;
 };
 
@@ -29,7 +28,8 @@ struct ConnectionState {
     bool is_connected = false;  ///< TCP's handshake is complete
     bool is_open = false;       ///< ZMTP's handshake is complete too
     Nanos open_since{};
-    bool is_restored = false;  ///< an outage that makes TCP back off has just ended
+    /// True if an outage has just ended, and was long enough to make TCP back off.
+    bool is_restored = false;
     /// True if TCP's retransmission timer has expired. decide_redial() ignores this field unless
     /// `is_restored` or Channel::loses_only_long_packets() is true. In other cases, the caller can
     /// skip the system call that determines it.
