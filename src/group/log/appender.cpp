@@ -151,9 +151,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
             return std::holds_alternative<consensus::OpenPoll>(each);
         }));
     };
-    // Reject the command if it would open too many polls, or if `unstamped_` (the timed-action
-    // commands that wait for a timestamp) is full. That queue holds 2 * open_polls commands,
-    // because a follower may send each action's cancellation twice (Forwarder::send_copy_ahead()).
+    // Reject the command if it would open too many polls, or if it needs a timestamp and the queue
+    // of such commands (`unstamped_`) is full. The queue's limit is 2 * open_polls, because a
+    // follower may send the cancellation of each timed action twice.
     if ((asks && polls_.is_full(queued_polls())) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,

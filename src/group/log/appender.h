@@ -67,9 +67,9 @@ private:
     PollManager& polls_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     std::size_t early_bytes_ = 0;
-    /// Commands that open or cancel an action. They get their timestamp once this leader has
-    /// checked its wall clock against the median of the voters' clocks. Other commands overtake
-    /// them.
+    /// Commands that open or cancel a timed action, and are waiting for a timestamp. The leader
+    /// assigns timestamps only after it has checked its wall clock against the median of the
+    /// voters' clocks. Meanwhile it appends other commands as usual.
     std::vector<consensus::Command> unstamped_;
     raft::Term early_in_ = 0;   ///< The term in which `early_` and `unstamped_` were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.

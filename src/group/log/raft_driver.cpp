@@ -47,10 +47,9 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // `slice` is how many bytes of committed entries fit into the remaining budget
-        // `may_apply_`. An entry that is applied in a batch (consensus::OrderedRun) is charged its
-        // size, and any other entry `cost_outside_runs` times its size. Assume that the next
-        // entries will be batched if the last one was.
+        // Convert the remaining budget `may_apply_` into the bytes of committed entries to fetch.
+        // Applying a batch of entries costs 1 per byte, and applying a single entry costs
+        // `cost_outside_runs` per byte. Expect a batch if the last entry was in one.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;

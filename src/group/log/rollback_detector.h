@@ -30,8 +30,8 @@ public:
             acknowledged_in = std::max(acknowledged_in, from.run);
             return false;
         }
-        // A follower leaves these fields zero when it rejects an Append from an earlier term. Such
-        // a reply is no evidence about the follower's log.
+        // Ignore the rejection of an Append from an earlier term, which is no evidence about the
+        // follower's log. In such a reply, `hint_index` and `promised_for` are both zero.
         if (reply->hint_index == 0 && reply->promised_for == base::Nanos{}) return false;
         // A rejection is evidence only if the follower has restarted since it last acknowledged.
         // Otherwise the rejection may be an old one that was delayed in the network.

@@ -394,12 +394,13 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
 
 /// Returns whether this member is likely to join the group soon for the first time, so that
 /// requests should wait instead of failing.
-/// - If the member is in no incarnation yet, joining is likely while any peer answers Hellos. It is
-///   also likely just after startup, while the member must still withhold its vote (`hold_off_`).
-/// - If the member is in an incarnation, joining is likely only if there is a quorum. Without one
-///   the wait could be endless, because the peers of a restarted durable member may stay down.
-/// The result can also be true for a leaving member whose Leave entry waits for a leader, because
-/// the requests must precede that entry.
+/// - Before the member has entered an incarnation, that is likely while any peer answers Hellos,
+///   and during the wait after startup in which the member must not vote (`hold_off_`).
+/// - In an incarnation, it is likely only if there is a quorum. Without one the wait could be
+///   endless, because the other members may stay down.
+///
+/// A member that is already leaving may still wait, so that its requests get into the log before
+/// its Leave entry.
 bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_) return false;
     if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;

@@ -57,10 +57,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // A live peer that has moved to a new address can be wrongly declared dead when another member
-    // takes its old address. So revive a dead peer if it answers a Hello that was sent after it was
-    // declared dead, and reports a new endpoint (note_endpoint() checks the endpoint). Do this
-    // before calling `gate_`, which drops the replies of dead peers.
+    // Revive a peer that was wrongly declared dead. That can happen if the peer has moved to a new
+    // address and another member has taken its old one. The peer must answer a Hello that was sent
+    // after it was declared dead, and must report a new endpoint. This check precedes `gate_`,
+    // which drops the replies of dead peers.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
@@ -81,8 +81,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
     dispatch_frame(header, frame->body);
-    // A leader may delay announcing a new commit index to its followers. Stop delaying when a
-    // non-Raft frame arrives, because its sender may be waiting for an entry to commit.
+    // To save frames, a busy leader briefly delays sending its commit index to the followers. End
+    // that delay if a frame other than a Raft message arrives: its sender may be a follower that is
+    // waiting to learn of a commit.
     if (group_.raft && !std::holds_alternative<wire::RaftFrame>(frame->body))
         group_.raft->expedite_commit_notices();
 }
@@ -128,8 +129,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
             loop.discovery_.greeted(from, m);
-            // Other voters reveal that they have no leader by requesting votes. A witness never
-            // requests votes, so check the leader in each Hello as well.
+            // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
+            // requesting votes, but a witness never does, so check each Hello as well.
             if (!m.standing.leader) loop.note_leaderless(from);
             loop.founding_.note_data(from, m.self, m.standing);
             if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))

@@ -390,10 +390,11 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Stop this member if all peers have been rejecting its key or token. If the member is already
-    // in the group, its key may simply not have reached all peers yet. So in a durable group it
-    // keeps trying indefinitely. In a volatile group it keeps trying until it has lost the quorum
-    // and has given up waiting for a leader.
+    // Stop this member if all peers have been rejecting its key or token. Be more patient with a
+    // member that has already joined, because its key may not have reached all peers yet:
+    // - In a durable group, never stop it.
+    // - In a volatile group, stop it only once it has no quorum and its wait for a leader has timed
+    //   out.
     const bool is_alone =
         inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
                 : group_.members_met.size() <= 1;
@@ -413,17 +414,17 @@ void GroupLoop::Impl::rejoin_if_needed() {
     if (group_.leads()) {
         inside_->admission.admit_self();
     } else {
-        // The leader handles a restarted member's JoinRequest only after it has received the
-        // member's start tokens, so send them in a Hello.
+        // Send a Hello first. It carries the random tokens of this data directory's starts, from
+        // which the leader can tell whether the directory is a copy. The leader needs them before
+        // it handles a restarted member's JoinRequest.
         if (context_.run > 0 && !context_.admitted && group_.leader())
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // This restarted member hears no leader, possibly because its data directory is a copy.
-        // Send Hellos to the whole roster, whose replies would reveal that. Asking the seeds is not
-        // enough: the only seed may be the process whose directory was copied. That process has
-        // this member's id, and this member ignores replies from its own id unless it is the sole
-        // voter.
+        // This restarted member hears no leader, possibly because its data directory is a copy. A
+        // reply from another member would reveal that, so send Hellos to the whole roster. Asking
+        // the seeds is not enough: the only seed may be running on the original directory, and only
+        // a sole voter handles replies that carry its own id.
         watch_.greet_members();
     }
 }

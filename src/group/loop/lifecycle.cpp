@@ -239,11 +239,11 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // If this member stored no application data, derive its new id from the former one
-    // (derive_id()). Peers that see the matching bits know that the former id acknowledged no
-    // write. Two kinds of member cannot be sure of that, and so take an unrelated id:
-    // - a clone, because the original may have stored data after the directory was copied;
-    // - a witness, because its log omits the application data that it acknowledges.
+    // If this member stored no application data, its new id keeps the last 32 bits of the former id
+    // (derive_id()). This signals to peers that the former id acknowledged no write. Two kinds of
+    // member cannot be sure of that, and so take an unrelated id:
+    // - a member on a copied data directory, because the original may have stored data since;
+    // - a witness, because it acknowledges writes without storing their data.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;
@@ -316,8 +316,8 @@ void GroupLoop::Impl::continue_leaving() {
             leaving_.require_entry();
         if (leaving_.on_turn()) finish();
     } else if (drain_.is_slow()) {
-        // The component no longer acts as the leader. Give up the lease now, so that waiting for a
-        // slow receiver does not delay the next leader.
+        // This member is leaving, but is still waiting for a slow peer to receive its messages. If
+        // it is the leader, release the lease now, so that the wait does not delay the next leader.
         publisher_.withdraw_lease();
         leadership_.resign(leaving_.next_deadline() - now());
     }

@@ -62,9 +62,9 @@ private:
     const Joining& joining_;
     Inspections& inspections_;
     Nanos tidied_at_{};
-    /// The full members (no witnesses or observers) with the smallest ids, in ascending order. The
-    /// leader may be one of them. In a large Raft configuration they are the first to campaign when
-    /// the leader fails (raft::first_successors), so they keep links to all voters.
+    /// The hubs: the full members (no witnesses or observers) with the smallest ids, in ascending
+    /// order. The leader may be a hub. In a large Raft configuration, the hubs campaign first when
+    /// the leader fails (raft::first_successors), so each hub keeps links to all voters.
     Hubs hubs_;
     Nanos measure_at_ = base::long_ago;
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().

@@ -20,18 +20,20 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether one data directory was copied from another during or after the process start
-/// `original`. That is the case if `copy`, the history of the starts on the first directory, is
-/// consistent with `original` and continues with a later start.
+/// Returns whether the data directory with the start history `copy` descends from the process start
+/// `original`: the history is consistent with `original`, and continues with a later start. If the
+/// process `original` is still running, that directory must have been copied from the process's
+/// own.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
 
 /// Decides which of two processes with the same member id keeps running. Returns true if this
-/// process, the group's sole voter, wins against the sender of `reply`. Both processes apply the
-/// same ranking. A process's rank only rises (when it is admitted or commits entries), so a stale
-/// reply can only understate the sender's rank. Both may thus think that they have won, but never
-/// that both have lost.
+/// process, the group's sole voter, wins against the sender of `reply`.
+///
+/// The other process may make the same comparison, and both may use stale replies. A process's rank
+/// never falls, so a stale reply can only underrate the opponent. Both processes may therefore
+/// think that they have won, but never that they have both lost.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -51,21 +53,19 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Accept the frame unless its run number shows that it predates the sender's latest known
-        // restart. A member without a data directory skips this check for most frames, because
-        // run_of() then returns 0. But even such a member must not attribute application messages
-        // and Farewells (leave messages) to the wrong process. For those, use addressed_run_of(),
-        // which returns the known run in any case.
+        // Accept the frame unless it is from before the sender's latest known restart. If this
+        // member has no data directory, run_of() returns 0, which disables the check. Application
+        // messages and Farewells (leave messages) must never be attributed to the wrong process, so
+        // they are checked against addressed_run_of(), which has no such exception.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // The frame's run number is lower than the one that this member has accepted for the
-        // sender. Normally the frame is then from a process that has exited. But a member without a
-        // data directory accepts any higher run number, so it may have accepted a clone's. If the
-        // older process is still sending long afterwards, and the group's log lists it as the
-        // member's latest start, accept that process again.
+        // The frame has an outdated run number, so its sender has normally exited. But the higher
+        // run number that this member knows may be a clone's, because a member without a data
+        // directory accepts run numbers unverified. Switch back to the older process if it is still
+        // sending long afterwards, and the log records it as that member's latest start.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -103,44 +103,44 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     sender_.forget(id);
 }
 
-/// Handles a HelloReply from a process other than the one that this member has accepted for the
-/// sender's id. The reply may just be a delayed one from before a restart. But if it answers a
-/// Hello that was sent after the acceptance, its sender is still running, so a data directory has
-/// been copied. If that sender holds the leader lease while this member has no leader, the group
-/// has continued with the sender. This member then accepts the sender too or, if their histories
-/// have diverged, calls give_way_to().
+/// Handles a HelloReply from a process whose frames this member drops, because it has accepted
+/// another process with the same id. Usually the reply is a delayed one from before a restart. But
+/// the sender may still be running, which means that a data directory has been copied.
+///
+/// If the sender holds the leader lease while this member has no leader, this member has accepted
+/// the wrong process. It switches to the sender or, if their histories have diverged, calls
+/// give_way_to().
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
-    // A member that is in no incarnation has no log that shows which of a peer's processes is the
-    // valid one, so it may have accepted the wrong process. Switch to the sender if the group has
-    // admitted it and it is still running, that is, it has answered a Hello that was sent after the
-    // other process was accepted.
+    // Outside an incarnation, this member has no log to show which of a peer's two processes is
+    // valid, so it may have accepted the wrong one. Switch to the sender if the group has admitted
+    // it and it is still running. It is running if it has answered a Hello that was sent after this
+    // member accepted the other process.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // Check is_led() as well, because this member can have a quorum without hearing any leader:
-    // answers to its pre-votes count towards the quorum. For example, the other voters may follow a
-    // leader that was restored from a backup. This member drops that leader's frames, but the
-    // voters still answer its pre-votes.
+    // A quorum does not imply that this member hears a leader, because answers to its pre-votes
+    // count towards the quorum. For example, if the leader was restored from a backup, this member
+    // drops the leader's frames, but the other voters still answer its pre-votes.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // `is_recent` means that the reply answers a Hello sent after this member accepted the other
-    // process (`run_known_at`). That time is unknown if the sender left the roster long ago, so
-    // that only the log records its start. In that case it suffices that the reply has a start
-    // token, which can be checked against the log below.
+    // Rule out a delayed reply from a process that has exited: the reply must answer a Hello that
+    // was sent after this member accepted the other process (`run_known_at`). That time is unknown
+    // for a sender that left the roster long ago. Such a sender needs only a start token, which is
+    // checked against the log below.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
         const base::Lineage lineage{from.run, reply.provenance.tokens};
         if (from.token != 0 && !reply.provenance.admitted) return;
-        // `lineage` lists the process starts on the sender's data directory. If it lacks the
-        // sender's last start that this member has committed, the two histories have diverged.
-        // Assume that they have if the sender has no start token to check. Otherwise accept the
-        // sender's start, and leave it to Raft to detect conflicting entries.
+        // This member's log records the sender's last start. If the sender's own list of starts
+        // (`lineage`) lacks that start, their histories have diverged. Assume the same if the
+        // sender has no start token to check. Otherwise accept the sender, and leave it to Raft to
+        // detect conflicting entries.
         if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
         return accept_start(from.sender, from.start());
@@ -185,10 +185,10 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     Raft& raft = *group_.raft;
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
-    // The peer objects that this member's data directory is a copy. But the directory may hold
-    // acknowledged writes if the group has admitted this process, or if its committed entries
-    // conflict with the peer's. In those cases, believe the objection only if the peer reports a
-    // leader lease.
+    // The peer claims that this member's data directory is a copy. Giving up the directory could
+    // lose acknowledged writes if the group has admitted this process, or if this member has
+    // committed entries that conflict with the peer's. In those two cases, ignore the claim unless
+    // the peer reports a leader lease.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);
@@ -221,10 +221,10 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Reply with an objection, which warns the sender that it may be a clone. If this process
-        // is not a sole voter, its admission needed other voters, and so counts for more than that
-        // of a sole voter, which admits itself. In that case send `confirmed`, which makes the
-        // sender lose in outranks() if the group has admitted this process.
+        // Warn the sender that it may be a clone. A sole voter admits itself to the group, so it
+        // can only suspect that. Any other member needs other voters for its admission, and sends
+        // `confirmed`. If this process has been admitted, `confirmed` makes the sender lose in
+        // outranks().
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -247,12 +247,12 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
         return raft.withhold(context_.time.raw + 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);
-    // Suppress the Farewell (leave message): observers would drop the other process, which has the
-    // same id.
+    // Send no Farewell (leave message) when stopping. It would carry the id that both processes
+    // share, so observers would conclude that the other process has left.
     is_copy_ = true;
-    // Mark this directory as a disposable copy only if the other process has committed this
-    // member's whole log. Compare up to the last index, not the stored commit index, because a sole
-    // voter may have acknowledged every entry to its user.
+    // Mark this directory as a disposable copy only if the other process has committed every entry
+    // of this member's log. That includes the entries beyond the stored commit index: a sole voter
+    // commits alone, so it may have acknowledged those too.
     const raft::Index last = raft.log().last_index();
     const bool is_covered =
         theirs.commit >= last && !raft.log().terms().conflicts_with(theirs.terms, last);
@@ -281,7 +281,7 @@ void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
     auto_repair_.begin(std::move(remains));
 }
 
-/// Returns whether the leader's log has conflicted with this member's committed entries for 2 *
+/// Returns whether the leader's log has conflicted with this member's committed entries for twice
 /// election_max. Appends can be forged, so this member keeps sending Hellos to the leader during
 /// that time, and the replies must confirm that the leader holds its lease.
 bool GroupLoop::Impl::is_overruled() {

@@ -27,10 +27,10 @@ Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::s
             nullptr};
 }
 
-/// Returns whether more than half of the attached replicas (those that a checkpoint waits for)
-/// agree with this replica's report `own`. A replica agrees if it has reported the same checksum.
-/// It also counts if it runs an older version of the state machine, because the checkpoint would
-/// prefer `own` to its snapshot anyway.
+/// Returns whether more than half of the replicas that the checkpoint waits for agree with this
+/// replica's report `own`. A replica agrees if it has reported the same checksum. A replica with an
+/// older version of the state machine always counts as agreeing, because a checkpoint prefers the
+/// snapshot of the newer version anyway.
 bool agrees_with_majority(const UserMachine::Control& control,
                           const consensus::SnapshotReport& own) {
     const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
@@ -152,10 +152,10 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // The submitter has not waived the command, so it may have reported it as successful. But a
-        // submitter at protocol level 4 cannot send waivers at all. For such a submitter, it
-        // suffices that its snapshot has the same checksum as `own`: then `own` includes every
-        // command that the submitter has reported as successful.
+        // The submitter has not promised never to report this command as successful (`waived`), so
+        // assume that it has reported it. The exception is a submitter at protocol level 4, which
+        // cannot make that promise. If its snapshot has the same checksum as `own`, then `own`
+        // lacks nothing that the submitter has reported.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -190,10 +190,10 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     if (checkpoint.phase == Checkpoint::Phase::collecting) {
         if (!checkpoint.has_report_of(context_.self)) {
             if (has_snapshot) {
-                // If apply() threw for a command, delay this replica's report until the command's
-                // submitter has reported, up to `checkpoint_timeout`. The submitter may yet declare
-                // that it will never acknowledge the command (Control::waived), which lets this
-                // replica offer a snapshot without the command's effect.
+                // If apply() threw for a command, this replica may offer its snapshot only once the
+                // command's submitter has promised never to report the command as successful
+                // (Control::waived). That promise may still arrive, so wait for the submitter's
+                // checkpoint report, for at most `checkpoint_timeout`.
                 const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
                 const bool may_waive =
                     group_.has(submitter) && !checkpoint.has_report_of(submitter);
@@ -239,12 +239,13 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
-    // `new_bytes` is the size of the commands that count towards the next checkpoint; normally all
-    // stored commands. But if the last checkpoint chose a snapshot and was then abandoned,
-    // CompactionPin may be keeping the commands on purpose. Count only the commands after that
-    // checkpoint, so that they do not trigger one futile checkpoint after another. The pin ends
-    // when the stored commands exceed `max_bytes`. At that point start a checkpoint at once, before
-    // space runs out.
+    // `new_bytes` is the size of the commands that count towards the next checkpoint. Normally all
+    // stored commands count.
+    //
+    // But the last checkpoint may have been abandoned on purpose, to defer compaction
+    // (CompactionPin). Another checkpoint would end the same way, so count only the commands since
+    // then. Compaction cannot be deferred beyond `max_bytes` of stored commands, so at that size
+    // start a checkpoint at once.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {

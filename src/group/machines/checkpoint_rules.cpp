@@ -17,10 +17,11 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
            digest->second.value() != other.own_replies;
 }
 
-/// Returns whether to withhold this replica's snapshot `own` for the sake of a stopped replica,
-/// which may return with a state machine version that is too old to restore `own`. Returns false if
-/// a running replica has the same version as `own` but another checksum, because only a new
-/// snapshot can repair that replica.
+/// Returns whether to withhold this replica's snapshot `own`, because a stopped replica may return
+/// with a state machine version that is too old to restore it.
+///
+/// Returns false if a running replica has diverged (same version as `own`, but another checksum).
+/// Only a new snapshot can repair that replica, and the repair takes priority.
 bool excludes_absent_replica(const io::LocalSnapshot& own,
                              const consensus::UserMachine::Control& control) {
     const auto has_diverged = [&](const consensus::SnapshotReport& other) {
@@ -31,8 +32,8 @@ bool excludes_absent_replica(const io::LocalSnapshot& own,
            std::ranges::none_of(control.checkpoint.reports, has_diverged);
 }
 
-/// Returns how many of the stored commands before the checkpoint `submitter` has waived, that is,
-/// declared that it will never report as successful (Control::waived).
+/// Counts the stored commands that precede the checkpoint and that `submitter` has waived. To waive
+/// a command is to promise never to report it as successful (Control::waived).
 std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitter) {
     const consensus::UserMachine::Control& control = *machine.control;
     std::size_t count = 0;
@@ -96,12 +97,11 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // No report of this checkpoint contradicts `own`. But a replica (the `claimant`) may have
-    // contradicted this one at an earlier checkpoint, which `own.dispute` records. That dispute
-    // stays open until one of the following happens:
-    // - The claimant offers a snapshot at this checkpoint, so the loop above has checked it.
-    // - The replicas that agree with `own` are as many as all that reported at the earlier
-    //   checkpoint. One of them is then presumably the claimant, restarted under a new id.
+    // No report of this checkpoint contradicts `own`. But another replica (`claimant`) may have
+    // contradicted this one at an earlier checkpoint. Keep returning that earlier dispute until:
+    // - the claimant offers a snapshot again, which the loop above has then checked; or
+    // - at least as many replicas agree with `own` as reported at the earlier checkpoint. One of
+    //   them is then presumably the claimant, restarted under a new id.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -140,11 +140,11 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
 
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine) {
-    // Replies are compared so that a replica with older code cannot replace commands that it has
-    // misapplied with its snapshot. Skip the comparison in two cases:
+    // The comparison of replies detects a replica that runs older code and has misapplied commands,
+    // before its snapshot replaces those commands. Skip the comparison in two cases:
     // - The machine declares a version, so is_outdated() already detects older code.
-    // - apply() threw (`all_replies` is 0). The replicas then need a new snapshot to become
-    //   current, so compaction must not be delayed.
+    // - apply() threw (`all_replies` is 0). The replicas then need a new snapshot to recover, so
+    //   compaction must not be delayed.
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
     const consensus::UserMachine::Control& control = *machine.control;
     std::vector<MemberId> submitters;
@@ -153,9 +153,9 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
         const auto claim =
             std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
         const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
-        // If the submitter's digest differs from this replica's, find_unmet_claim() needs a second
-        // replica's report to decide whether the states differ too. Without such a report, count
-        // the submitter as unconfirmed.
+        // Different replies do not prove that the states differ. To decide that, find_unmet_claim()
+        // needs the reports of at least two replicas. With fewer, count a submitter whose replies
+        // differ as unconfirmed.
         const bool is_undecided =
             control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
         const std::size_t unclaimed = digest.lead_over(claimed);
@@ -182,17 +182,17 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
     if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
-    // Do not replace the stored snapshot with `own` if:
-    // - this replica may have lost data when it restored that snapshot (RoundTrip::altered); or
+    // Keep the stored snapshot, and do not upload `own`, if:
+    // - this replica may have lost data when it restored the stored snapshot (RoundTrip::altered);
+    //   or
     // - a replica of an older version can restore the stored snapshot, but perhaps not `own`.
-    // There are two exceptions. If apply() threw, the replicas need a new snapshot to become
-    // current. If the stored commands exceed half of their limit, a new snapshot is needed to free
-    // space.
+    // Upload anyway if the group cannot do without a new snapshot: to recover after apply() threw,
+    // or to free space once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica on Quorate 0.2.0 (recognizable by `awaits_absent` being false) may report that
-        // it cannot apply the stored commands, even though its version passes the check below. It
-        // can advance only by restoring a new snapshot, so the stored one is of no use to it.
+        // Quorate 0.2.0 (for which `awaits_absent` is false) can refuse to apply the stored
+        // commands even though its machine version passes the check below. Only the text of its
+        // problem shows that. Such a replica needs a new snapshot, not the stored one.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

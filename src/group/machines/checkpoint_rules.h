@@ -37,17 +37,18 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::Us
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a member that has received other replies to its commands than this replica computed for
-/// them, or an empty id if there is none. The comparison uses the member's *claim*, the digest of
-/// its replies that it wrote to the log (consensus::ReplyClaim). Skips a member whose checkpoint
-/// report also shows different replies, because find_dispute() covers that case. The checkpoint
-/// must have finished collecting reports.
+/// Returns a member that received different replies to its commands from those that this replica
+/// computed, or an empty id if there is none. Each member writes a digest of the replies that it
+/// received to the log; this is its *claim* (consensus::ReplyClaim).
+///
+/// Skips a member whose checkpoint report shows the difference too, because find_dispute() covers
+/// that case. The checkpoint must have finished collecting reports.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 
-/// Returns the members, sorted, that may have passed replies to their users that cannot be compared
-/// with this replica's replies. Such a member has submitted commands but sent no report for this
-/// checkpoint, and the digest of its replies in the log (consensus::ReplyClaim) is missing,
+/// Returns the members, sorted, for which this replica cannot verify that they received the same
+/// replies as it computed. Such a member has submitted commands, but sent no report for this
+/// checkpoint. Its digest of the replies in the log (consensus::ReplyClaim) is also missing,
 /// incomplete or inconclusive. The checkpoint must have finished collecting reports.
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine);

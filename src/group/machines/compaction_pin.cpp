@@ -10,11 +10,12 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether `member` still responds, although its replica has missed a checkpoint.
-/// Compaction need not wait for that replica: the member's worker thread still proposes a digest of
-/// the replies to its commands (consensus::ReplyClaim), so the other replicas can check their
-/// replies without it. Returns false if the member has ever restarted, because it proposes no
-/// digest for the commands from before the restart.
+/// Returns whether `member` is alive, and only its replica has stalled and missed a checkpoint.
+/// Compaction need not wait for such a member: its worker thread still writes a digest of its
+/// replies to the log (consensus::ReplyClaim), which the other replicas can check.
+///
+/// Returns false if the member has ever restarted, because the digest would not cover its commands
+/// from before the restart.
 bool is_stalled_replica(const Context& context, const GroupState& group, const Peers& peers,
                         const consensus::UserMachine::Control& control, MemberId member) {
     const MemberRecord* const record = group.find(member);
@@ -60,15 +61,14 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // A missing submitter may restart under a new id, so its old id in `submitters_` never reports.
-    // Assume that it is back once all members have reported. all_members_have_reported() ignores
-    // observers, which can submit commands too. To cover them, also require at least as many
-    // reports as the peak number of replicas.
+    // Detect that the missing submitters are back. They may have restarted under new ids, so count
+    // reports instead of looking for their ids. All full members must have reported. Observers can
+    // submit commands too, so the number of reports must also reach the peak number of replicas.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
-    // A report with failures that need no confirmation comes from a replica whose apply() threw
-    // even after it had retried its commands. That replica cannot become current without a new
-    // snapshot, which is a reason to end the pin.
+    // Stop deferring compaction if a replica needs a new snapshot to recover. That is the case if
+    // its apply() threw even on a retry, which its report shows as `failures` without
+    // `needs_confirmation`.
     const bool needs_snapshot = std::ranges::any_of(checkpoint.reports, [](const auto& report) {
         return report.failures > 0 && !report.needs_confirmation;
     });

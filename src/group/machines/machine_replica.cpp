@@ -281,10 +281,10 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // A checkpoint has just invalidated this replica's state. That is routine if its snapshot()
-    // does not reproduce the bytes that it restored (is_unverified()), because its checksum then
-    // rarely matches the chosen snapshot's. Restore the state within the same dispatch(), so that
-    // the user never sees is_current() return false.
+    // A checkpoint has just invalidated this replica's state. For an unverified replica (one whose
+    // snapshot() does not reproduce the bytes that it restored) that is routine, because its
+    // checksum rarely matches. Restore the state right away, within this dispatch(), so that the
+    // user never sees is_current() return false.
     if (was_valid && !status_.valid && status_.is_unverified()) {
         advance(budget);
     } else if (machine_ != nullptr) {
@@ -438,9 +438,9 @@ void MachineReplica::update_status(const UserMachine& stored) {
     status_changed_ |= std::exchange(status_.current_in, period) != period;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
     publish_claim();
-    // Drop the indexes in `status_.waived` whose commands the stored snapshot has replaced. Keep an
-    // index equal to `snapshot_id`: the command that creates a machine has the same index as the
-    // first snapshot, but is not part of that snapshot.
+    // Forget the waived commands (those that this member will never report as successful) that
+    // precede the stored snapshot. Keep an index equal to `snapshot_id`: the command that creates a
+    // machine has the same index as the first snapshot, but is not part of that snapshot.
     status_.waived.erase(status_.waived.begin(),
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }

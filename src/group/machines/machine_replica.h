@@ -57,9 +57,9 @@ public:
     void reject(Error error);
     /// Returns the status to publish to the worker after this replica has been destroyed.
     io::LocalReplica closed_status() const;
-    /// Takes over from `previous`, this member's destroyed replica of the same machine. Copies
-    /// `last_own_` and the list of commands that this member will never report as successful
-    /// (LocalReplica::waived). Call it before inspect_view().
+    /// Takes over from `previous`, this member's destroyed replica of the same machine. Copies its
+    /// record of this member's commands: the index of the last one that it handled, and the list of
+    /// those that must never be reported as successful. Call it before inspect_view().
     void succeed(io::LocalReplica previous);
 
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
@@ -158,9 +158,9 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
-    /// The index of the last command that this member submitted under the id `submitter_`, and has
-    /// either applied or waived (promised never to report as successful). It carries over from
-    /// earlier replicas in this process.
+    /// The index of this member's last command that has been either applied or waived (promised
+    /// never to be reported as successful). A replica inherits it from its predecessor in this
+    /// process. It is reset when the member's id, `submitter_`, changes.
     std::uint64_t last_own_ = 0;
     MemberId submitter_;
     /// Control::created_at when this replica first saw the machine. Used to detect its removal.
@@ -175,9 +175,9 @@ private:
     /// replica's state lacks the effect of a command that another member reported as successful.
     bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied a command that this member submitted. A command does not
-    /// count if an earlier replica of this member, or the process before a restart, may already
-    /// have applied it.
+    /// True once this replica has applied one of this member's own commands, and was the first on
+    /// this member to do so. Commands that an earlier replica or process may have applied do not
+    /// count.
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
@@ -191,9 +191,11 @@ private:
     /// - `recurred`: after that repair, its state still differed from the chosen snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
-    /// True once this replica's initial state cannot differ unnoticed from the other replicas'. The
-    /// group has then stored a snapshot, and this replica has restored it, has had the same state,
-    /// or compares checksums at checkpoints (see adopt_first_snapshot()).
+    /// True once a different initial state on this replica cannot go unnoticed. The group must have
+    /// stored a snapshot, and one of the following must hold (adopt_first_snapshot()):
+    /// - this replica has restored that snapshot;
+    /// - the snapshot equals a state that this replica has had; or
+    /// - this replica compares checksums at every checkpoint.
     bool has_common_origin_ = false;
     /// The checkpoint id and checksum of the last snapshot that this replica took before
     /// `has_common_origin_` became true. adopt_first_snapshot() uses them to recognize the group's
@@ -205,9 +207,8 @@ private:
     /// current backoff interval.
     base::Nanos replay_at_ = base::long_ago;
     base::Nanos replay_pause_{};
-    /// The index of the last command in `failed_` when this replica last restored the stored
-    /// snapshot to retry those commands. A command up to this index that is in `failed_` after that
-    /// restore has thrown at least twice.
+    /// The highest index of a command that this replica has retried after apply() threw. If a
+    /// command up to this index is in `failed_` again, it has thrown at least twice.
     std::uint64_t replayed_through_ = 0;
     /// True if this replica has restored the stored snapshot to retry the commands for which
     /// apply() threw (`failed_`). compare_with() resets it.

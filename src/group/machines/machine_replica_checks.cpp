@@ -79,9 +79,8 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
 }
 
 /// Handles the first stored snapshot that this replica sees. With compare_snapshots off, replicas
-/// with different initial states would diverge unnoticed. So this function invalidates the state,
-/// which makes the replica restore that snapshot. It skips this if the snapshot is known to equal
-/// this replica's own first snapshot or initial state.
+/// with different initial states would diverge unnoticed. To prevent that, this function makes the
+/// replica restore the stored snapshot, unless the replica is known to have had that very state.
 void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     // Check by checksum whether the stored snapshot is this replica's. The uploader's member id
@@ -158,10 +157,9 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
     // If apply() threw, the fault may be transient and local to this replica. So the group may
-    // choose this snapshot only if a second replica confirms it with the same checksum. No
-    // confirmation is needed once this replica has restored the stored snapshot and retried the
-    // commands (`has_replayed_`), even if further commands have thrown since. Without that
-    // exception, a machine with only one replica might never store a snapshot.
+    // choose this snapshot only if a second replica reports the same checksum. Drop that
+    // requirement once this replica has retried the failed commands (`has_replayed_`), even if more
+    // have thrown since. Otherwise a machine with only one replica might never store a snapshot.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
@@ -207,9 +205,11 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     const std::uint64_t id = status_.snapshot.checkpoint;
     const bool is_latest = checkpoint.id == id;
     // Delay the comparison until the upload has begun, because until then the chosen replica can
-    // still abandon the checkpoint. An unverified replica (its snapshot() did not reproduce the
-    // bytes that it restored) waits until the checkpoint ends. Its comparison will probably fail,
-    // and it must then restore the new snapshot, which is available only after the upload.
+    // still abandon the checkpoint.
+    //
+    // If this replica's snapshot() does not reproduce the bytes that it restored (is_unverified()),
+    // wait until the checkpoint ends. The comparison will probably fail, and the replica then needs
+    // the uploaded snapshot to repair its state.
     if (is_latest && checkpoint.is_running() &&
         (stored.upload.size() == 0 || status_.is_unverified()))
         return;
@@ -309,11 +309,12 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Lets a replica that can store no snapshot recover from exceptions in apply(). Normally a
-/// completed checkpoint clears `failed_`, the list of commands that threw. But a replica whose
-/// restored state was smaller than the snapshot (RoundTrip::shorter) uploads no snapshot, so it
-/// could wait forever. For such a replica, clears `failed_` if every command in it threw again when
-/// retried, and will never be reported as successful by its submitter (Control::waived).
+/// Clears `failed_`, the list of commands for which apply() threw, on a replica that cannot
+/// complete a checkpoint. Normally a completed checkpoint clears the list. But a replica that seems
+/// to have lost data in restore() (RoundTrip::shorter) never uploads a snapshot.
+///
+/// The list is cleared only if each command in it threw again on a retry, and its submitter has
+/// promised never to report it as successful (Control::waived).
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

@@ -83,11 +83,10 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
     for (const io::LocalReplica& replica : replicas) {
         if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
             continue;
-        // The proposal below waives this member's unapplied commands: it declares that they will
-        // never be reported as successful. It must not cover commands from before a restart, which
-        // the previous process may already have reported. `restarted_at` marks the end of those
-        // commands, but may be too low until the replica has caught up (`ready`). So a restarted
-        // member proposes nothing before then.
+        // The proposal below promises that this member's unapplied commands will never be reported
+        // as successful. It must exclude the commands from before a restart (up to `restarted_at`),
+        // because the previous process may have reported them. `restarted_at` is reliable only once
+        // the replica has caught up (`ready`), so propose nothing before then.
         if (restarted_at != 0 && !replica.ready) continue;
         if (replica.signals->rest_taken.exchange(true)) continue;
         const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
@@ -196,11 +195,12 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// Proposes that the group stop waiting for replicas that will not return, because they keep the
-/// machine's common version from rising. Only a member that is missing from the roster can bring a
-/// replica back, so the proposal limits the list of stopped replicas (Control::absent) to the
-/// number of missing members. A running member that announces no replica within `time_to_announce`
-/// is assumed to have none.
+/// Proposes that the group stop waiting for replicas that will not return. While the group waits
+/// for a replica of an older version, the machine's common version cannot rise.
+///
+/// A running member that has announced no replica within `time_to_announce` is assumed to have
+/// none. So at most one replica can return for each member that is missing from the roster, and the
+/// proposal shortens the list of awaited replicas (Control::absent) to that number.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

@@ -30,10 +30,12 @@ public:
     /// member's Leave.
     void on_turn(std::span<const io::LocalReplica> replicas);
     /// Call it when the member begins to leave. Proposes the final digests of the replies to this
-    /// member's commands. For each destroyed replica, also declares in the log that this member's
-    /// commands that the replica has not applied will never be reported as successful. That
-    /// declaration excludes the commands up to the log index `restarted_at`, because the user may
-    /// have received their replies before a restart.
+    /// member's commands.
+    ///
+    /// If a replica was destroyed before it applied some of this member's commands, also promises
+    /// in the log that those will never be reported as successful. The promise excludes the
+    /// commands up to the log index `restarted_at`, which the previous process may already have
+    /// reported.
     void on_leave(std::span<const io::LocalReplica> replicas, std::uint64_t restarted_at);
 
 private:
@@ -54,11 +56,10 @@ private:
         Nanos target_due = base::long_ago;
         std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
         Nanos claim_due = base::long_ago;
-        /// The time since which the group has been waiting for replicas that may not exist, or
-        /// `never`. That is the case while a member has yet to announce a replica
-        /// (Control::unseen), or while more replicas have stopped (Control::absent) than members
-        /// are missing from the roster. After `time_to_announce`, limit_absent() proposes to stop
-        /// waiting.
+        /// When the group began to wait for replicas that may not exist, or `never`. After
+        /// `time_to_announce`, limit_absent() proposes to stop waiting. The timer runs while:
+        /// - a member has yet to announce its replica (Control::unseen); or
+        /// - more replicas have stopped (Control::absent) than members are missing from the roster.
         Nanos expects_too_many_since = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;

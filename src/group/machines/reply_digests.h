@@ -33,10 +33,11 @@ public:
     /// Records that the replica has been restored from `snapshot`.
     void restart(std::uint64_t snapshot);
     /// Returns the digest of the replies to this member's commands, or 0 if there are none. The
-    /// member writes this digest to the log. A replica whose replies differ then delays compaction,
-    /// so that the commands can be applied again to reproduce the original replies. Also returns 0
-    /// if this replica has already applied them again and got different replies, because the delay
-    /// would then be useless.
+    /// member writes this digest to the log. A replica that computed different replies then delays
+    /// compaction, so that the commands remain available to be applied again.
+    ///
+    /// Returns 0 if applying the commands again on this replica gave different replies. The
+    /// original replies are then not reproducible, so keeping the commands would not help.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;

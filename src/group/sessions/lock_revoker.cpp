@@ -6,9 +6,9 @@
 namespace quorate::group {
 
 namespace {
-/// An arbitrary nonzero value for ChangeRegistry::visit. It makes the removal of a lock node look
-/// like an external client's request, which needs no request number. A member's own request would
-/// need one for duplicate detection, but only the component assigns those numbers.
+/// An arbitrary nonzero value for ChangeRegistry::visit, which marks a request as coming from an
+/// external client. The removal of a lock node poses as such a request, because a member's own
+/// requests need a request number, and only the component can assign one.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 

@@ -5,8 +5,8 @@
 // token stays invalid after the component resumes, because its removal may still be in flight. The
 // session and its other nodes remain.
 //
-// It also revokes the locks that predate a RaiseEpoch. Their holders must acquire them again, and
-// so get tokens of the new epoch.
+// It also revokes the existing locks when the group raises the epoch of its fencing tokens
+// (consensus::RaiseEpoch). Their holders must acquire them again, and so get the higher tokens.
 //
 // Each incarnation has its own instance. Used only by the loop's thread.
 #pragma once
