@@ -51,8 +51,8 @@ std::string percent_decoded(std::string_view text) {
     return decoded;
 }
 
-/// Returns the Request::path for a request target. Repeated slashes are collapsed, because a
-/// reverse proxy can produce them when it strips a path prefix.
+/// Returns the normalized path of a request target (see Request::path). Repeated slashes are
+/// collapsed, because a reverse proxy can produce them when it strips a path prefix.
 std::string path_of(std::string_view target) {
     std::string decoded = percent_decoded(take_until(target, '?'));
     if (!decoded.starts_with('/')) return decoded;

@@ -1,13 +1,14 @@
 // Limits the queue of events for the application, by count and by bytes. One thread adds events,
 // and one removes them.
 //
-// Events fall into two classes, so that a flood of the first cannot crowd out the second:
-// - A *message* is an unreplicated message, which bypasses the Raft log. It is accepted if the
-//   queue holds fewer than EventLimits::events events, and stays within 3/4 of EventLimits::bytes.
-// - A *decision* is any other event. It is accepted if the queue holds fewer than
-//   EventLimits::events decisions, and stays within EventLimits::bytes.
+// There are two main classes of events. The first has stricter limits, so that a flood of it cannot
+// crowd out the second:
+// - A *message* is a message that bypasses the Raft log. All queued events count against its
+//   limits, which are EventLimits::events and 3/4 of EventLimits::bytes.
+// - A *decision* is any other event, such as a message from the log. Only decisions count against
+//   its limit of EventLimits::events, and it may fill the queue up to EventLimits::bytes.
 //
-// An event may exceed the byte limit if no data of its class is queued. Without this exception, an
+// The byte limit is ignored if the queue holds no bytes of the new event's class. Otherwise an
 // event larger than the limit could never be delivered.
 #pragma once
 
@@ -70,9 +71,9 @@ public:
 
     /// Charges `event` to the budget, or returns false if it does not fit.
     ///
-    /// An EventsLost is always accepted, so that the report of dropped events can be queued before
-    /// the next event that fits. The caller must therefore limit these reports itself: add one only
-    /// if has_room_for() is true for the report, or for the event that will follow it.
+    /// An EventsLost (the report that events were dropped) is accepted even if it does not fit,
+    /// because it must precede the next event that is queued. To keep these reports bounded, the
+    /// caller must first check has_room_for(), either for the report or for that next event.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;

@@ -33,10 +33,10 @@ struct MachineView {
     /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
     bool supports_versions = true;
     bool is_observer = false;
-    /// The log index up to which this member's commands may have been submitted before its last
-    /// restart, or 0 if it has not restarted. The previous process may have reported those commands
-    /// as successful. This process must therefore not waive them, which would allow a snapshot to
-    /// omit their effects (see LocalReplica::waived).
+    /// This member's commands up to this log index may date from before its last restart. It is 0
+    /// if the member has not restarted. The previous process may have reported those commands as
+    /// successful, so this process must not list them in LocalReplica::waived (the commands that
+    /// will never be reported as successful).
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -47,24 +47,26 @@ struct FailedCommand {
     MemberId sender;
 };
 
-/// Evidence that this replica's state lacks the effect of an acknowledged command. At a checkpoint,
-/// each replica reports a digest of the replies to its own member's commands. A dispute arises if
-/// such a report contradicts the replies that this replica computed for the same commands
-/// (find_dispute() in group/machines/checkpoint_rules.h).
+/// Evidence that this replica's state is wrong. When the replicas compare snapshots (a checkpoint),
+/// each member reports a digest of the replies that it received for its own commands. If this
+/// replica computed different replies for those commands, its state lacks an effect that a user has
+/// already seen. See find_dispute() in group/machines/checkpoint_rules.h.
 struct Dispute {
     MemberId claimant;        ///< the member whose report contradicts this replica
     std::size_t reports = 0;  ///< how many replicas sent a SnapshotReport for the checkpoint
 };
 
-/// The result of checking restore(): the replica calls snapshot() right afterwards, and compares
-/// the output with the snapshot that it restored. With any result but `exact`, the replica counts
-/// as *unverified* until one of its later snapshots has the same checksum as the group's stored
-/// snapshot (docs/internals/replicas.md, Unverified replicas).
+/// The result of a check that restore() lost no data. Right after restore(), the replica calls
+/// snapshot() and compares the output with the bytes that it restored.
+///
+/// Any result but `exact` makes the replica *unverified*: the group prefers other replicas'
+/// snapshots to its own. It is verified again once it produces a snapshot with the same checksum as
+/// the group's stored snapshot (docs/internals/replicas.md, Unverified replicas).
 enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
     longer,     ///< more bytes, as after a change of format
-    altered,    ///< different bytes of equal length, or the initial state: data may be missing
+    altered,    ///< same size but other bytes, or back at the initial state: data may be missing
     shorter,    ///< fewer bytes: data is probably missing
 };
 
@@ -99,19 +101,20 @@ struct LocalSnapshot {
 /// by both threads.
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
-    /// A digest of the replies to the commands that this member has submitted since the snapshot
-    /// `claim_snapshot`, or 0 if there is nothing to propose. The worker proposes the digest to the
-    /// log as a consensus::ReplyClaim, so that other replicas can check their replies against it.
+    /// A digest of the replies that this member has received for its own commands, or 0 if there is
+    /// none to publish. It covers the commands after the snapshot whose id is `claim_snapshot`. The
+    /// worker writes it to the log (consensus::ReplyClaim), so that the other replicas can check
+    /// that they computed the same replies.
     ///
     /// The replica must set `claim` to 0 before it changes `claim_snapshot`. Otherwise the worker
     /// could read the old digest together with the new snapshot id.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// Decides which thread handles the commands that this member submitted, but that the replica
-    /// had not applied when it was destroyed. The first thread to set the flag wins:
-    /// - The application's thread passes the commands to a new replica.
-    /// - The worker, when the member leaves, records in the log that the commands will never be
-    ///   reported as successful (see LocalReplica::waived).
+    /// A destroyed replica may leave some of this member's commands unapplied. Two threads can take
+    /// over those commands, and only the first to set this flag does so:
+    /// - The application's thread, to pass them to a new replica.
+    /// - The worker, when the member leaves the group. It declares in the log that the commands
+    ///   will never be reported as successful (see LocalReplica::waived).
     std::atomic<bool> rest_taken{false};
     /// True once the worker or the replica has seen that the state machine was removed from the
     /// group (Replicated::remove()).
@@ -124,7 +127,8 @@ struct LocalReplica {
     base::Nanos snapshot_interval{};
     MemberId member;     ///< the MachineView::member to which the following fields refer
     bool valid = false;  ///< true if the replica is applying commands
-    /// True if the replica needs a checkpoint to verify its state.
+    /// True if the replica requests a checkpoint (a comparison of all replicas' snapshots), for
+    /// example to check its state after apply() threw.
     bool wants_checkpoint = false;
     std::uint64_t passed = 0;  ///< the id of the last checkpoint that the replica has reached
     /// The last checkpoint after which the replica replayed its commands to reproduce an exception.
@@ -139,8 +143,9 @@ struct LocalReplica {
     /// True if the replica has caught up with the group (Replicated::is_current()) at least once
     /// since its last fault or restore.
     bool ready = false;
-    /// 0 unless the replica is current (Replicated::is_current()). Otherwise it is the value of
-    /// MachineView::synced, which identifies the period of contact in which the replica caught up.
+    /// The value of MachineView::synced when the replica caught up, or 0 if it is not caught up
+    /// (Replicated::is_current()). `synced` changes when the member loses contact with the group,
+    /// so a value from before such a loss no longer matches.
     std::uint64_t current_in = 0;
     std::string problem = {};  ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;  ///< the number of problems so far

@@ -77,8 +77,8 @@ struct MirrorChannel {
         if (header.version.sequence == 0 || header.is_tombstone) return std::nullopt;
         return header;
     }
-    /// Like newest(), but also returns a header with is_tombstone set. If there is no block,
-    /// returns a header whose version is zero.
+    /// Like newest(), but never returns nullopt. A tombstone's header is returned like any other.
+    /// If there is no block, the returned header has version zero.
     BlockHeader newest_or_tombstone(std::span<std::byte> into = {}) const {
         const base::BlockVersion own_version = usable_version(own.load());
         const base::BlockVersion received_version = usable_version(received.load());
@@ -123,9 +123,8 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest epoch among the blocks that discard_above() has discarded. usable_version()
-    /// never rejects a block with a higher epoch. Such a block cannot be left over from before the
-    /// split: it comes from the member's present group, whose epoch has since risen.
+    /// The highest epoch among the blocks that discard_above() has discarded. A block with a still
+    /// higher epoch was published or received after the discard, so usable_version() accepts it.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

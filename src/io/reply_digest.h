@@ -18,7 +18,8 @@ public:
         recent_[added_++ % recent_.size()] = term;
         value_ += term;
     }
-    /// Removes the oldest replies: those that the digest held when value() returned `earlier`.
+    /// Removes the oldest replies from the digest. `earlier` is a past result of value();
+    /// afterwards the digest covers only the replies added since that call.
     void drop_prefix(std::uint64_t earlier) { value_ -= earlier; }
     /// Returns how many more replies this digest covers than `other`, another replica's value().
     /// The result wraps around if that replica is ahead.

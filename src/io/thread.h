@@ -72,8 +72,8 @@ public:
         if (stack_) std::terminate();
         if (std::exchange(joinable_, false)) pthread_detach(handle_);
     }
-    /// Tries to mlock() the whole stack, of which map_full_stack() has locked at most the top part.
-    /// Does nothing if glibc owns the stack.
+    /// Tries to mlock() the whole stack. (map_full_stack() locks only the top of it, or nothing.)
+    /// Does nothing if glibc allocated the stack.
     void lock_stack() {
         if (!stack_) return;
         mlock(static_cast<char*>(stack_.get()) + stack_guard_bytes,
@@ -87,10 +87,10 @@ private:
     Mapping stack_;  ///< null if glibc owns the stack
 };
 
-/// The name of the thread that logs to standard error. This thread must never start another one.
-/// SmallDefaultStack temporarily lowers the process's default stack size, provided that no other
-/// thread could start a thread meanwhile. Its check, is_only_application_thread(), ignores the
-/// thread with this name.
+/// The name of the thread that logs to standard error.
+///
+/// This thread must never start another thread. SmallDefaultStack briefly lowers the process's
+/// default stack size, and assumes that a thread with this name starts none in the meantime.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

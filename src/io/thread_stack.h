@@ -70,7 +70,8 @@ inline std::size_t stack_bytes(Stack stack) {
     return ((stack == Stack::full ? std::max(full, least) : least) + page - 1) / page * page;
 }
 
-/// Returns how many bytes of a Stack::full are locked in a process that locks its memory.
+/// Returns how many bytes at the top of a full-size stack (Stack::full) are locked into RAM under
+/// mlockall(MCL_FUTURE). The rest of the stack stays unlocked.
 inline std::size_t locked_stack_bytes() {
     return std::min(stack_bytes(Stack::full), stack_bytes(Stack::small) + (128 << 10));
 }
