@@ -19,17 +19,19 @@ namespace quorate::net {
 using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
-/// The control frame that sets up a channel: the ordered flow of frames between two members over
-/// both TCP and UDP. The member that receives an offer looks up its channel to the peer `from`. It
-/// passes all later frames of the offer's TCP connection to that channel, and uses `key` for the
-/// datagrams that it sends to the peer.
+/// The control frame that sets up a channel (the ordered flow of frames between two members, over
+/// both TCP and UDP). The offer is sent over TCP. It tells the receiver two things:
+/// - The later frames on this TCP connection belong to the receiver's channel with the peer `from`.
+/// - The receiver must use `key` for the datagrams that it sends to that peer.
 struct ChannelOffer {
-    std::string from = {};  ///< the sender's first endpoint
+    std::string from = {};  ///< the sender's main endpoint (`advertise`)
     /// The endpoint that the sender dialled. Empty if the offer only announces the endpoints in
     /// `book`, and sets up no channel.
     std::string to = {};
     DatagramKey key = {};
-    std::uint64_t peer_channel = 0;  ///< the receiver's channel id as the sender knows it, or 0
+    /// Each member picks a random id for its end of a channel. This field echoes the id of the
+    /// receiver's end, or is 0 if the sender has not learned that id yet.
+    std::uint64_t peer_channel = 0;
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
     /// port.
     bool has_socket = false;

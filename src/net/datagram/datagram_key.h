@@ -27,8 +27,10 @@ constexpr std::uint64_t channel_of(std::uint64_t key_id) {
 /// those datagrams generates the key, and sends it to its peer in a ChannelOffer. Every offer
 /// carries a new key.
 struct DatagramKey {
-    /// Bits 0-7 hold the index of the receiver's socket on a shared port, bits 8-15 the key's
-    /// sequence number within the channel, and bits 16-63 the receiver's random channel id.
+    /// Starts every datagram, so that the receiver can find the socket, the channel and the key:
+    /// - Bits 0-7 select the receiver's UDP socket, if several groups share its port.
+    /// - Bits 8-15 number the keys that the receiver has generated for this channel.
+    /// - Bits 16-63 are the random id of the receiver's end of the channel.
     std::uint64_t id = 0;
     std::optional<std::array<unsigned char, 32>> secret;  ///< nullopt if traffic is unencrypted
 

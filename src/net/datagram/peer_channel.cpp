@@ -16,8 +16,8 @@ constexpr std::size_t max_offered_peers = 64;
 /// from the peer can trigger an offer in reply. Without this limit, a peer that keeps sending
 /// offers but never reads could make the queue grow forever.
 constexpr std::size_t max_frames_before_offer = 1 << 15;
-/// While datagrams do not work, an idle link sends a marker frame (control_frames.h) at this
-/// interval, to show the peer that TCP still works.
+/// While UDP to the peer is down, an idle link sends a keepalive over TCP at this interval, to
+/// show the peer that TCP still works. The frame is a position marker (control_frames.h).
 constexpr base::Nanos stream_keepalive = std::chrono::seconds(1);
 constexpr base::Nanos least_outage_for_redial = std::chrono::milliseconds(100);
 

@@ -35,7 +35,8 @@ struct ChannelHost {
 
 class PeerChannel final : private channel::Carrier {
 public:
-    /// `id` is this side's channel id. `host` must outlive the object.
+    /// `endpoint` is the peer's endpoint. `id` is a random number that identifies this member's end
+    /// of the channel in incoming datagrams. `host` must outlive the object.
     PeerChannel(ChannelHost& host, std::string endpoint, std::uint64_t id)
         : host_(host), endpoint_(std::move(endpoint)), id_(id) {}
     PeerChannel(const PeerChannel&) = delete;
@@ -72,10 +73,11 @@ public:
     /// offer, or if its sender's public key differs from that of the open link's peer.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the close of an incoming connection. While the connection of the last accepted offer
-    /// is open, may_accept() rejects offers on older connections, even though one of those offers
-    /// may be the peer's latest. So if that connection closes after any rejection, this function
-    /// sends a new offer to restart the setup.
+    /// Handles the close of an incoming connection. Sends a new offer, to restart the setup, if:
+    /// - the connection had carried the last accepted offer; and
+    /// - may_accept() has rejected an offer, for example because it came on an older connection.
+    /// The rejected offer may have been the peer's latest, in which case the peer must send
+    /// another.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or

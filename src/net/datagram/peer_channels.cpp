@@ -163,12 +163,12 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     PeerChannel& peer = channel_for(offer.from);
     if (!peer.may_accept(frame)) return;
     learn(offer);
-    // Ignore the rest of the offer in three cases:
+    // Keep the addresses from the offer, but set up no channel, in three cases:
     // - The peer dialled an alias, such as a seed address, instead of this member's advertised
-    //   endpoint. The peer keeps a separate channel for each endpoint that it dials, and this
-    //   member pairs only with the one for its advertised endpoint.
+    //   endpoint. The peer has one channel per dialled endpoint, but this member has only one for
+    //   the peer. So only the peer's channel to the advertised endpoint is accepted.
     // - The offer has no channel id.
-    // - The offer has a secret although this member uses no encryption, or the reverse.
+    // - One side encrypts and the other does not.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
         offer.key.secret.has_value() != host_.has_keys) {
         return;

@@ -1,6 +1,6 @@
-// Owns a member's channels, one for each peer endpoint, and routes incoming frames and datagrams
-// to them. It also records peers' further endpoints (MemberOptions::also_advertise). Not
-// thread-safe. No call blocks.
+// Owns a member's channels, one for each peer endpoint, and routes incoming frames and datagrams to
+// them. It also records the peers' addresses on redundant networks, called *further endpoints*
+// (MemberOptions::also_advertise). Not thread-safe. No call blocks.
 #pragma once
 
 #include <memory>

@@ -72,8 +72,9 @@ struct EndpointCheck {
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 
-    /// Returns whether the peer is another `quorate doctor` process, and has answered a short query
-    /// over TCP, which shows that both directions work. (`long_asked` is set after that answer.)
+    /// Returns whether the peer is another `quorate doctor` process that has answered a query over
+    /// TCP. `long_asked` implies such an answer, because a long response is requested only after a
+    /// short one has arrived.
     bool is_connected_doctor() const { return peer.examination && long_asked && !itself; }
 };
 

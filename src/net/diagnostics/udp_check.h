@@ -14,10 +14,12 @@ namespace quorate::net {
 
 class UdpCheck {
 public:
-    /// Binds the UDP port that a member with these options would use: the port in `member.listen`.
-    /// If `member.listen` names no port and `member.advertise` is empty, binds the port of
-    /// `endpoint`, the address that this process announces. (With `member.advertise`, the announced
-    /// port may not be a local one.) problem() reports any failure.
+    /// Binds the UDP port that a member with these options would use. problem() reports any
+    /// failure.
+    ///
+    /// The port comes from `member.listen`. If that names no port, it comes from `endpoint`, the
+    /// address that this process announces. This fallback is skipped if `member.advertise` is set,
+    /// because an advertised port need not be a local one (as behind NAT).
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
     /// Reads incoming datagrams, and periodically sends one to every other doctor process.

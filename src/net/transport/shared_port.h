@@ -76,11 +76,11 @@ private:
 /// The shared ports of one Coordinator. Only the component's thread may use it.
 class SharedPorts {
 public:
-    /// Returns `group`'s handle on the port `listen`, opening the port if necessary. Returns null
-    /// if `listen` is malformed, or if it has port 0, with which each group opens a port of its
-    /// own. Fails with the errors of cannot_bind() if the port cannot be opened, or if the groups
-    /// already on it use different keys. A nonzero `dscp` replaces the DSCP of the shared listening
-    /// socket.
+    /// Returns `group`'s handle on the port `listen`, opening the port if necessary. A nonzero
+    /// `dscp` replaces the DSCP of the shared listening socket.
+    ///
+    /// Returns null if there is no port to share: `listen` is malformed, or has port 0 (any free
+    /// port). Fails if the port cannot be opened, or if the groups on it use other security keys.
     Result<std::unique_ptr<PortShare>> share(const std::string& listen, const std::string& group,
                                              const Security& security, std::uint8_t dscp);
 

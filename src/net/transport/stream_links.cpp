@@ -32,8 +32,8 @@ constexpr std::size_t rounds_a_long_dial = 64;
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// A channel keeps copies of sent frames for retransmission. It may keep this many bytes of copies,
-/// or `limits_.link_bytes` if that is greater, before push() makes it free them.
+/// A channel keeps copies of sent frames for retransmission. push() frees the copies when their
+/// size exceeds `limits_.link_bytes`. This constant is the minimum for that threshold.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
@@ -250,13 +250,14 @@ void StreamLinks::names_resolved() {
     }
 }
 
-/// Returns the timeout for the next dial. TCP retransmits a lost SYN only after a second, so short
-/// timeouts with fresh dials reconnect sooner after an outage.
-/// - An endpoint that was connected before gets about the time that its last connection took to
-///   open, but at least `redial_after`. In case the network has become slower, one in every
-///   `rounds_a_long_dial` rounds (passes over the addresses) uses the full timeout.
-/// - A new endpoint gets the full timeout. If the peer also has endpoints on other networks, three
-///   of every four rounds use a short timeout, so that a dead network does not delay the others.
+/// Returns the timeout for the next dial. TCP retransmits a lost SYN only after a second, so giving
+/// up early and dialling again reconnects sooner after an outage. A *round* is one pass over the
+/// peer's addresses.
+/// - If the endpoint was connected before, the timeout is the time that its last connection took to
+///   open, but at least `redial_after`. Every `rounds_a_long_dial` rounds, it is `longest_dial`
+///   instead, in case the network has become slower.
+/// - For a new endpoint, the timeout is `longest_dial`. But if the peer is on several networks,
+///   three rounds in four use `redial_after`, so that a dead network does not delay the others.
 base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
     if (known == opened_in_.end() && !link.further.empty() && link.rounds % 4 != 3)

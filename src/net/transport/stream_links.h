@@ -3,11 +3,11 @@
 // connection for heartbeats. Frames queued during a loop iteration are written together at the end
 // of the iteration, or earlier by flush().
 //
-// A peer may have further endpoints, and a host name may resolve to several addresses. The link
-// dials them in turn until one responds, and does so again when the connection is lost.
+// A peer may have endpoints on several networks, and a host name may resolve to several addresses.
+// The link dials the addresses in turn until one responds, and again when the connection is lost.
 //
-// If both members have channels (channel/channel.h), frames pass through the peer's channel, which
-// sends most of them as datagrams and queues the others on the link.
+// If both members support UDP, frames first pass through a *channel* (channel/channel.h), which
+// keeps them in order. It sends most of them as datagrams, and queues the others on the TCP link.
 //
 // With CURVE, the link tries the authorized keys in turn until one matches the peer (key_search.h).
 // Frames are never sent to a peer whose key is not authorized.
@@ -149,8 +149,9 @@ private:
         std::unique_ptr<Link> ahead = {};
 
         PeerChannel* peer = nullptr;       ///< set while the link is attached to a channel
-        std::vector<std::string> further;  ///< the peer's endpoints on further networks
-        /// The path index of each entry of `addresses`: 0 for `endpoint`, and i + 1 for further[i].
+        std::vector<std::string> further;  ///< the peer's endpoints on redundant networks
+        /// For each entry of `addresses`, the endpoint that it was resolved from: 0 for `endpoint`,
+        /// and i + 1 for further[i].
         std::vector<std::size_t> paths;
         bool timed_out = false;   ///< a dial in this pass over `addresses` has timed out
         bool wants_dial = false;  ///< dial once, even without queued frames

@@ -13,10 +13,11 @@ namespace {
 constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 }  // namespace
 
-/// Attaches `link`, which has just completed its handshake, to the peer's channel. This requires
-/// that the peer supports channels, and that `link` is the main link to the peer (the one in
-/// `links_`). Any other link sends its frames directly over TCP, so this function removes the
-/// channel control frames that may remain in its queue from an earlier connection.
+/// Attaches `link`, which has just completed its handshake, to the peer's channel.
+///
+/// A link stays unattached, and sends its frames directly over TCP, if the peer does not support
+/// channels or if it is not the peer's main link (the one in `links_`). Its queue may still hold
+/// channel control frames from an earlier connection, so this function removes them.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);

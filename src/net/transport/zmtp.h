@@ -33,10 +33,11 @@ std::optional<FrameHeader> read_header(std::string_view bytes);
 std::size_t write_header(char* into, std::size_t size);
 void put_command(std::string& bytes, std::string_view command);
 
-/// Returns the handshake properties of the dialler or the listener: its socket type, PUSH or PULL.
-/// With `has_channels`, they announce that the listener accepts control frames.
+/// Returns the encoded ZMTP handshake properties: the socket type PUSH if `dials`, or else PULL.
+/// `has_channels` adds a property by which a listener announces that it supports channels (ordered
+/// flows of frames over both UDP and TCP).
 std::string properties_of(bool dials, bool has_channels = false);
-/// Returns whether `properties` announce that the listener accepts a channel's control frames.
+/// Returns whether `properties` include the one that properties_of() adds for `has_channels`.
 bool announces_channels(std::string_view properties);
 /// Returns whether `properties` has the socket type of a dialler (if `dials`) or of a listener.
 bool are_properties_of(std::string_view properties, bool dials);
