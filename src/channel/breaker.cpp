@@ -1,6 +1,7 @@
 #include "channel/breaker.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::channel {
 
@@ -11,6 +12,15 @@ constexpr int max_excess_losses = 40;
 constexpr int trials_to_close = 3;
 constexpr base::Nanos first_hold_off = std::chrono::seconds(2);
 constexpr base::Nanos longest_hold_off = std::chrono::seconds(64);
+/// This many outages, less than collapse_gap apart, count as congestion collapse.
+constexpr int collapse_outages = 5;
+constexpr base::Nanos collapse_gap = std::chrono::milliseconds(500);
+/// Shorter outages do not count towards congestion collapse. With a short heartbeat interval,
+/// random loss alone causes them.
+constexpr base::Nanos least_counted_outage = std::chrono::milliseconds(25);
+/// The minimum time for which only TCP is used after a congestion collapse. It lets the backlog
+/// drain and the group elect a leader.
+constexpr base::Nanos collapse_hold_off = std::chrono::seconds(8);
 }  // namespace
 
 void Breaker::note_delivery() {
@@ -20,6 +30,15 @@ void Breaker::note_delivery() {
 void Breaker::note_losses(int count, base::Nanos now) {
     excess_losses_ += count;
     if (excess_losses_ >= max_excess_losses) trip(now);
+}
+
+void Breaker::note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now) {
+    if (now - length > std::exchange(outage_ended_at_, now) + collapse_gap) outages_in_series_ = 0;
+    if (length < least_counted_outage) return;
+    const bool is_long = length >= std::max(lease, 6 * least_counted_outage);
+    outages_in_series_ =
+        std::min(outages_in_series_ + (is_long ? collapse_outages - 1 : 1), collapse_outages);
+    if (outages_in_series_ >= collapse_outages && is_lossy) trip(now, collapse_hold_off);
 }
 
 void Breaker::trip(base::Nanos now, base::Nanos least_hold_off) {

@@ -21,6 +21,14 @@ public:
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
+    /// Reports that the peer responds again after an outage of `length`. The breaker trips if
+    /// outages follow each other closely and `is_lossy` is true, because that indicates congestion
+    /// collapse. An outage that is at least as long as a `lease` counts as several.
+    ///
+    /// Such a long outage can start an election, in which all members contact each other. On a
+    /// shared medium, their probes and retransmissions can keep the network overloaded forever, at
+    /// a loss rate that is too low for note_losses() to trip the breaker.
+    void note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now);
     /// Opens the breaker. Trials begin after the hold-off, which lasts at least `least_hold_off`.
     void trip(base::Nanos now, base::Nanos least_hold_off = {});
 
@@ -34,6 +42,8 @@ private:
     bool is_closed_ = true;
     int excess_losses_ = 0;
     int successful_trials_ = 0;
+    int outages_in_series_ = 0;
+    base::Nanos outage_ended_at_ = base::long_ago;
     base::Nanos hold_off_{};
     base::Nanos trial_at_{};
     base::Nanos closed_at_ = base::long_ago;

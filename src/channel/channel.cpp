@@ -44,7 +44,7 @@ void Channel::start(std::size_t path_count, Nanos now) {
     breaker_ = {};
     sent_packets_.clear();
     reported_delivered_ = 0;
-    stream_failures_ = outages_in_series_ = 0;
+    stream_failures_ = 0;
     peer_route_ = Route::datagrams;
     speed_ = {};
     prefers_stream_until_ = may_prefer_stream_at_ = base::long_ago;

@@ -161,7 +161,6 @@ private:
     bool is_new(std::uint64_t number) const;
     void record_arrival(const Packet& packet, Nanos now);
     void apply_acknowledgement(const Packet& packet, Nanos now);
-    void end_outage(Nanos length, Nanos now);
     void settle_arrivals(const Packet& packet, Nanos now);
     void detect_losses(Nanos now);
     void adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now);
@@ -220,8 +219,6 @@ private:
     /// The link is assumed to reorder packets until this time. Each late arrival extends it.
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
-    /// Counts outages in quick succession, to detect congestion collapse (see end_outage()).
-    int outages_in_series_ = 0;
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
 

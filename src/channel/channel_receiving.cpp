@@ -25,17 +25,8 @@ constexpr int persistent_losses = 3;
 /// How long TCP carries the frames of a fast link whose datagrams are being lost.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
-/// This many outages, less than collapse_gap apart, count as congestion collapse if the loss rate
-/// is at least collapse_loss. An outage as long as a lease (and at least 150 ms) counts as four.
-constexpr int collapse_outages = 5;
-constexpr Nanos collapse_gap = std::chrono::milliseconds(500);
-/// Shorter outages do not count towards congestion collapse. With a short heartbeat interval,
-/// random loss alone causes them.
-constexpr Nanos least_counted_outage = std::chrono::milliseconds(25);
+/// Repeated outages indicate congestion collapse only if every path loses at least this fraction.
 constexpr double collapse_loss = 0.3;
-/// The minimum time for which only TCP is used after a congestion collapse. It lets the backlog
-/// drain and the group elect a leader.
-constexpr Nanos collapse_hold_off = std::chrono::seconds(8);
 
 }  // namespace
 
@@ -144,7 +135,10 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     confirmed_ = packet.newest;
     const Nanos silence = age_of(silent_since_, now);
     const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
-    if (was_silent) end_outage(silence, now);
+    if (was_silent) {
+        outage_ended_at_ = now;
+        breaker_.note_outage(silence, 3 * heartbeat_, paths_.all_lose(collapse_loss), now);
+    }
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
     // The peer has responded, so cancel the scheduled probe. Keep it only if TCP frames are
     // unacknowledged and no probe has followed them yet. That probe is needed to find out whether
@@ -170,26 +164,6 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     }
     if (breaker_.wants_trial(now) && confirmed_ >= awaited_) probe_at_ = now;
     if (was_silent) carrier_.restored(silence);
-}
-
-/// Records that the peer responds again after a silence of `length`, and trips the breaker if the
-/// network shows signs of congestion collapse.
-///
-/// An outage longer than a lease can start an election, in which all members contact each other. On
-/// a shared medium, their probes and retransmissions can keep the network overloaded forever. The
-/// loss rate can stay too low to trip the breaker, so this function counts repeated outages
-/// instead.
-void Channel::end_outage(Nanos length, Nanos now) {
-    const bool is_lossy_everywhere = std::ranges::all_of(paths(), [](const Path& path) {
-        return path.state != PathState::up || path.loss >= collapse_loss;
-    });
-    if (now - length > std::exchange(outage_ended_at_, now) + collapse_gap) outages_in_series_ = 0;
-    if (length < least_counted_outage) return;
-    const bool is_long = length >= 3 * std::max(heartbeat_, 2 * least_counted_outage);
-    outages_in_series_ =
-        std::min(outages_in_series_ + (is_long ? collapse_outages - 1 : 1), collapse_outages);
-    if (outages_in_series_ >= collapse_outages && is_lossy_everywhere)
-        breaker_.trip(now, collapse_hold_off);
 }
 
 /// Records the packets that `packet` acknowledges.

@@ -87,6 +87,12 @@ bool Paths::has_lossless_alternative() const {
            });
 }
 
+bool Paths::all_lose(double fraction) const {
+    return std::ranges::all_of(all(), [fraction](const Path& path) {
+        return path.state != PathState::up || path.loss >= fraction;
+    });
+}
+
 const Path& Paths::of_stream() const {
     return stream_path_ < count_ && outgoing_[stream_path_].state == PathState::up
                ? outgoing_[stream_path_]

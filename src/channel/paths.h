@@ -53,6 +53,8 @@ public:
     bool peer_uses_several() const;
     /// Returns whether several paths are up, and one of them loses under 0.5% of its packets.
     bool has_lossless_alternative() const;
+    /// Returns whether every path that is up loses at least `fraction` of its packets.
+    bool all_lose(double fraction) const;
     void set_stream_path(std::size_t path) { stream_path_ = path; }
     /// Returns the path of the TCP connection, or fastest() if that path is not up.
     const Path& of_stream() const;
