@@ -52,7 +52,12 @@ void FailureDetector::on_turn() {
             suspicion.probed_at = context_.now();
             const std::string endpoint = sender_.endpoint_of(id);
             transport_.probe(endpoint);
-            peers_.greet_now(endpoint, context_.now());
+            // Send at most one Hello per heartbeat. A probe can complete long before the reply to a
+            // Hello arrives, and further Hellos and their replies would congest a slow link.
+            if (context_.now() >= suspicion.hello_at) {
+                suspicion.hello_at = context_.now() + context_.timing().heartbeat;
+                peers_.greet_now(endpoint, context_.now());
+            }
         }
         ++entry;
     }

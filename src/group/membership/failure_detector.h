@@ -89,7 +89,8 @@ private:
         Nanos probe_at{};
         Nanos probed_at = base::long_ago;
         Nanos pause{};
-        bool asked = false;  ///< True while a probe is in flight.
+        Nanos hello_at = base::long_ago;  ///< the earliest time for the next Hello
+        bool asked = false;               ///< True while a probe is in flight.
     };
 
     Context& context_;
