@@ -762,4 +762,6 @@ struct MirrorBlock {
   data @4 :Data;            # empty if `size` exceeds the receiver's capacity
   # If nonzero, this is no block, but the response to that MirrorRequest.queryTerm.
   queryTerm @5 :UInt64;
+  # In such a response: the sender leads that term, and no voter has a newer block than `version`.
+  isNewest @6 :Bool;
 }

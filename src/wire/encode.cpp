@@ -429,6 +429,7 @@ struct Writer {
         write(to.initVersion(), m.version);
         to.setPublishedNs(m.published.count());
         to.setQueryTerm(m.query_term);
+        to.setIsNewest(m.is_newest);
         to.setSize(m.size);
         to.setData(as_data(m.data.view()));
     }

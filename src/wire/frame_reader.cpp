@@ -141,7 +141,8 @@ MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
                      clock_reading(source.getPublishedNs()),
                      source.getSize(),
                      payload(source.getData()),
-                     source.getQueryTerm()};
+                     source.getQueryTerm(),
+                     source.getIsNewest()};
     require(read.data.size() == read.size || read.data.size() == 0, "incomplete mirror block");
     return read;
 }

@@ -57,5 +57,39 @@ TEST_F(LargeMirror, NeedsFewLinksInAFailover) {
     EXPECT_LT(links_.size(), members * members / 3);
 }
 
+TEST_F(LargeMirror, BecomesCurrentWithFewLinksIfTheNewLeaderPublishesNothing) {
+    world_.kill(world_.leader().value());
+    run_for(3s);
+    for (const Process* process : world_.processes())
+        EXPECT_TRUE(mirrors_.is_current(*process)) << process->label();
+    EXPECT_LT(links_.size(), members * members / 3);
+}
+
+TEST_F(LargeMirror, IsCurrentAfterAFailoverOnlyWithTheBlockThatOneFollowerReceived) {
+    const Node leader = world_.leader().value();
+    const Node follower = (leader + 1) % members;
+    for (Node node = 0; node < members; ++node) {
+        if (node != leader && node != follower) world_.network().cut(leader, node);
+    }
+    const Nanos published_at = world_.scheduler().now();
+    mirrors_.publish(*world_.process(leader), 64);
+    run_for(20ms);
+    world_.kill(leader);
+    // The new leader receives the block late, but before it stops waiting for that follower.
+    for (Node node = 0; node < members; ++node) world_.network().cut(follower, node);
+    ASSERT_TRUE(world_.run_until(3s, [&] { return world_.leader().has_value(); }));
+    const std::uint64_t term = world_.process(*world_.leader())->mailbox.status().term;
+    world_.scheduler().after(80ms, [&] { world_.network().mend_all(); });
+    for (Nanos time{}; time < 1s; time += 1ms) {
+        for (const Process* process : world_.processes()) {
+            if (process->mailbox.status().term < term || !mirrors_.is_current(*process)) continue;
+            ASSERT_LT(*mirrors_.age(*process), world_.scheduler().now() - published_at + 25ms)
+                << process->label();
+        }
+        run_for(1ms);
+    }
+    EXPECT_TRUE(mirrors_.is_current(*world_.process((leader + 2) % members)));
+}
+
 }  // namespace
 }  // namespace quorate::sim

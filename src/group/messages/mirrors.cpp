@@ -39,16 +39,20 @@ bool relies_on_leader(const Context& context, const GroupState& group) {
            });
 }
 
+/// Returns whether this member is a follower in a group so large that it should avoid querying the
+/// voters. The queries of all followers would open a connection between each pair of members.
+bool avoids_queries(const Context& context, const GroupState& group) {
+    return group.roster().size() > context.options.crowd && relies_on_leader(context, group);
+}
+
 /// Returns how long a mirror waits before it asks the voters whether they have a newer block. The
-/// delay is 0 except on followers in a large group, where the queries would open a connection
-/// between each pair of members. If a block of the current term arrives during the delay, the
-/// queries are skipped.
+/// delay is 0 unless avoids_queries(). The queries are skipped if, during the delay, the leader
+/// sends a block of the current term or reports the result of its own queries.
 ///
 /// The delay is shorter for a mirror that has never been up to date (`was_complete` is false), so
 /// that this member is soon ready to take over if the leader fails.
 Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
-    if (group.roster().size() <= context.options.crowd || !relies_on_leader(context, group))
-        return {};
+    if (!avoids_queries(context, group)) return {};
     return was_complete ? 2 * context.timing().election_max : context.timing().election_min;
 }
 
@@ -116,7 +120,7 @@ void Mirrors::on_turn() {
                 context_.now() + query_delay(context_, group_, mirror.was_complete);
             mirror.ask_voters_at = base::long_ago;
             mirror.checked.clear();
-            mirror.is_complete = false;
+            mirror.is_complete = mirror.is_confirmed_by_leader = false;
         }
         update_current(mirror);
         subscribe(mirror);
@@ -142,7 +146,8 @@ void Mirrors::update_current(OpenMirror& mirror) {
         // one need not query the others.
         const bool has_newest =
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
-        mirror.is_complete = has_newest || std::ranges::none_of(group_.roster(), is_open);
+        mirror.is_complete = has_newest || mirror.is_confirmed_by_leader ||
+                             std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
             // The newest block fits, so stop reporting an earlier oversized block from a peer in
             // Mirror::problem(). A failed local publish() also sets `rejected_bytes`, and that
@@ -256,8 +261,11 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     wire::MirrorBlock response;
     response.name = request.name;
     response.query_term = request.query_term;
-    if (mirror != nullptr)
+    if (mirror != nullptr) {
         response.version = mirror->channel->newest().value_or(io::BlockHeader{}).version;
+        response.is_newest = leader_ == context_.self && token_.term == request.query_term &&
+                             mirror->is_complete && !is_too_small(*mirror);
+    }
     sender_.send_to(from, std::move(response));
 }
 
@@ -323,7 +331,11 @@ void Mirrors::handle(MemberId from, const wire::MirrorBlock& block) {
     OpenMirror* const mirror = find(block.name);
     if (mirror == nullptr || !group_.has(from)) return;
     if (block.query_term != 0) {
-        if (block.query_term == token_.term) compare_version(*mirror, from, block.version);
+        if (block.query_term != token_.term) return;
+        compare_version(*mirror, from, block.version);
+        if (block.is_newest && from == leader_ && block.version <= newest_seen(*mirror) &&
+            avoids_queries(context_, group_))
+            mirror->is_confirmed_by_leader = true;
         return;
     }
     // A block with a token from the future would outrank all others. If the token is genuine, the

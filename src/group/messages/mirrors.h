@@ -58,6 +58,9 @@ private:
         /// The members that have confirmed, in this term, that they have no newer block than this
         /// mirror.
         base::RecyclingVector<MemberId> checked = {};
+        /// True if the leader has confirmed, in this term, that no voter has a newer block than
+        /// this mirror (MirrorBlock::is_newest). Only a follower in a large group sets it.
+        bool is_confirmed_by_leader = false;
         /// When this mirror starts to ask the members for their newest versions. It lies in the
         /// future while query_delay() postpones the queries.
         Nanos checking_since = base::never;

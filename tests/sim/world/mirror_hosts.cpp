@@ -50,6 +50,10 @@ std::optional<Nanos> MirrorHosts::age(const Process& process) const {
     return process.clock.now().elapsed - header->published;
 }
 
+bool MirrorHosts::is_current(const Process& process) const {
+    return open_.at(process.life).channel->current;
+}
+
 void MirrorHosts::check(Process& process) {
     if (!is_open(process)) return;
     Open& open = open_.at(process.life);

@@ -28,6 +28,7 @@ public:
     void check(Process& process);
     /// Returns the reported age of the newest block of `process`, or nullopt if it has none.
     std::optional<Nanos> age(const Process& process) const;
+    bool is_current(const Process& process) const;
     /// Makes the lease holder publish a final block, once per term. Returns a description of a
     /// member that lacks that block, or nullopt if all have it.
     std::optional<std::string> what_is_missing();

@@ -269,6 +269,7 @@ inline std::vector<Body> all_bodies() {
     for (Body& body : bodies_of_level_4()) bodies.push_back(std::move(body));
     for (Body& body : bodies_of_level_5()) bodies.push_back(std::move(body));
     for (Body& body : bodies_with_paths()) bodies.push_back(std::move(body));
+    bodies.push_back(MirrorBlock{"pid", {{1'700'000'000, 7}, 54}, {}, 0, {}, 7, true});
     return bodies;
 }
 
