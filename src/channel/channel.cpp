@@ -45,7 +45,8 @@ void Channel::start(std::size_t path_count, Nanos now) {
     sent_packets_.clear();
     reported_delivered_ = 0;
     stream_failures_ = 0;
-    peer_route_ = Route::datagrams;
+    peer_route_ = announced_route_ = Route::datagrams;
+    stream_lags_ = false;
     speed_ = {};
     prefers_stream_until_ = may_prefer_stream_at_ = base::long_ago;
     newest_ = received_ = 0;
@@ -138,6 +139,7 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
 }
 
 bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
+    urgent_frame_at_ = now;
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
@@ -293,8 +295,12 @@ void Channel::send_spare_copies(Nanos now) {
         emit(packet, spare, now).copied_bytes = size;
         // The peer delays its acknowledgement of a spare copy. If the path could be declared down
         // (`down_at`) during that delay, schedule an empty packet, which will request a prompt
-        // acknowledgement (see Paths::doubtful_after).
-        if (paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first))
+        // acknowledgement (see Paths::doubtful_after). One outstanding request is enough.
+        const bool needs_ack =
+            confirmed_ >= awaited_ &&
+            paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first);
+        // An empty packet also announces the route, which the peer needs to recognise the copies.
+        if (needs_ack || announced_route_ != Route::tcp_first)
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
 }
@@ -324,7 +330,9 @@ void Channel::fill_header(Packet& packet) {
 }
 
 Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
-    if (packet.is_ahead || packet.data.empty()) packet.position = static_cast<Position>(route(now));
+    const bool has_route_field = packet.is_ahead || packet.data.empty();
+    announced_route_ = has_route_field ? route(now) : Route::datagrams;
+    if (has_route_field) packet.position = static_cast<Position>(announced_route_);
     fill_header(packet);
     const bool is_probe = now >= probe_at_;
     // A response (a packet that carries an acknowledgement which the peer requested) need not be

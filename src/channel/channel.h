@@ -90,7 +90,7 @@ public:
     bool receive_packet(std::string_view bytes, Nanos now);
     /// Handles a frame from TCP, and advances `position`, which the caller keeps per connection.
     void receive_frame(Position& position, Payload frame, Nanos now);
-    void receive_marker(Position position) { reassembly_.skip_to(position, carrier_); }
+    void receive_marker(Position position);
 
     /// Passes all unacknowledged frames to TCP, and frees the channel's copies. Frames then use
     /// only TCP until an acknowledgement arrives while the breaker is closed.
@@ -159,6 +159,8 @@ private:
     Sent& emit(Packet& packet, std::optional<std::size_t> only_path, Nanos now);
     void schedule_stream_ack(bool is_due, Nanos now);
     bool is_new(std::uint64_t number) const;
+    bool expects_copies() const;
+    bool is_spare_copy(const Packet& packet) const;
     void record_arrival(const Packet& packet, Nanos now);
     void apply_acknowledgement(const Packet& packet, Nanos now);
     void settle_arrivals(const Packet& packet, Nanos now);
@@ -212,6 +214,8 @@ private:
     /// datagram.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
+    /// When send_ahead() was last called, with any result. See probe_interval().
+    Nanos urgent_frame_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
     std::size_t in_flight_segments_ = 0;
     /// The loss timer: when detect_losses() can next declare an unacknowledged packet lost.
@@ -233,6 +237,8 @@ private:
     Nanos silent_since_ = base::never;   ///< when the wait for an acknowledgement began
     Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
     Nanos probe_at_ = base::never;
+    /// The route that the peer infers from the last packet other than a spare copy.
+    Route announced_route_ = Route::datagrams;
     Nanos sent_at_ = base::long_ago;  ///< when the last packet other than a spare copy was sent
 
     Reassembly reassembly_;
@@ -242,6 +248,8 @@ private:
     Nanos ack_at_ = base::never;
     Nanos frame_at_ = base::long_ago;  ///< when the last frame arrived over TCP
     bool peer_waits_ = false;  ///< true if the peer has requested an acknowledgement not yet sent
+    /// True if the last frame from TCP arrived long after datagrams had delivered the same frame.
+    bool stream_lags_ = false;
     Route peer_route_ = Route::datagrams;
 };
 

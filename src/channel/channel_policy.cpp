@@ -92,10 +92,16 @@ Nanos Channel::probe_interval(Nanos now) const {
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
+    // No lease depends on a link that has carried no heartbeat or vote for two leases, so repeat
+    // its probes only slowly. A large group has hundreds of such links, and their probes would
+    // prolong any overload of a shared network.
+    const bool carries_heartbeats = urgent_frame_at_ + 6 * heartbeat_ >= silent_since_;
+    if (silence > Nanos{} && !carries_heartbeats && !is_hurried(now))
+        return std::max({timeout, heartbeat_, silence / 4});
     // Lengthen the interval faster if the link is not lossy: a silent peer is then probably just
     // busy, and more probes would not help.
     Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
-    if (now < backs_off_until_) back_off = std::max(silence, 2 * timeout);
+    if (now < backs_off_until_) back_off = std::max({silence, 2 * timeout, heartbeat_ / 10});
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
 }
 

@@ -11,6 +11,8 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
+/// The receiver ignores spare copies while TCP is more than this many bytes behind them.
+constexpr Position largest_stream_lag = 32 << 10;
 /// The most losses that one event, such as a lost burst, reports to the breaker. A sign that UDP is
 /// blocked (a frame arrives over TCP, but its datagrams do not) counts as this many losses.
 constexpr int max_losses_per_event = 8;
@@ -22,7 +24,9 @@ constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment that long.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr int persistent_losses = 3;
-/// How long TCP carries the frames of a fast link whose datagrams are being lost.
+/// A LAN that loses at least this fraction of its datagrams may have a policer for UDP.
+constexpr double policed_loss = 0.05;
+/// How long TCP carries the frames of a link whose datagrams are being lost.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 /// Repeated outages indicate congestion collapse only if every path loses at least this fraction.
@@ -33,6 +37,7 @@ constexpr double collapse_loss = 0.3;
 void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     const Position begin = std::exchange(position, position + length_bytes + frame.size());
     reassembly_.add_frame(begin, std::move(frame), carrier_);
+    stream_lags_ = reassembly_.delivered() > position + largest_stream_lag;
     // TCP works while datagrams go unanswered, so UDP is blocked or throttled.
     if (keeps_frames_ && age_of(silent_since_, now) >= stall_time(now) &&
         std::exchange(outrun_, sent_at_) != sent_at_) {
@@ -42,6 +47,11 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     // Acknowledge immediately after every bytes_per_ack bytes, so that a fast sender can free its
     // copies of the frames.
     schedule_stream_ack(begin / bytes_per_ack != position / bytes_per_ack, now);
+}
+
+void Channel::receive_marker(Position position) {
+    stream_lags_ = false;
+    reassembly_.skip_to(position, carrier_);
 }
 
 /// Schedules the acknowledgement of a frame that the peer sent over TCP: at once if `is_due`.
@@ -62,6 +72,9 @@ bool Channel::receive_packet(std::string_view bytes, Nanos now) {
     if (!packet || packet->newest > sent_ || packet->delivered > queue_.end()) return false;
     if (paths_.receive(*packet, now)) note_reordering(now);
     if (!is_new(packet->number)) return true;
+    // If TCP's path is too narrow for the load, acknowledging the spare copies would hide that from
+    // the sender. TCP's backlog would grow without limit, and delay the next long frame.
+    if (stream_lags_ && is_spare_copy(*packet)) return true;
     if (packet->is_ahead) {
         carrier_.deliver(copy_of(packet->data));
     } else if (!packet->data.empty() &&
@@ -79,14 +92,23 @@ bool Channel::is_new(std::uint64_t number) const {
     return newest_ - number < replay_window && (received_ >> (newest_ - number) & 1) == 0;
 }
 
+/// Returns whether the peer probably sends spare copies (see send_spare_copies()).
+bool Channel::expects_copies() const {
+    return peer_route_ == Route::tcp_first && paths_.peer_uses_several();
+}
+
+bool Channel::is_spare_copy(const Packet& packet) const {
+    return expects_copies() && !packet.is_ahead && !packet.data.empty() &&
+           packet.ack == Packet::Ack::not_needed;
+}
+
 void Channel::record_arrival(const Packet& packet, Nanos now) {
     if (packet.number > newest_) {
         const std::uint64_t step = packet.number - newest_;
         // A gap in the packet numbers means that a packet was lost, so mark the link as lossy.
         // Ignore gaps while the peer sends over TCP with spare copies on another path: the missing
         // packet is probably such a copy, and its loss does not affect TCP's path.
-        const bool expects_copies = peer_route_ == Route::tcp_first && paths_.peer_uses_several();
-        if (step > 1 && !expects_copies && newest_ != 0 && now >= reorders_until_) {
+        if (step > 1 && !expects_copies() && newest_ != 0 && now >= reorders_until_) {
             lossy_until_ = now + loss_memory;
             ack_at_ = is_hurried(now) ? now : std::min(ack_at_, now + ack_delay_);
         }
@@ -95,7 +117,7 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         peer_waits_ |= packet.ack != Packet::Ack::not_needed;
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
-        } else if (expects_copies && packet.ack == Packet::Ack::not_needed) {
+        } else if (is_spare_copy(packet)) {
             // The packet is a spare copy of a TCP frame, so acknowledge it as if that frame had
             // arrived. This also detects a failure of TCP's path: acknowledgements are sent on
             // every path, and a path is declared down if the peer reports none of its packets.
@@ -210,10 +232,14 @@ void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;
-    // Send new frames over TCP for a while, in case the network drops only UDP. This is unnecessary
-    // if is_hurried(): the peer then acknowledges at once, so lost datagrams are resent quickly.
-    if (!is_hurried(now) && !speed_.is_slow(now) && sent_at >= outage_ended_at_ &&
-        now >= may_prefer_stream_at_)
+    // Try sending new frames over TCP, in case the network limits only UDP or the datagrams
+    // themselves overload it. If the loss is random instead, the attempt costs one stalled frame.
+    // So skip it if random loss is the likely cause: on a LAN that loses few packets, and on a slow
+    // link without queueing delay.
+    const bool looks_random =
+        is_hurried(now) ? !paths_.all_lose(policed_loss)
+                        : speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest());
+    if (!looks_random && sent_at >= outage_ended_at_ && now >= may_prefer_stream_at_)
         prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
 }
 

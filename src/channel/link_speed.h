@@ -15,22 +15,26 @@ public:
     /// The longest round trip that counts as a LAN's.
     static constexpr Nanos lan_round_trip = std::chrono::milliseconds(2);
 
-    /// Returns whether the path's latest round trips indicate that packets queue in the network.
+    /// Returns whether the path's latest round trips exceed its minimum by a few milliseconds. A
+    /// short queue causes this, but so does jitter.
+    static bool has_queueing_delay(const Path& path) {
+        return std::min(path.latest_round_trip, path.round_trip) >
+               path.least_round_trip + std::chrono::milliseconds(5);
+    }
+    /// Returns whether the path's latest round trips indicate a long queue in the network.
     static bool has_queue(const Path& path) {
         return std::min(path.latest_round_trip, path.round_trip) >
                2 * path.least_round_trip + std::chrono::milliseconds(25);
     }
     /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
     void measure(const Path& path, Nanos now) {
-        using namespace std::chrono_literals;
         // Skip the update if the latest sample is fast but the smoothed round trip is slow, since
         // either may be wrong. The sample is too low if a traffic shaper let the first packet of a
         // burst pass undelayed. The smoothed value is too high if a process has stalled.
         const bool exceeds_lan = path.round_trip > lan_round_trip;
         if (!exceeds_lan || path.latest_round_trip > lan_round_trip) slow_.update(exceeds_lan, now);
         // If a queue is building, switch to TCP at once: more datagrams would lengthen it.
-        if (std::min(path.latest_round_trip, path.round_trip) > path.least_round_trip + 5ms)
-            slow_.activate(now);
+        if (has_queueing_delay(path)) slow_.activate(now);
         congested_.update(has_queue(path), now);
     }
     /// Returns whether the link has recently been slower than a LAN, or has shown queueing delay.

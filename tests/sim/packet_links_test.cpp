@@ -88,14 +88,16 @@ TEST(PacketLinks, CompleteARoundTripSoonAfterTheNetworkOfASlowLinksConnectionFai
     }
 }
 
-TEST(PacketLinks, SpareCopiesDoNotBuildABacklogOnANarrowerTcpPath) {
+/// Saturates a link whose first LAN is narrow, and returns how long a long frame then takes.
+Nanos delay_after_saturation(Nanos delay, Nanos time_per_byte, std::uint64_t frame_bytes) {
     LinkedPair pair(1, 2);
     std::array<Nanos, 2> busy_until = {};
     pair.network.route = [&](const Packet& packet) -> Nanos {
-        if (packet.lan == 1) return 3ms;
+        if (packet.lan == 1) return delay;
         Nanos& busy = busy_until[packet.from];
-        busy = std::max(busy, pair.scheduler.now()) + Nanos(packet.bytes * 20us);  // 400 kbit/s
-        return busy - pair.scheduler.now() + 3ms;
+        busy = std::max(busy, pair.scheduler.now()) +
+               static_cast<Nanos::rep>(packet.bytes) * time_per_byte;
+        return busy - pair.scheduler.now() + delay;
     };
     const auto time_to_deliver = [&](std::uint64_t bytes) {
         const Nanos start = pair.scheduler.now();
@@ -104,8 +106,20 @@ TEST(PacketLinks, SpareCopiesDoNotBuildABacklogOnANarrowerTcpPath) {
             pair.run_for(1ms);
         return pair.scheduler.now() - start;
     };
-    while (pair.scheduler.now() < 20s) time_to_deliver(800);
-    EXPECT_LT(time_to_deliver(20'000) / 1ms, 3000);  // too long for datagrams
+    while (pair.scheduler.now() < 20s) time_to_deliver(frame_bytes);
+    return time_to_deliver(20'000);  // too long for datagrams
+}
+
+TEST(PacketLinks, SpareCopiesDoNotBuildABacklogOnANarrowerTcpPath) {
+    for (const Nanos delay : {2ms, 3ms, 5ms, 20ms}) {
+        for (const Nanos time_per_byte : {10us, 20us}) {  // 800 and 400 kbit/s
+            for (const std::uint64_t bytes : {300U, 800U}) {
+                EXPECT_LT(delay_after_saturation(delay, time_per_byte, bytes) / 1ms, 3000)
+                    << delay / 1ms << " ms, " << time_per_byte / 1us << " us, " << bytes
+                    << " bytes";
+            }
+        }
+    }
 }
 
 TEST(PacketLinks, DoNotMistakeBlackoutsAndRandomLossForCongestionCollapse) {
@@ -141,6 +155,46 @@ TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     const std::uint64_t before = pair.network.frames();
     pair.run_for(10s);
     EXPECT_LT(pair.network.frames() - before, 100U);
+}
+
+TEST(PacketLinks, ProbeRapidlyInAnOutageOnlyIfTheyCarryHeartbeats) {
+    const auto packets_in_outage = [](bool is_heartbeat) {
+        LinkedPair pair(1);
+        const std::uint64_t before = pair.network.frames();
+        pair.network.cut_lan(0);
+        if (is_heartbeat) {
+            pair.ends[0]->send_ahead(pair.ends[1]->endpoint(), Payload(std::string("0")));
+        } else {
+            pair.send(0);
+        }
+        pair.run_for(500ms);
+        const std::uint64_t packets = pair.network.frames() - before;
+        pair.network.mend_all();
+        pair.run_for(is_heartbeat ? 15ms : 150ms);
+        EXPECT_GE(pair.received[1], 1);
+        return packets;
+    };
+    EXPECT_LT(2 * packets_in_outage(false), packets_in_outage(true));
+}
+
+TEST(PacketLinks, RequestFewAcknowledgementsForSpareCopies) {
+    LinkedPair pair(1, 2);
+    pair.network.weather = {.delay_min = 110ms, .delay_max = 110ms};
+    for (const auto& end : pair.ends) end->begin_turn(Timing::riaps());
+    int empty_datagrams = 0;
+    const auto exchange_frames = [&](int count) {
+        for (int step = 0; step < count; ++step) {
+            for (const Node from : {0U, 1U}) pair.send(from, 200);
+            pair.run_for(50ms);
+        }
+    };
+    exchange_frames(400);
+    pair.network.route = [&](const Packet& packet) -> Nanos {
+        if (packet.is_datagram && packet.lan == 0 && packet.from == 0) ++empty_datagrams;
+        return 110ms;
+    };
+    exchange_frames(200);
+    EXPECT_LT(empty_datagrams, 80);
 }
 
 TEST(PacketLinks, ReportPossibleCongestionUntilALargeFrameIsAcknowledged) {

@@ -202,6 +202,14 @@ TEST(Seeds, ProbesDoNotExhaustASharedPolicer) {
     expect_packet_seeds_pass({105000417});
 }
 
+TEST(Seeds, RedialsDoNotFloodANarrowNetworkWithHellos) {
+    expect_packet_seeds_pass({130001779, 130015857});
+}
+
+TEST(Seeds, RetransmissionsIntoAPolicerCostAtMostTwiceTheBytesOfTcp) {
+    expect_packet_seeds_pass({130006169});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});
