@@ -75,7 +75,7 @@ public:
     /// - While the newest block exceeds this Mirror's capacity.
     /// - After construction and after each leader change, until this member has queried the others
     ///   for their blocks. That takes one round trip. In a group of over 16 members, a follower
-    ///   waits before it sends the query, to limit traffic.
+    ///   first waits for the result of the leader's query, to limit traffic.
     ///
     /// Call Group::fencing_token() before this function. In the opposite order, this member could
     /// gain a new lease between the two calls, and you would act on an outdated block with a valid

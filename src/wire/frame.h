@@ -273,8 +273,8 @@ struct MirrorBlock {
     Payload data;  ///< empty if `size` exceeds the receiver's capacity
     /// If nonzero, this is no block, but the response to that MirrorRequest::query_term.
     std::uint64_t query_term = 0;
-    /// True in a response if the sender is the leader of `query_term` and its own mirror is
-    /// current. The requester then need not query the voters for a block newer than `version`.
+    /// True in a response if the sender is the leader of `query_term` and the voters have
+    /// confirmed that none has a block newer than `version`. The requester need not query them.
     bool is_newest = false;
 };
 

@@ -34,7 +34,44 @@ protected:
         for (const Process* process : world_.processes())
             EXPECT_LT(mirrors_.age(*process).value_or(1h), 100ms) << process->label();
     }
+    /// Kills the leader after a block that reaches only holder_, whose frames are then blocked.
+    /// Returns the new leader.
+    Node fail_over_while_one_follower_has_the_last_block() {
+        const Node leader = world_.leader().value();
+        holder_ = (leader + 1) % members;
+        for (Node node = 0; node < members; ++node) {
+            if (node != leader && node != holder_) world_.network().cut(leader, node);
+        }
+        published_at_ = world_.scheduler().now();
+        mirrors_.publish(*world_.process(leader), 64);
+        run_for(20ms);
+        world_.kill(leader);
+        for (Node node = 0; node < members; ++node) world_.network().cut(holder_, node);
+        world_.run_until(3s, [&] { return world_.leader().has_value(); });
+        return world_.leader().value();
+    }
+    void expect_current_only_with_last_block(Node leader, std::optional<Node> except) {
+        const std::uint64_t term = world_.process(leader)->mailbox.status().term;
+        const Process* const excepted = except ? world_.process(*except) : nullptr;
+        std::size_t current = 0;
+        for (Nanos time{}; time < 1s; time += 1ms) {
+            run_for(1ms);
+            current = 0;
+            for (const Process* process : world_.processes()) {
+                if (process->mailbox.status().term < term || !mirrors_.is_current(*process))
+                    continue;
+                ++current;
+                if (process == excepted) continue;
+                ASSERT_LT(mirrors_.age(*process).value_or(1h),
+                          world_.scheduler().now() - published_at_ + 25ms)
+                    << process->label();
+            }
+        }
+        EXPECT_GE(current, members - 2);
+    }
 
+    Node holder_ = 0;
+    Nanos published_at_{};
     MirrorHosts mirrors_{world_};
     std::set<std::pair<Life, std::string>> links_;  ///< those that have carried a frame
 };
@@ -65,30 +102,17 @@ TEST_F(LargeMirror, BecomesCurrentWithFewLinksIfTheNewLeaderPublishesNothing) {
     EXPECT_LT(links_.size(), members * members / 3);
 }
 
-TEST_F(LargeMirror, IsCurrentAfterAFailoverOnlyWithTheBlockThatOneFollowerReceived) {
-    const Node leader = world_.leader().value();
-    const Node follower = (leader + 1) % members;
-    for (Node node = 0; node < members; ++node) {
-        if (node != leader && node != follower) world_.network().cut(leader, node);
-    }
-    const Nanos published_at = world_.scheduler().now();
-    mirrors_.publish(*world_.process(leader), 64);
-    run_for(20ms);
-    world_.kill(leader);
-    // The new leader receives the block late, but before it stops waiting for that follower.
-    for (Node node = 0; node < members; ++node) world_.network().cut(follower, node);
-    ASSERT_TRUE(world_.run_until(3s, [&] { return world_.leader().has_value(); }));
-    const std::uint64_t term = world_.process(*world_.leader())->mailbox.status().term;
+TEST_F(LargeMirror, WaitsForTheLastBlockIfTheNewLeaderReceivesItLate) {
+    const Node leader = fail_over_while_one_follower_has_the_last_block();
     world_.scheduler().after(80ms, [&] { world_.network().mend_all(); });
-    for (Nanos time{}; time < 1s; time += 1ms) {
-        for (const Process* process : world_.processes()) {
-            if (process->mailbox.status().term < term || !mirrors_.is_current(*process)) continue;
-            ASSERT_LT(*mirrors_.age(*process), world_.scheduler().now() - published_at + 25ms)
-                << process->label();
-        }
-        run_for(1ms);
-    }
-    EXPECT_TRUE(mirrors_.is_current(*world_.process((leader + 2) % members)));
+    expect_current_only_with_last_block(leader, std::nullopt);
+}
+
+TEST_F(LargeMirror, WaitsForTheLastBlockIfOnlyTheFollowersCanGetIt) {
+    const Node leader = fail_over_while_one_follower_has_the_last_block();
+    world_.network().mend_all();
+    world_.network().cut(holder_, leader);
+    expect_current_only_with_last_block(leader, leader);
 }
 
 }  // namespace

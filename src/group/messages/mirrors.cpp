@@ -172,12 +172,25 @@ bool Mirrors::is_too_small(const OpenMirror& mirror) const {
     return mirror.rejected.sequence != 0 && mirror.rejected == newest_seen(mirror);
 }
 
+/// Returns whether `mirror` is current without having timed out on any voter but the former leader.
+/// A voter that did not respond to this member may still be reachable for the others.
+bool Mirrors::knows_newest(const OpenMirror& mirror) const {
+    if (!mirror.is_complete || is_too_small(mirror)) return false;
+    return newest_seen(mirror).token == token_ ||
+           std::ranges::all_of(group_.roster(), [&](const MemberRecord& member) {
+               return !may_have_newer_block(mirror, member) || member.id == former_leader_ ||
+                      !group_.raft->configuration().is_voter(member.id);
+           });
+}
+
+bool Mirrors::may_have_newer_block(const OpenMirror& mirror, const MemberRecord& member) const {
+    return member.id != context_.self && member.role != Role::witness &&
+           member.level >= consensus::level_of_machines && !peers_.is_dead(member.id) &&
+           std::ranges::count(mirror.checked, member.id) == 0;
+}
+
 bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) const {
-    if (member.id == context_.self || member.role == Role::witness ||
-        member.level < consensus::level_of_machines || peers_.is_dead(member.id) ||
-        std::ranges::count(mirror.checked, member.id) > 0) {
-        return false;
-    }
+    if (!may_have_newer_block(mirror, member)) return false;
     const bool is_voter = group_.raft->configuration().is_voter(member.id);
     const bool responds = member.level >= level_of_mirror_queries;
     const Timing& timing = context_.timing();
@@ -263,8 +276,8 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     response.query_term = request.query_term;
     if (mirror != nullptr) {
         response.version = mirror->channel->newest().value_or(io::BlockHeader{}).version;
-        response.is_newest = leader_ == context_.self && token_.term == request.query_term &&
-                             mirror->is_complete && !is_too_small(*mirror);
+        response.is_newest =
+            group_.leads() && token_.term == request.query_term && knows_newest(*mirror);
     }
     sender_.send_to(from, std::move(response));
 }

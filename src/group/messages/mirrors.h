@@ -85,6 +85,8 @@ private:
     void update_current(OpenMirror& mirror);
     /// Returns whether the newest block that a peer has offered exceeds `mirror`'s capacity.
     bool is_too_small(const OpenMirror& mirror) const;
+    bool knows_newest(const OpenMirror& mirror) const;
+    bool may_have_newer_block(const OpenMirror& mirror, const MemberRecord& member) const;
     /// Returns whether `mirror` must learn the version of `member`'s newest block before it counts
     /// as up to date.
     bool must_check(const OpenMirror& mirror, const MemberRecord& member) const;
