@@ -120,6 +120,7 @@ bool Channel::may_be_held_up(Nanos now) const {
 // ---- sending ----
 
 void Channel::send(base::OutgoingFrame frame, Nanos now) {
+    if (carries_heartbeats(now)) urgent_frame_at_ = now;
     const bool is_bulk = frame.size() > max_repaired_frame;
     // A long frame can fill a slow link's queues and delay the next heartbeat. So before sending
     // the frame, send the previous heartbeat again, even though the peer already has it. The
@@ -139,7 +140,12 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
 }
 
 bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
+    const bool probed_slowly = silent_since_ != base::never && !carries_heartbeats(silent_since_);
     urgent_frame_at_ = now;
+    if (probed_slowly && probe_at_ != base::never) {
+        probe_at_ = std::min(probe_at_, now + probe_interval(now));
+        deadline_ = std::min(deadline_, probe_at_);
+    }
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;

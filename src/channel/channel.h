@@ -171,6 +171,7 @@ private:
     void follow_breaker(Nanos now);
     bool may_send_data(Nanos now) const;
     std::size_t window(Nanos now) const;
+    bool carries_heartbeats(Nanos at) const;
     Nanos probe_interval(Nanos now) const;
     Nanos stall_time(Nanos now) const;
     Route route(Nanos now) const;
@@ -193,8 +194,8 @@ private:
     /// when one segment is lost repeatedly, which suggests that a rate limiter drops packets.
     /// Frequent probes and acknowledgements would use up the rate that the limiter allows.
     Nanos backs_off_until_ = base::long_ago;
-    /// Until this time, new frames go over TCP. Set after a datagram is lost, in case the network
-    /// drops only UDP. Cleared if TCP stalls too.
+    /// Until this time, new frames go over TCP. Set after a loss that does not look random (see
+    /// adapt_to_loss()), in case the network drops only UDP. Cleared if TCP stalls too.
     Nanos prefers_stream_until_ = base::long_ago;
     Nanos may_prefer_stream_at_ = base::long_ago;  ///< when prefers_stream_until_ may be set again
 
@@ -214,7 +215,7 @@ private:
     /// datagram.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
-    /// When send_ahead() was last called, with any result. See probe_interval().
+    /// When the caller last sent a heartbeat, a vote or a similar frame (see carries_heartbeats()).
     Nanos urgent_frame_at_ = base::long_ago;
     std::size_t in_flight_bytes_ = 0;
     std::size_t in_flight_segments_ = 0;

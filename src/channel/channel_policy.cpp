@@ -75,6 +75,13 @@ Nanos Channel::ack_delay_for(Route route) const {
     return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
+/// Returns whether, since two leases before `at`, the link has carried a frame on which a lease or
+/// an election may depend. Those are the frames of send_ahead(), and the frames that follow them
+/// without a long pause: a busy leader sends log entries in place of heartbeats.
+bool Channel::carries_heartbeats(Nanos at) const {
+    return urgent_frame_at_ + 6 * heartbeat_ >= at;
+}
+
 /// Returns how long to wait for an acknowledgement before probing. The wait grows while the peer is
 /// silent (RFC 9002, section 6.2). The growth is capped at a fifth of the heartbeat interval, so
 /// that the end of a short outage is noticed before the leader's lease expires. In a long outage,
@@ -92,11 +99,10 @@ Nanos Channel::probe_interval(Nanos now) const {
     const Nanos timeout =
         (route(now) == Route::tcp_first ? paths_.of_stream().timeout() : paths_.timeout()) +
         (is_hurried(now) ? Nanos{} : delay);
-    // No lease depends on a link that has carried no heartbeat or vote for two leases, so repeat
-    // its probes only slowly. A large group has hundreds of such links, and their probes would
-    // prolong any overload of a shared network.
-    const bool carries_heartbeats = urgent_frame_at_ + 6 * heartbeat_ >= silent_since_;
-    if (silence > Nanos{} && !carries_heartbeats && !is_hurried(now))
+    // No lease depends on a link without heartbeats, so repeat its probes only slowly. A large
+    // group has hundreds of such links, and their probes would prolong any overload of a shared
+    // network.
+    if (silence > Nanos{} && !carries_heartbeats(silent_since_) && !is_hurried(now))
         return std::max({timeout, heartbeat_, silence / 4});
     // Lengthen the interval faster if the link is not lossy: a silent peer is then probably just
     // busy, and more probes would not help.

@@ -157,24 +157,44 @@ TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     EXPECT_LT(pair.network.frames() - before, 100U);
 }
 
-TEST(PacketLinks, ProbeRapidlyInAnOutageOnlyIfTheyCarryHeartbeats) {
-    const auto packets_in_outage = [](bool is_heartbeat) {
-        LinkedPair pair(1);
-        const std::uint64_t before = pair.network.frames();
-        pair.network.cut_lan(0);
-        if (is_heartbeat) {
-            pair.ends[0]->send_ahead(pair.ends[1]->endpoint(), Payload(std::string("0")));
-        } else {
-            pair.send(0);
-        }
-        pair.run_for(500ms);
-        const std::uint64_t packets = pair.network.frames() - before;
-        pair.network.mend_all();
-        pair.run_for(is_heartbeat ? 15ms : 150ms);
-        EXPECT_GE(pair.received[1], 1);
-        return packets;
+/// Cuts the network for 500 ms, after a frame from process 0. Calls `midway` 100 ms before the end.
+/// Returns the number of packets sent during the outage, and the time from its end to the delivery.
+std::pair<std::uint64_t, Nanos> recover_from_outage(
+    LinkedPair& pair, const std::function<void()>& midway = [] {}) {
+    const std::uint64_t before = pair.network.frames();
+    pair.network.cut_lan(0);
+    pair.send(0);
+    pair.run_for(400ms);
+    midway();
+    pair.run_for(100ms);
+    const std::uint64_t packets = pair.network.frames() - before;
+    pair.network.mend_all();
+    const int received = pair.received[1];
+    Nanos delay{};
+    for (; pair.received[1] == received && delay < 1s; delay += 1ms) pair.run_for(1ms);
+    return {packets, delay};
+}
+
+TEST(PacketLinks, ProbeRapidlyInAnOutageOnlyIfALeaseOrAnElectionDependsOnThem) {
+    const auto send_vote = [](LinkedPair& pair) {
+        pair.ends[0]->send_ahead(pair.ends[1]->endpoint(), Payload(std::string("0")));
     };
-    EXPECT_LT(2 * packets_in_outage(false), packets_in_outage(true));
+    LinkedPair idle(1);
+    const auto [idle_packets, idle_delay] = recover_from_outage(idle);
+    EXPECT_LT(idle_delay / 1ms, 150);
+
+    LinkedPair busy(1);
+    send_vote(busy);
+    for (int entry = 0; entry < 100; ++entry) {
+        busy.send(0);
+        busy.run_for(20ms);
+    }
+    const auto [busy_packets, busy_delay] = recover_from_outage(busy);
+    EXPECT_LT(busy_delay / 1ms, 15);
+    EXPECT_LT(2 * idle_packets, busy_packets);
+
+    LinkedPair electing(1);
+    EXPECT_LT(recover_from_outage(electing, [&] { send_vote(electing); }).second / 1ms, 15);
 }
 
 TEST(PacketLinks, RequestFewAcknowledgementsForSpareCopies) {
