@@ -88,8 +88,8 @@ void GroupLoop::Impl::notice_start(MemberId id, base::Start start) {
     if (id == context_.self || start.run == 0) return;
     const base::Start known = peers_.start_of(id);
     // Two starts with the same run number but different tokens use copies of one data directory.
-    // Switch between them only if this member is durable (`run > 0`). A volatile member does not
-    // verify starts with RestartGuard, and would switch back and forth.
+    // Replace the recorded start by the other one only if this member is durable (`run > 0`). A
+    // volatile member does not verify starts with RestartGuard, and would alternate between both.
     const bool has_other_token = start.run == known.run && start.token != 0 && context_.run > 0;
     if (start.run > known.run || has_other_token) accept_start(id, start);
 }

@@ -60,7 +60,8 @@ private:
     using Step = consensus::ControlMachine::Step;
     /// What this member has observed and proposed for one machine.
     struct Progress {
-        /// The checkpoint's id and phase, the uploaded bytes, and whether this member has reported.
+        /// The checkpoint's id and phase, the uploaded bytes, and whether the log has this member's
+        /// report (the digest of its snapshot) for that checkpoint.
         std::tuple<std::uint64_t, consensus::Checkpoint::Phase, std::uint64_t, bool> stage;
         Nanos stage_since = base::never;
         /// The last step that was proposed, its checkpoint and the Raft term.

@@ -49,7 +49,7 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // Keep the normal Hello interval in two cases:
+    // The Hello interval for most peers is multiplied by 6, except in these two cases:
     // - This member knows many peers, so greeting_beat() has already lengthened the interval.
     // - The group is small enough that this member might found it with the few peers that it knows.
     //   That needs a recent reply from each of them.
