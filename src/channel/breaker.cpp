@@ -38,7 +38,11 @@ void Breaker::note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, 
     const bool is_long = length >= std::max(lease, 6 * least_counted_outage);
     outages_in_series_ =
         std::min(outages_in_series_ + (is_long ? collapse_outages - 1 : 1), collapse_outages);
-    if (outages_in_series_ >= collapse_outages && is_lossy) trip(now, collapse_hold_off);
+    if (outages_in_series_ >= collapse_outages && is_lossy) note_collapse(now);
+}
+
+void Breaker::note_collapse(base::Nanos now) {
+    trip(now, collapse_hold_off);
 }
 
 void Breaker::trip(base::Nanos now, base::Nanos least_hold_off) {

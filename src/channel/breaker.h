@@ -11,6 +11,8 @@ namespace quorate::channel {
 class Breaker {
 public:
     bool is_closed() const { return is_closed_; }
+    /// Returns whether the breaker has been closed for at least as long as its last hold-off.
+    bool has_settled(base::Nanos now) const { return is_closed_ && now >= closed_at_ + hold_off_; }
     /// Returns whether over two thirds of the recent packets were lost. One or two losses alone are
     /// not enough.
     bool has_heavy_loss() const { return excess_losses_ >= 3; }
@@ -29,6 +31,8 @@ public:
     /// shared medium, their probes and retransmissions can keep the network overloaded forever, at
     /// a loss rate that is too low for note_losses() to trip the breaker.
     void note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now);
+    /// Opens the breaker for long enough that the network's backlog drains and an election ends.
+    void note_collapse(base::Nanos now);
     /// Opens the breaker. Trials begin after the hold-off, which lasts at least `least_hold_off`.
     void trip(base::Nanos now, base::Nanos least_hold_off = {});
 

@@ -20,6 +20,9 @@ constexpr std::size_t max_sent_packets = 512;
 constexpr std::size_t segments_per_batch = 2;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
+/// The loss rate from which report_no_progress() suspects overload. It is low because links stop
+/// falling back to TCP once the loss is below it, and TCP must then be able to elect a leader.
+constexpr double overload_loss = 0.1;
 
 }  // namespace
 
@@ -63,6 +66,17 @@ void Channel::monitor(Nanos now) {
     if (probe_at_ != base::never) return;
     if (now >= sent_at_ + keepalive_interval || paths_.any_is_unconfirmed())
         deadline_ = probe_at_ = now;
+}
+
+void Channel::report_no_progress(Nanos now) {
+    const bool is_first = now > std::exchange(no_progress_at_, now) + 3 * heartbeat_;
+    if (is_first || !is_up() || !paths_.all_lose(overload_loss)) overloaded_since_ = now;
+    // If the loss is random, datagrams elect a leader soon after the link is up, whereas TCP may
+    // never do so. So give them four election timeouts first. After an earlier trip, wait longer,
+    // until the breakers of the other links have closed too.
+    const Nanos timeout = std::max<Nanos>(std::chrono::seconds(1), 12 * heartbeat_);
+    if (breaker_.has_settled(now) && now >= overloaded_since_ + timeout)
+        breaker_.note_collapse(now);
 }
 
 void Channel::connected(std::span<base::OutgoingFrame> unsent, Nanos now) {

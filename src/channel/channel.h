@@ -52,6 +52,9 @@ public:
     /// Schedules probes on an idle channel, to keep each path's state and round trip up to date.
     /// Call it several times a second.
     void monitor(Nanos now);
+    /// Reports that the group elects no leader or commits nothing. If these reports continue while
+    /// every path is lossy, the channel assumes congestion collapse and falls back to TCP.
+    void report_no_progress(Nanos now);
 
     // ---- the outgoing TCP link ----
     /// Queues a marker and all unacknowledged frames on a new connection. The caller must first
@@ -224,6 +227,9 @@ private:
     /// The link is assumed to reorder packets until this time. Each late arrival extends it.
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
+    Nanos no_progress_at_ = base::long_ago;  ///< the last call of report_no_progress()
+    /// Since when those calls have been continuous, and have found the link up and lossy.
+    Nanos overloaded_since_ = base::long_ago;
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
 

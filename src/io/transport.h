@@ -136,6 +136,9 @@ public:
     /// Keeps the link to `endpoint` connected and its paths measured, even without frames. Call it
     /// about five times a second.
     virtual void monitor(const std::string& /*endpoint*/) {}
+    /// Reports that the group elects no leader or commits nothing. Call it every heartbeat while
+    /// that lasts. Datagrams may be overloading the network, so lossy links then fall back to TCP.
+    virtual void report_no_progress() {}
     /// Returns the paths to the peer at `endpoint`. They are valid until the next call of any
     /// function. Does not allocate.
     virtual std::span<const MeasuredPath> paths(const std::string& /*endpoint*/) const {

@@ -54,5 +54,46 @@ TEST(SlowLans, TheLeaseSurvivesTheFailureOfEither) {
     }
 }
 
+TEST(LossyLan, TheLeaseReturnsSoonAfterALongOutage) {
+    Profile profile;
+    profile.machines = profile.spec.size = 3;
+    profile.lans = 1;
+    const Story story(false);
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        Counters counters;
+        World world(profile, seed, story, counters);
+        world.dismiss_referee();
+        for (Node node = 0; node < world.machines(); ++node) world.start(node);
+        world.run_for(3s);
+        world.network().weather.loss_one_in = 5;
+        world.run_for(5s);
+        world.network().cut_lan(0);
+        world.run_for(1800ms);
+        world.network().mend_lan(0);
+        const auto has_lease = [&] {
+            const auto leader = world.leader();
+            return leader && world.process(*leader)->holds_lease();
+        };
+        EXPECT_TRUE(world.run_until(3s, has_lease)) << "seed " << seed;
+    }
+}
+
+TEST(LossyLan, AMinorityKeepsUsingDatagrams) {
+    Profile profile;
+    profile.machines = profile.spec.size = 5;
+    profile.lans = 1;
+    const Story story(false);
+    Counters counters;
+    World world(profile, 1, story, counters);
+    world.dismiss_referee();
+    for (Node node = 0; node < world.machines(); ++node) world.start(node);
+    world.run_for(3s);
+    world.network().weather.loss_one_in = 5;
+    for (Node node = 2; node < world.machines(); ++node) world.power_off(node);
+    world.run_for(5s);
+    const std::string peer = world.process(1)->transport->endpoint();
+    EXPECT_GT(world.process(0)->transport->paths(peer)[0].round_trip, 0ns);
+}
+
 }  // namespace
 }  // namespace quorate::sim

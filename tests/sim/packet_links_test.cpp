@@ -144,6 +144,22 @@ TEST(PacketLinks, DoNotMistakeBlackoutsAndRandomLossForCongestionCollapse) {
     }
 }
 
+TEST(PacketLinks, FallBackToTcpOnlyIfTheGroupIsStuckForLongWhileTheyLosePackets) {
+    const auto uses_datagrams_after = [](Nanos stuck_for, std::uint64_t loss_one_in) {
+        LinkedPair pair(1);
+        pair.network.weather.loss_one_in = loss_one_in;
+        for (Nanos time{}; time < 5s + stuck_for; time += 10ms) {
+            pair.send(0);
+            if (time >= 5s) pair.ends[0]->report_no_progress();
+            pair.run_for(10ms);
+        }
+        return pair.ends[0]->paths(pair.ends[1]->endpoint())[0].round_trip > 0ns;
+    };
+    EXPECT_FALSE(uses_datagrams_after(2s, 5));
+    EXPECT_TRUE(uses_datagrams_after(800ms, 5));
+    EXPECT_TRUE(uses_datagrams_after(2s, 50));
+}
+
 TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {
     LinkedPair pair(1);
     pair.network.weather = {.delay_min = 40ms, .delay_max = 40ms};

@@ -376,6 +376,7 @@ void GroupLoop::Impl::on_heartbeat() {
             armed_actions_.release_outcomes();
         }
         if (watch_.has_quorum() && group_.leader()) failure_detector_.reconsider();
+        if (group_.raft && watch_.check_stuck()) transport_.report_no_progress();
     }
     if (is_overruled()) give_way_to(group_.leader());
     if (finished_) return;

@@ -421,4 +421,16 @@ bool QuorumWatch::was_used(raft::Index up_to) const {
     return used;
 }
 
+bool QuorumWatch::check_stuck() {
+    const raft::Index committed = group_.raft->commit_index();
+    if (std::exchange(seen_.commit_index, committed) != committed) {
+        seen_.progress_at = context_.now();
+    } else if (committed >= group_.raft->log().last_index()) {
+        seen_.progress_at = std::max(seen_.progress_at, seen_.leader_heard_at);
+    }
+    const Nanos timeout = 2 * context_.timing().election_max;
+    return seen_.progress_at + timeout < context_.now() &&
+           seen_.quorum_at + timeout >= context_.now();
+}
+
 }  // namespace quorate::group

@@ -65,6 +65,10 @@ public:
     bool is_led() const {
         return seen_.leader_heard_at + 2 * context_.timing().election_max >= context_.now();
     }
+    /// Returns true if a quorum was recently reachable, but for 2 * election_max no entry has been
+    /// committed, and no leader was heard while the whole log was committed. Call it every
+    /// heartbeat.
+    bool check_stuck();
     /// Returns the time at which this member became the leader, or base::never if it is not the
     /// leader.
     Nanos led_since() const { return seen_.led_since; }
@@ -138,6 +142,8 @@ private:
         /// heard a leader nor timed out waiting for one.
         bool is_presumed = false;
         Nanos leader_heard_at{};
+        raft::Index commit_index = 0;  ///< at the last call of check_stuck()
+        Nanos progress_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;
         Nanos quorum_at{};  ///< The last time that this member had or reached a quorum.

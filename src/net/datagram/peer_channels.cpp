@@ -27,6 +27,10 @@ void PeerChannels::set_heartbeat(base::Nanos heartbeat) {
     for (const auto& [id, peer] : by_id_) peer->channel().set_heartbeat(heartbeat);
 }
 
+void PeerChannels::report_no_progress() {
+    for (const auto& [id, peer] : by_id_) peer->channel().report_no_progress(now());
+}
+
 void PeerChannels::move_to(const std::string& endpoint) {
     if (std::exchange(host_.endpoint, endpoint) == endpoint) return;
     for (const auto& [id, peer] : by_id_) {

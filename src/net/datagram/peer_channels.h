@@ -26,6 +26,8 @@ public:
     base::Nanos now() const { return host_.now; }
     void set_time(base::Nanos now) { host_.now = now; }
     void set_heartbeat(base::Nanos heartbeat);
+    /// Calls Channel::report_no_progress() on every channel.
+    void report_no_progress();
     /// Changes this member's advertised endpoint. Discards every channel's keys, and sends a new
     /// ChannelOffer on each open link so that the peers learn the endpoint.
     void move_to(const std::string& endpoint);

@@ -290,6 +290,10 @@ std::uint64_t TcpTransport::datagram_send_errors() const {
     return impl_->channels_ ? impl_->channels_->send_errors() : 0;
 }
 
+void TcpTransport::report_no_progress() {
+    if (impl_->channels_) impl_->channels_->report_no_progress();
+}
+
 void TcpTransport::set_heartbeat(base::Nanos heartbeat) {
     if (impl_->channels_) impl_->channels_->set_heartbeat(heartbeat);
 }

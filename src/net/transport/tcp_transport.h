@@ -80,6 +80,7 @@ public:
     void announce(Payload datagram) override;
     const std::string& endpoint() const override;
     void monitor(const std::string& endpoint) override;
+    void report_no_progress() override;
     std::span<const io::MeasuredPath> paths(const std::string& endpoint) const override;
     std::string_view datagram_problem() const override;
     std::uint64_t datagram_send_errors() const override;

@@ -22,6 +22,7 @@ public:
     bool is_held_up() const { return is_backlogged() || channel_.is_held_up(now()); }
     bool may_be_held_up() const { return is_backlogged() || channel_.may_be_held_up(now()); }
     void monitor();
+    void report_no_progress() { channel_.report_no_progress(now()); }
     /// Closes the link, but lets TCP finish sending the queued frames. The next send() or monitor()
     /// reopens the link.
     void close();

@@ -63,6 +63,10 @@ void PacketTransport::monitor(const std::string& to) {
     wake();
 }
 
+void PacketTransport::report_no_progress() {
+    for (auto& [to, each] : links_) each.report_no_progress();
+}
+
 std::span<const io::MeasuredPath> PacketTransport::paths(const std::string& to) const {
     const auto found = links_.find(to);
     return found != links_.end() ? found->second.paths() : std::span<const io::MeasuredPath>();
