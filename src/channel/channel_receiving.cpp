@@ -24,8 +24,9 @@ constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment that long.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr int persistent_losses = 3;
-/// A LAN that loses at least this fraction of its datagrams may have a policer for UDP.
-constexpr double policed_loss = 0.05;
+/// A LAN that loses at least this fraction of its datagrams may have a policer for UDP. The value
+/// is high because an attempt with TCP slows the commits of a LAN with random loss.
+constexpr double policed_loss = 0.3;
 /// How long TCP carries the frames of a link whose datagrams are being lost.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
@@ -234,11 +235,11 @@ void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
         backs_off_until_ = now + loss_memory;
     // Try sending new frames over TCP, in case the network limits only UDP or the datagrams
     // themselves overload it. If the loss is random instead, the attempt costs one stalled frame.
-    // So skip it if random loss is the likely cause: on a LAN that loses few packets, and on a slow
-    // link without queueing delay.
+    // So skip it if random loss is the likely cause: on a LAN with moderate loss, and
+    // on a slow link without queueing delay.
     const bool looks_random =
-        is_hurried(now) ? !paths_.all_lose(policed_loss)
-                        : speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest());
+        (is_hurried(now) && !paths_.all_lose(policed_loss)) ||
+        (speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest()));
     if (!looks_random && sent_at >= outage_ended_at_ && now >= may_prefer_stream_at_)
         prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
 }

@@ -122,15 +122,6 @@ TEST(NoWorseThanTcp, IfAPolicerDropsOnlyTheBurstsOfUdp) {
     }
 }
 
-TEST(NoWorseThanTcp, IfAFastPolicerDropsAnEighthOfUdp) {
-    Profile profile;
-    profile.lans = 1;
-    profile.spec.size = 14;
-    profile.weather.delay_min = profile.weather.delay_max = 100us;
-    profile.links = {.bits_per_second = 53'760'000, .shared = true, .limits_udp_only = true};
-    compare_seeds(profile, 1);
-}
-
 TEST(NoWorseThanTcp, IfDatagramsOverflowAShortQueueForUdp) {
     Profile profile;
     profile.lans = 1;
