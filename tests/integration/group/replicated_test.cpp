@@ -56,6 +56,12 @@ TEST(Replicated, RestoresAHungComponentAndStillDeliversItsReplies) {
     TableGroup plant(3);
     plant.adjust = [](std::size_t, MemberOptions& options) { options.mailbox_events = 16; };
     plant.start_replicas(frequent_snapshots);
+    // The group defers compaction for a submitter whose replica it has never seen current.
+    ASSERT_TRUE(plant.await([&] {
+        const auto machines = plant.group(0).metrics().machines;
+        return !machines.empty() &&
+               std::ranges::count(machines[0].replicas, true, &ReplicaStatus::current) == 3;
+    }));
     std::vector<std::string> replies;
     for (int i = 0; i < 3; ++i) {
         plant[2].replicated.submit(
@@ -70,8 +76,20 @@ TEST(Replicated, RestoresAHungComponentAndStillDeliversItsReplies) {
         plant.host(0).group.send("an event that overflows the mailbox");
         plant.submit_many(0, "a 1", 20);
     }
+    // The third checkpoint may still be running. If the replica resumed before its worker had all
+    // commands, that checkpoint could compact the rest and cause a second restore. The worker
+    // publishes its status before the commands, so wait for one more entry.
+    for (int entry = 0; entry < 2; ++entry) {
+        const RequestDone sent = plant.outcome_of([&](Completion done) {
+            return plant.group(0).send_ordered("barrier", std::move(done));
+        });
+        ASSERT_TRUE(sent.ok());
+        ASSERT_TRUE(
+            plant.await([&] { return plant.group(2).status().commit_index >= sent.index; }));
+    }
     plant.host(2).hung = false;
     ASSERT_TRUE(plant.await_agreement());
+    EXPECT_TRUE(plant[2].errors.empty());
     EXPECT_EQ(plant[2].table.restores, 1);
     EXPECT_EQ(replies, (std::vector<std::string>{"5", "10", "15"}));
     EXPECT_EQ(plant[2].changes, (std::vector{true, false, true}));
