@@ -78,7 +78,8 @@ TEST(Replicated, RestoresAHungComponentAndStillDeliversItsReplies) {
     }
     // The third checkpoint may still be running. If the replica resumed before its worker had all
     // commands, that checkpoint could compact the rest and cause a second restore. The worker
-    // publishes its status before the commands, so wait for one more entry.
+    // publishes `commit_index` before it passes those commands to the replica, so only the second
+    // barrier proves that the replica has them.
     for (int entry = 0; entry < 2; ++entry) {
         const RequestDone sent = plant.outcome_of([&](Completion done) {
             return plant.group(0).send_ordered("barrier", std::move(done));
