@@ -1,26 +1,47 @@
 #include "channel/redial.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "channel/channel.h"
 
 namespace quorate::channel {
 
 namespace {
 /// The minimum age of a connection before it moves back to a preferred (lower-numbered) path, and
-/// the minimum time between two moves off lossy paths. Limits redials on a flapping network.
+/// the longest DialHistory::lossy_hold_off. Limits redials on a flapping network.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
+/// DialHistory::lossy_hold_off after a first move. It is short because one lost SYN is enough to
+/// send a connection back to the lossy path.
+constexpr Nanos first_lossy_hold_off = std::chrono::seconds(1);
 
-bool is_much_worse(const Path& path, const Path& other) {
-    return path.loss > 3 * other.loss + 0.01;
+bool is_much_worse(double loss, double other) {
+    return loss > 3 * other + 0.01;
+}
+
+/// Returns the loss of a path as measured by datagrams or by TCP, whichever is higher.
+double loss_of(const Channel& channel, std::size_t path, const DialHistory& history, Nanos now) {
+    return std::max(channel.paths()[path].loss, history.stream_loss.fraction(path, now));
+}
+
+/// Sets the hold-off, which grows fourfold while moves follow each other closely.
+void note_move_off_lossy_path(DialHistory& history, Nanos now) {
+    const bool is_repeated =
+        now < std::exchange(history.left_lossy_path_at, now) + 3 * least_time_on_spare;
+    history.lossy_hold_off = is_repeated ? std::min(4 * history.lossy_hold_off, least_time_on_spare)
+                                         : first_lossy_hold_off;
 }
 }  // namespace
 
-std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current) {
+std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current,
+                                       const DialHistory& history, Nanos now) {
     const auto paths = channel.paths();
+    const auto loss = [&](std::size_t path) { return loss_of(channel, path, history, now); };
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < paths.size(); ++i) {
         if (paths[i].state != PathState::up) continue;
-        if (!best || is_much_worse(paths[*best], paths[i]) ||
-            (i == current && paths[*best].loss > paths[i].loss + 0.005))
+        if (!best || is_much_worse(loss(*best), loss(i)) ||
+            (i == current && loss(*best) > loss(i) + 0.005))
             best = i;
     }
     return best;
@@ -45,13 +66,14 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     const bool has_progressed = history.redialled_at_position != channel.acknowledged();
     // Rate-limit moves off a lossy path. If a firewall blocks TCP on the better path, the link ends
     // up on the lossy one again, and would otherwise redial constantly.
-    const bool is_lossy = now >= history.left_lossy_path_at + least_time_on_spare &&
-                          state == PathState::up && connection.is_open &&
-                          is_much_worse(paths[connection.path], paths[best_path]);
+    const bool is_lossy = state == PathState::up && connection.is_open &&
+                          now >= connection.open_since + history.lossy_hold_off &&
+                          is_much_worse(loss_of(channel, connection.path, history, now),
+                                        loss_of(channel, best_path, history, now));
     const bool is_slow = is_lossy || (connection.is_restored && connection.is_retransmitting);
     if ((connection.is_restored && !connection.is_connected) || (has_progressed && is_slow)) {
         history.redialled_at_position = channel.acknowledged();
-        if (is_lossy) history.left_lossy_path_at = now;
+        if (is_lossy) note_move_off_lossy_path(history, now);
         return true;
     }
     const bool is_settled =

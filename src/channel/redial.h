@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "channel/carrier.h"
+#include "channel/stream_loss.h"
 
 namespace quorate::channel {
 
@@ -16,7 +16,10 @@ struct DialHistory {
     std::optional<Position> redialled_at_position;
     /// True if datagrams have worked on the connection's path. The link clears it when it dials.
     bool path_was_up = false;
+    StreamLoss stream_loss;
     Nanos left_lossy_path_at = base::long_ago;
+    /// The minimum age of a connection before it moves off a lossy path.
+    Nanos lossy_hold_off{};
     /// The TCP maximum segment size for later connections. Set when a connection stalls because the
     /// path drops long packets. It is never cleared, because the channel might not detect the fault
     /// again: detection needs long datagrams, and none are sent while TCP is stuck on a long frame.
@@ -39,7 +42,8 @@ struct ConnectionState {
 /// Returns the path that a connection on `current` should use, or nullopt if none is up. That is
 /// the first path that is up, unless its loss rate is clearly higher than another's. Hysteresis
 /// keeps a connection from alternating between similar paths.
-std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current);
+std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current,
+                                       const DialHistory& history, Nanos now);
 
 /// Returns true if the link must abort its connection and dial `best_path`, the result of
 /// choose_path(). Updates `history`.

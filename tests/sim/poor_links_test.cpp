@@ -105,6 +105,78 @@ TEST(NoWorseThanTcp, WhileTcpLeavesALongLossyPath) {
     compare_seeds(profile, 20);
 }
 
+// TCP's window collapses on the lossy LAN within a few seconds, so the connection must move before
+// then. A policer on the other LAN can drop the SYN of the first attempt.
+TEST(LongLossyLan, CommitsTakeTwoRoundTripsIfTheOtherLanIsLossless) {
+    Profile profile;
+    profile.lans = 2;
+    profile.spec.timing = Timing::wan();
+    profile.weather.delay_min = profile.weather.delay_max = 100ms;
+    for (const std::uint64_t bits_per_second : {0, 16'000'000}) {
+        profile.links = {.bits_per_second = bits_per_second, .first_lan_loss_one_in = 20};
+        for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+            EXPECT_LT(measure_links(profile, seed, true, Story(false)).commit_p90, 500ms)
+                << bits_per_second << " bit/s, seed " << seed;
+        }
+    }
+}
+
+/// Runs two members for two minutes on two LANs with a round trip of 40 ms, on which `drops`
+/// selects the lost packets. The leader commits 4 kB every 100 ms. Returns how often the leader
+/// dials the follower.
+int count_dials(std::uint64_t seed, const std::function<bool(const Packet&)>& drops) {
+    Profile profile;
+    profile.machines = profile.spec.size = 2;
+    profile.lans = 2;
+    profile.spec.timing = Timing::wan();
+    profile.weather.delay_min = profile.weather.delay_max = 20ms;
+    Counters counters;
+    const Story story(false);
+    World world(profile, seed, story, counters);
+    world.dismiss_referee();
+    for (Node node = 0; node < world.machines(); ++node) world.start(node);
+    world.run_for(10s);
+    const Node leader = world.leader().value();
+    int greetings = 0;
+    world.network().route = [&](const Packet& packet) -> std::optional<Nanos> {
+        if (drops(packet)) return std::nullopt;
+        // A simulated handshake sends two segments of one byte.
+        if (packet.from == leader && !packet.is_datagram && packet.bytes == 1) ++greetings;
+        return 20ms;
+    };
+    for (Nanos time{}; time < 2min; time += 100ms) {
+        world.submit(*world.process(leader), io::SendOrdered{0, Payload(std::string(4000, 'x'))});
+        world.run_for(100ms);
+        EXPECT_TRUE(world.process(leader)->holds_lease()) << "seed " << seed;
+    }
+    return greetings / 2;
+}
+
+TEST(TcpPath, RarelyChangesBetweenEquallyLossyLans) {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        base::Random random(seed);
+        EXPECT_LE(count_dials(seed, [&](const Packet&) { return random.one_in(50); }), 4) << seed;
+    }
+}
+
+TEST(TcpPath, RetriesALanThatLosesOnlyTcpOnceAMinute) {
+    base::Random random(1);
+    const int dials = count_dials(1, [&](const Packet& packet) {
+        return packet.lan == 0 && !packet.is_datagram && random.one_in(20);
+    });
+    EXPECT_GE(dials, 1);
+    EXPECT_LE(dials, 4);
+}
+
+TEST(TcpPath, BacksOffIfTheLosslessLanBlocksTcp) {
+    base::Random random(1);
+    const int dials = count_dials(1, [&](const Packet& packet) {
+        return packet.lan == 0 ? random.one_in(20) : !packet.is_datagram;
+    });
+    EXPECT_GE(dials, 2);
+    EXPECT_LE(dials, 14);
+}
+
 TEST(NoWorseThanTcp, IfOnlyUdpIsThrottled) {
     expect_no_worse_than_tcp({}, 100us, 0ms,
                              {.bits_per_second = 160'000, .shared = true, .limits_udp_only = true});

@@ -194,6 +194,10 @@ TEST(Seeds, SpareCopiesBypassALossyLan) {
     expect_packet_seeds_pass({121000597, 121001315});
 }
 
+TEST(Seeds, TcpLeavesALongLossyLanBeforeItsWindowCollapses) {
+    expect_packet_seeds_pass({130012823, 130023447});
+}
+
 TEST(Seeds, ASharedPolicerRecoversFromCongestionCollapse) {
     expect_packet_seeds_pass({123000714});
 }

@@ -183,6 +183,7 @@ void StreamLinks::take_way_back(ReverseConnection offered) {
     link.search.hint(offered.key);
     if (auto mechanism = make_mechanism(link, link.dialled_at)) {
         link.stream.take_over(std::move(offered.socket), std::move(mechanism), link.dialled_at);
+        link.is_reverse = true;
     }
 }
 
@@ -271,7 +272,7 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     auto mechanism = make_mechanism(link, now);
     if (mechanism == nullptr) return;  // there is no key to try now
     link.dialled_at = now;
-    link.wants_dial = link.path_was_up = false;
+    link.wants_dial = link.path_was_up = link.is_reverse = false;
     if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now,
                           dial_timeout_for(link), source_, limits_.dscp, link.segment_limit)) {
         link.dial_at = now + longest_pause;
@@ -290,6 +291,7 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
             link.heard = true;
             link.tried = link.rounds = 0;
             link.open_since = now;
+            link.stream_loss.connected();
             if (opened_in_.size() >= limits_.links) opened_in_.clear();
             opened_in_[link.endpoint] = now - link.dialled_at;
             link.timed_out = false;
@@ -447,7 +449,7 @@ void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     std::erase_if(closing_, [now](const Link& link) {
         return link.stream.waiting() == 0 || now >= link.give_up_at;
     });
-    if (now >= dead_check_at_) redial_dead_connections(now);
+    if (now >= dead_check_at_) check_connections(now);
     if (curve_ != nullptr) disconnect_revoked(now);
     deadline_ = channels_ != nullptr ? channels_->transmit(now) : base::never;
     for_each([&](Link& link) { prepare(link, fds, now); });
@@ -486,10 +488,16 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
     });
 }
 
-void StreamLinks::redial_dead_connections(base::Nanos now) {
+/// Measures the loss of the connections that could use another path, and redials the dead ones.
+void StreamLinks::check_connections(base::Nanos now) {
     dead_check_at_ = now + dead_check_interval;
     for_each([now](Link& link) {
-        if (!link.stream.is_open() || !is_dead_connection(link.stream.socket())) return;
+        if (!link.stream.is_open()) return;
+        if (link.peer != nullptr && !link.further.empty() && !link.is_reverse) {
+            link.stream_loss.update(link.peer->channel(), link.path_of(link.at),
+                                    count_segments(link.stream.socket()), now);
+        }
+        if (!is_dead_connection(link.stream.socket())) return;
         if (link.peer != nullptr) link.peer->channel().stream_failed(now);
         redial(link, now);
     });

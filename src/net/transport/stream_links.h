@@ -154,6 +154,7 @@ private:
         /// and i + 1 for further[i].
         std::vector<std::size_t> paths;
         bool timed_out = false;   ///< a dial in this pass over `addresses` has timed out
+        bool is_reverse = false;  ///< the peer has dialled the connection, so `at` is not its path
         bool wants_dial = false;  ///< dial once, even without queued frames
         std::size_t path_of(std::size_t address) const {
             return paths.empty() ? 0 : paths[address];
@@ -171,7 +172,7 @@ private:
     void begin_close(Link&& link, base::Nanos until, base::Nanos now);
     void prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now);
     static void redial(Link& link, base::Nanos now);
-    void redial_dead_connections(base::Nanos now);
+    void check_connections(base::Nanos now);
     bool is_backlogged(const Link& link) const;
     bool push(Link& link, io::OutgoingFrame frame) const;
     template <class Each>
