@@ -198,6 +198,10 @@ TEST(Seeds, TcpLeavesALongLossyLanBeforeItsWindowCollapses) {
     expect_packet_seeds_pass({130012823, 130023447});
 }
 
+TEST(Seeds, ALateFounderStartsFromTheStateBeforeARetime) {
+    expect_packet_seeds_pass({134000044, 134000333});
+}
+
 TEST(Seeds, ASharedPolicerRecoversFromCongestionCollapse) {
     expect_packet_seeds_pass({123000714});
 }

@@ -202,6 +202,7 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
                       !promised && !loses_data && proposal.spec == context_.options.spec;
     if (answer.accepted) {
         hold_off_.accept(proposal.founding, context_.time.raw + context_.timing().election_min);
+        accepted_spec_ = proposal.spec;
         answer.waiting = hold_off_.withholds(context_.time);
         retry_at_ = context_.now() + random_backoff();
     }
@@ -259,7 +260,7 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     done.founding.incarnation = own_->id;
     done.founding.epoch = consensus::epoch_after(
         own_->highest_epoch, median_time(context_.clock.realtime(), own_->wall_clocks));
-    done.founding.spec = context_.options.spec;
+    done.founding.spec = accepted_spec_ = context_.options.spec;
     done.founding.roster = std::move(roster);
     const std::uint16_t level =
         std::ranges::min_element(done.founding.roster, {}, &MemberRecord::level)->level;
@@ -324,9 +325,10 @@ void Founding::founded(const wire::FoundingDone& done) {
         std::any_of(founding.roster.begin(), founding.roster.end(),
                     [&](const MemberRecord& member) { return member.id == context_.self; });
     // Enter only a founding that this member accepted under its current id, and only if it has not
-    // entered another incarnation since.
+    // entered another incarnation since. A peer that runs 0.2.0 resends FoundingDone with the
+    // group's current spec, which may not be the one at index 0.
     if (group_.raft || context_.leaving || !hold_off_.has_accepted(founding.incarnation) ||
-        !named || founding.spec != context_.options.spec) {
+        !named || founding.spec != accepted_spec_) {
         ++context_.drops.stale;
         return;
     }

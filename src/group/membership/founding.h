@@ -102,6 +102,9 @@ private:
     ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Own> own_;
+    /// The spec of the last founding that this member accepted. This member may since have adopted
+    /// a later size or timing from the founded group.
+    GroupSpec accepted_spec_;
     struct DataHolder {
         wire::Introduction intro;
         Nanos heard_at{};

@@ -75,6 +75,19 @@ TEST(Admission, RefusesToExceedTheGroupSizeUnlessAMemberIsDead) {
     EXPECT_EQ(here.ask(4).answer, Answer::pending);
 }
 
+TEST(Admission, ResendsTheFoundingWithItsOriginalTiming) {
+    Leader here(3, 3);
+    here.enter(3);  // With three voters, this member does not win its election alone.
+    const GroupSpec original = here.context.options.spec;
+    here.apply(consensus::Retime{consensus::member(1), 1, Timing::wan()});
+    ASSERT_NE(here.known.machine->spec(), original);
+    here.admission->asked(here.from(2), {here.introduction_of(2), original, 5});
+    const auto resent = here.sent<wire::FoundingDone>();
+    ASSERT_EQ(resent.size(), 1u);
+    EXPECT_EQ(resent[0].body.founding.spec, original);
+    EXPECT_EQ(resent[0].body.founding.retimings, 0u);
+}
+
 TEST(Admission, RefusesAnExtraWitnessUnlessOneIsDead) {
     Leader here(2, 5);
     for (const std::uint64_t number : {3, 4}) {

@@ -95,6 +95,21 @@ TEST(Founding, AcceptsOneProposalAtATime) {
     EXPECT_TRUE(here.founding.proposed(here.from(3), second)) << "that promise is over";
 }
 
+TEST(Founding, IsEnteredOnlyWithTheSpecThatWasAccepted) {
+    Outsider here(3);
+    here.meet(2);
+    wire::FoundingDone done{consensus::founded_by(3, here.context.options.spec), false};
+    ASSERT_TRUE(here.founding.proposed(here.from(2),
+                                       {done.founding.incarnation, done.founding.spec, {}, {}}));
+    here.context.options.spec.timing = Timing::wan();
+    wire::FoundingDone retimed = done;
+    retimed.founding.spec = here.context.options.spec;
+    here.founding.founded(retimed);
+    EXPECT_TRUE(here.entered.empty());
+    here.founding.founded(done);
+    EXPECT_EQ(here.entered.size(), 1u);
+}
+
 TEST(Founding, IsAbandonedIfTooFewAcceptInTime) {
     Outsider here(3);
     here.meet(2);
