@@ -172,6 +172,7 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     // The proposer accepts its own founding. Like every member that accepts, it must then support
     // no other founding or leader for election_min.
     hold_off_.accept(own.id, context_.time.raw + context_.timing().election_min);
+    accepted_spec_ = options.spec;
     wire::FoundingProposal body;
     body.founding = own.id;
     body.spec = options.spec;
@@ -234,6 +235,8 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
 
 void Founding::on_turn() {
     if (waits_for_data()) return abandon("a peer holds the group's data");
+    // The other members enter only a founding with the spec that they accepted.
+    if (context_.options.spec != accepted_spec_) return abandon("the group's size changed");
     const Nanos age = context_.time.elapsed - own_->sent;
     if (age >= age_limit()) {
         abandon("too few members accepted it in time");
@@ -260,7 +263,7 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     done.founding.incarnation = own_->id;
     done.founding.epoch = consensus::epoch_after(
         own_->highest_epoch, median_time(context_.clock.realtime(), own_->wall_clocks));
-    done.founding.spec = accepted_spec_ = context_.options.spec;
+    done.founding.spec = accepted_spec_;
     done.founding.roster = std::move(roster);
     const std::uint16_t level =
         std::ranges::min_element(done.founding.roster, {}, &MemberRecord::level)->level;

@@ -102,12 +102,26 @@ TEST(Founding, IsEnteredOnlyWithTheSpecThatWasAccepted) {
     ASSERT_TRUE(here.founding.proposed(here.from(2),
                                        {done.founding.incarnation, done.founding.spec, {}, {}}));
     here.context.options.spec.timing = Timing::wan();
+    here.context.set_size(5);
     wire::FoundingDone retimed = done;
     retimed.founding.spec = here.context.options.spec;
     here.founding.founded(retimed);
     EXPECT_TRUE(here.entered.empty());
     here.founding.founded(done);
     EXPECT_EQ(here.entered.size(), 1u);
+}
+
+TEST(Founding, IsAbandonedIfTheProposerAdoptsAnotherSize) {
+    Outsider here(3);
+    here.meet(2);
+    here.meet(3);
+    const auto proposals = here.propose();
+    ASSERT_EQ(proposals.size(), 2u);
+    here.accept(2, proposals[0].body);
+    here.context.set_size(5);
+    here.accept(3, proposals[0].body);
+    EXPECT_TRUE(here.entered.empty());
+    EXPECT_FALSE(here.founding.is_under_way());
 }
 
 TEST(Founding, IsAbandonedIfTooFewAcceptInTime) {
