@@ -202,6 +202,10 @@ TEST(Seeds, ALateFounderStartsFromTheStateBeforeARetime) {
     expect_packet_seeds_pass({134000044, 134000333});
 }
 
+TEST(Seeds, AVolatileMajorityResetsIfAVoterHangsDuringAPromotion) {
+    expect_packet_seeds_pass({135000312});
+}
+
 TEST(Seeds, ASharedPolicerRecoversFromCongestionCollapse) {
     expect_packet_seeds_pass({123000714});
 }

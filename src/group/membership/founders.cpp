@@ -60,10 +60,12 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         // Founding again needs evidence that a member has died or started, so that a mere partition
         // does not trigger it. This peer counts as newly started in two cases:
         // - It is outside this incarnation.
-        // - It is not a voter, although the group is small enough for every member to vote. It has
-        //   then probably just joined, and has not been promoted yet.
-        has_evidence |= !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) &&
-                                     !configuration.is_voter(id));
+        // - It has no seat, although the group is small enough for every member to vote. It has
+        //   then probably just joined, and its promotion has not begun or not finished.
+        const bool has_seat = base::is_among(
+            id, configuration.joint() ? configuration.outgoing : configuration.voters);
+        has_evidence |=
+            !is_here || (spec.size <= std::max(spec.max_voters, configuration.seats) && !has_seat);
     }
     const auto is_reachable = [&](MemberId id) {
         const Peer* peer = peers.find(id);
