@@ -23,13 +23,14 @@ public:
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
-    /// Reports that the peer responds again after an outage of `length`. The breaker trips if
-    /// outages follow each other closely and `is_lossy` is true, because that indicates congestion
-    /// collapse. An outage that is at least as long as a `lease` counts as several.
+    /// Reports that the peer responds again after an outage of `length`. `is_lossy` means that
+    /// every path that is up has heavy loss. If it is true and outages follow each other closely,
+    /// the breaker assumes congestion collapse and trips.
     ///
-    /// Such a long outage can start an election, in which all members contact each other. On a
-    /// shared medium, their probes and retransmissions can keep the network overloaded forever, at
-    /// a loss rate that is too low for note_losses() to trip the breaker.
+    /// An outage at least as long as the leader's `lease` (and at least 150 ms) counts as several,
+    /// because it can start an election, in which all members contact each other. On a shared
+    /// medium, their probes and retransmissions can keep the network overloaded forever, at a loss
+    /// rate that is too low for note_losses() to trip the breaker.
     void note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now);
     /// Opens the breaker for long enough that the network's backlog drains and an election ends.
     void note_collapse(base::Nanos now);

@@ -20,8 +20,9 @@ constexpr std::size_t max_sent_packets = 512;
 constexpr std::size_t segments_per_batch = 2;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
-/// The loss rate from which report_no_progress() suspects overload. It is low because links stop
-/// falling back to TCP once the loss is below it, and TCP must then be able to elect a leader.
+/// report_no_progress() falls back to TCP only if every path that is up loses at least this
+/// fraction of its packets. On an overloaded network, each link that falls back reduces the loss,
+/// until it drops below this value. The value must thus be low enough for an election over TCP.
 constexpr double overload_loss = 0.1;
 
 }  // namespace
@@ -71,9 +72,10 @@ void Channel::monitor(Nanos now) {
 void Channel::report_no_progress(Nanos now) {
     const bool is_first = now > std::exchange(no_progress_at_, now) + 3 * heartbeat_;
     if (is_first || !is_up() || !paths_.all_lose(overload_loss)) overloaded_since_ = now;
-    // If the loss is random, datagrams elect a leader soon after the link is up, whereas TCP may
-    // never do so. So give them four election timeouts first. After an earlier trip, wait longer,
-    // until the breakers of the other links have closed too.
+    // Fall back to TCP only after four election timeouts of loss without progress. The loss may be
+    // random. In that case an election soon succeeds over datagrams, but might never succeed over
+    // TCP. If the breaker has closed only recently, also wait for has_settled(): other links may
+    // still be using TCP alone, and their breakers need time to close.
     const Nanos timeout = std::max<Nanos>(std::chrono::seconds(1), 12 * heartbeat_);
     if (breaker_.has_settled(now) && now >= overloaded_since_ + timeout)
         breaker_.note_collapse(now);
@@ -110,9 +112,9 @@ void Channel::stream_failed(Nanos now) {
         breaker_.trip(now);
         follow_breaker(now);
     }
-    // While TCP reconnects, send the frames as datagrams on all paths. send_spare_copies() would
-    // use just one path that TCP is not using. Once TCP has moved to another path, that may be the
-    // path that has just failed.
+    // If several paths are up, send the frames as datagrams on all of them while TCP reconnects.
+    // send_spare_copies() is not enough, because it uses a single path other than TCP's. Once TCP
+    // has moved, that single path may be the one that has just failed.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -163,9 +165,9 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
-    // The frame overtakes only if there is a backlog. is_held_up() detects one by an overdue
-    // acknowledgement, which takes over a heartbeat interval on a slow link. To react sooner there,
-    // also check how many bytes are unacknowledged.
+    // Let the frame overtake the queue only if there is a backlog. is_held_up() detects a backlog
+    // once an acknowledgement is overdue, which takes over a heartbeat interval on a slow link. To
+    // react sooner on such a link, also check how many bytes are unacknowledged.
     const bool has_slow_backlog =
         route(now) == Route::tcp_first && kept_bytes() > max_repaired_frame;
     if (!is_held_up(now) && !has_slow_backlog) {
@@ -319,7 +321,8 @@ void Channel::send_spare_copies(Nanos now) {
         const bool needs_ack =
             confirmed_ >= awaited_ &&
             paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first);
-        // An empty packet also announces the route, which the peer needs to recognise the copies.
+        // Also send an empty packet if the peer does not know that the route is tcp_first. It needs
+        // the route to recognise spare copies, which have no field for it (see Packet::position).
         if (needs_ack || announced_route_ != Route::tcp_first)
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -341,7 +344,7 @@ void Channel::send_probe_or_ack(Nanos now) {
     send_packet(packet, now).is_trial = is_trial;
 }
 
-/// Gives `packet` the next number, and the acknowledgement of all that has arrived.
+/// Assigns the next packet number to `packet`, and fills in its acknowledgement fields.
 void Channel::fill_header(Packet& packet) {
     packet.number = ++sent_;
     packet.newest = newest_;
@@ -360,9 +363,9 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     // datagrams. A lost response is still detected: the peer misses its acknowledgement and sends a
     // probe, and the exchange that follows reveals the loss.
     const bool is_response = peer_waits_ && !is_hurried(now);
-    // Request an acknowledgement for data only if some was sent since the last request. If empty
-    // packets repeated the request, each side would acknowledge the other's acknowledgements
-    // forever.
+    // Data in flight triggers a request for an acknowledgement only if data was sent since the last
+    // request. Otherwise plain acknowledgements would carry requests too, and the two sides would
+    // acknowledge each other's acknowledgements forever.
     const bool asks_for_data = awaited_ < last_data_ &&
                                (in_flight_segments_ > 0 || (!packet.data.empty() && !is_response));
     const bool needs_ack = is_probe || asks_for_data ||

@@ -39,7 +39,7 @@ public:
     /// `carrier` must outlive the channel.
     explicit Channel(Carrier& carrier) : carrier_(carrier) {}
 
-    /// Scales the timers to the interval at which heartbeats must arrive: a third of a lease.
+    /// Sets the heartbeat interval (a third of the leader's lease), which scales the timers.
     void set_heartbeat(Nanos heartbeat);
     /// Limits packets to `bytes`, which the caller derives from the TCP connection's segment size.
     /// If only packets above this limit were being lost, the link no longer counts as lossy.
@@ -228,7 +228,8 @@ private:
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
     Nanos no_progress_at_ = base::long_ago;  ///< the last call of report_no_progress()
-    /// Since when those calls have been continuous, and have found the link up and lossy.
+    /// The start of the current series of report_no_progress() calls. The series restarts after a
+    /// pause between calls, or when a call finds the link down or a path with little loss.
     Nanos overloaded_since_ = base::long_ago;
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
@@ -240,11 +241,12 @@ private:
     /// The value of sent_at_ when receive_frame() last reported to the breaker that UDP seems
     /// blocked. It does not report again until another packet has been sent.
     Nanos outrun_ = base::long_ago;
-    std::uint64_t stall_probe_ = 0;      ///< the first probe since the last progress; 0 if none
+    std::uint64_t stall_probe_ = 0;      ///< the first probe's number since stalled_since_, or 0
     Nanos silent_since_ = base::never;   ///< when the wait for an acknowledgement began
-    Nanos stalled_since_ = base::never;  ///< when delivery stalled, or base::never
+    Nanos stalled_since_ = base::never;  ///< since when frames have waited without progress
     Nanos probe_at_ = base::never;
-    /// The route that the peer infers from the last packet other than a spare copy.
+    /// The route that the peer believes this channel uses. Each packet sent updates it, except for
+    /// spare copies.
     Route announced_route_ = Route::datagrams;
     Nanos sent_at_ = base::long_ago;  ///< when the last packet other than a spare copy was sent
 
@@ -255,7 +257,7 @@ private:
     Nanos ack_at_ = base::never;
     Nanos frame_at_ = base::long_ago;  ///< when the last frame arrived over TCP
     bool peer_waits_ = false;  ///< true if the peer has requested an acknowledgement not yet sent
-    /// True if the last frame from TCP arrived long after datagrams had delivered the same frame.
+    /// True if datagrams were over largest_stream_lag bytes ahead when the last TCP frame arrived.
     bool stream_lags_ = false;
     Route peer_route_ = Route::datagrams;
 };

@@ -58,7 +58,7 @@ bool Channel::may_send_data(Nanos now) const {
     return in_flight_bytes_ < window(now) && paths_.has_tokens(&Path::bucket);
 }
 
-/// Returns the congestion window: a further packet may be sent while fewer bytes are in flight.
+/// Returns the congestion window in bytes. Data may be sent while in_flight_bytes_ is below it.
 std::size_t Channel::window(Nanos now) const {
     const std::size_t usual = route(now) == Route::tcp_first ? repairs_in_flight : most_in_flight;
     // Shrink the window under heavy loss. A rate limiter may be the cause, and resending a whole
@@ -75,9 +75,9 @@ Nanos Channel::ack_delay_for(Route route) const {
     return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
-/// Returns whether, since two leases before `at`, the link has carried a frame on which a lease or
-/// an election may depend. Those are the frames of send_ahead(), and the frames that follow them
-/// without a long pause: a busy leader sends log entries in place of heartbeats.
+/// Returns whether an *urgent* frame, on which a lease or an election may depend, was sent no
+/// earlier than two leases before `at`. Frames passed to send_ahead() are urgent. So is any frame
+/// within two leases of an urgent one, because a busy leader sends entries in place of heartbeats.
 bool Channel::carries_heartbeats(Nanos at) const {
     return urgent_frame_at_ + 6 * heartbeat_ >= at;
 }

@@ -11,10 +11,11 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// The receiver ignores spare copies while TCP is more than this many bytes behind them.
+/// The receiver ignores spare copies (datagram duplicates of TCP frames) while TCP lags more than
+/// this many bytes behind the data already delivered.
 constexpr Position largest_stream_lag = 32 << 10;
-/// The most losses that one event, such as a lost burst, reports to the breaker. A sign that UDP is
-/// blocked (a frame arrives over TCP, but its datagrams do not) counts as this many losses.
+/// The most losses that one event, such as a lost burst, reports to the breaker. If TCP delivers a
+/// frame whose datagrams did not arrive, UDP may be blocked, which counts as this many losses.
 constexpr int max_losses_per_event = 8;
 /// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
 /// repeated losses (see backs_off_until_).
@@ -24,8 +25,8 @@ constexpr Nanos loss_memory = std::chrono::seconds(5);
 /// Random loss rarely delays a segment that long.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr int persistent_losses = 3;
-/// A LAN that loses at least this fraction of its datagrams may have a policer for UDP. The value
-/// is high because an attempt with TCP slows the commits of a LAN with random loss.
+/// If a LAN loses at least this fraction of its datagrams, adapt_to_loss() suspects a UDP rate
+/// limiter and tries TCP. The value is high because TCP slows commits if the loss is just random.
 constexpr double policed_loss = 0.3;
 /// How long TCP carries the frames of a link whose datagrams are being lost.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
@@ -39,7 +40,8 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     const Position begin = std::exchange(position, position + length_bytes + frame.size());
     reassembly_.add_frame(begin, std::move(frame), carrier_);
     stream_lags_ = reassembly_.delivered() > position + largest_stream_lag;
-    // TCP works while datagrams go unanswered, so UDP is blocked or throttled.
+    // If TCP works while datagrams go unanswered, UDP is blocked or throttled. Report that to the
+    // breaker as losses, at most once per packet sent.
     if (keeps_frames_ && age_of(silent_since_, now) >= stall_time(now) &&
         std::exchange(outrun_, sent_at_) != sent_at_) {
         breaker_.note_losses(max_losses_per_event / 2, now);
@@ -73,8 +75,9 @@ bool Channel::receive_packet(std::string_view bytes, Nanos now) {
     if (!packet || packet->newest > sent_ || packet->delivered > queue_.end()) return false;
     if (paths_.receive(*packet, now)) note_reordering(now);
     if (!is_new(packet->number)) return true;
-    // If TCP's path is too narrow for the load, acknowledging the spare copies would hide that from
-    // the sender. TCP's backlog would grow without limit, and delay the next long frame.
+    // Ignore spare copies (datagram duplicates of TCP frames) while TCP lags far behind.
+    // Acknowledging them would let the peer keep sending faster than TCP's path allows. TCP's
+    // backlog would grow without limit and delay the next long frame, which only TCP can carry.
     if (stream_lags_ && is_spare_copy(*packet)) return true;
     if (packet->is_ahead) {
         carrier_.deliver(copy_of(packet->data));
@@ -120,8 +123,8 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (is_spare_copy(packet)) {
             // The packet is a spare copy of a TCP frame, so acknowledge it as if that frame had
-            // arrived. This also detects a failure of TCP's path: acknowledgements are sent on
-            // every path, and a path is declared down if the peer reports none of its packets.
+            // arrived. The acknowledgement also tests TCP's path, because it is sent on every path.
+            // If the peer stops reporting arrivals on a path, that path is declared down.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -171,8 +174,8 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
 
     speed_.measure(paths_.of_stream(), now);
     detect_losses(now);
-    // If the peer has received the probe but not the earlier TCP frames, assume that TCP has lost
-    // them, and resend them as datagrams.
+    // stall_probe_ was sent after the stalled TCP frames. If it or a later packet has reached the
+    // peer before them, assume that TCP has lost the frames, and resend them as datagrams.
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
     if (speed_.is_congested(now) && LinkSpeed::has_queue(paths_.fastest()) &&
         !size_.has_black_hole(now)) {

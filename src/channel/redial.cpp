@@ -11,8 +11,8 @@ namespace {
 /// The minimum age of a connection before it moves back to a preferred (lower-numbered) path, and
 /// the longest DialHistory::lossy_hold_off. Limits redials on a flapping network.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
-/// DialHistory::lossy_hold_off after a first move. It is short because one lost SYN is enough to
-/// send a connection back to the lossy path.
+/// The initial DialHistory::lossy_hold_off. It is short because a move can fail by chance: if the
+/// SYN on the better path is lost, the link reconnects on the lossy path, and should retry soon.
 constexpr Nanos first_lossy_hold_off = std::chrono::seconds(1);
 
 bool is_much_worse(double loss, double other) {
@@ -24,7 +24,8 @@ double loss_of(const Channel& channel, std::size_t path, const DialHistory& hist
     return std::max(channel.paths()[path].loss, history.stream_loss.fraction(path, now));
 }
 
-/// Sets the hold-off, which grows fourfold while moves follow each other closely.
+/// Sets how long the next connection must wait before it too may move off a lossy path. The wait
+/// grows fourfold with each move that closely follows another.
 void note_move_off_lossy_path(DialHistory& history, Nanos now) {
     const bool is_repeated =
         now < std::exchange(history.left_lossy_path_at, now) + 3 * least_time_on_spare;
@@ -78,9 +79,9 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // Move off a path that is down, that is, whose datagrams do not arrive. If they never arrived,
-    // a firewall may just be blocking UDP there while TCP works. TCP might not work on `best_path`,
-    // so in that case stay until the connection is least_time_on_spare old.
+    // Move off a path that is down, that is, whose datagrams do not arrive. Move at once if they
+    // arrived earlier. Otherwise wait until the connection is least_time_on_spare old: a firewall
+    // may be blocking only UDP on this path, and TCP might not work on `best_path`.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

@@ -69,7 +69,8 @@ Position SendQueue::take_marker() {
 }
 
 void SendQueue::rewind(std::span<base::OutgoingFrame> unsent) {
-    // The unacknowledged frames in `unsent` are contiguous, and end at streamed_.
+    // Walk backwards from streamed_ to find each frame's position: the unacknowledged frames in
+    // `unsent` are contiguous and end there. Put back those that discard() has dropped.
     for (auto frame = unsent.rbegin(); frame != unsent.rend(); ++frame) {
         const std::size_t length = length_bytes + frame->size();
         if (streamed_ < acknowledged_ + length) break;

@@ -8,7 +8,8 @@
 namespace quorate::channel {
 
 namespace {
-/// least_evidence exceeds evidence_per_update, so an estimate needs losses in several updates.
+/// fraction() returns 0 until it has seen least_evidence recent retransmissions. One update()
+/// contributes at most evidence_per_update, so a single burst of loss cannot mark a path as lossy.
 constexpr double evidence_per_update = 2;
 constexpr double least_evidence = 3;
 constexpr double decay_per_update = 7.0 / 8;
@@ -26,7 +27,9 @@ void StreamLoss::update(const Channel& channel, std::size_t path, SegmentCounts 
     sums.sent = sums.sent * decay_per_update + (counts.sent - last.sent);
     sums.retransmitted *= decay_per_update;
     sums.evidence *= decay_per_update;
-    // On a fast link, datagrams measure the loss. A bulk transfer would cause losses on any path.
+    // Ignore retransmissions on a fast link, where enough datagrams flow to measure the loss. Also
+    // ignore them during a bulk transfer or while the path has a long queue: the load itself then
+    // causes losses, and would do so on any other path too.
     const Path& measured = channel.paths()[path];
     if (measured.round_trip <= LinkSpeed::lan_round_trip || LinkSpeed::has_queue(measured) ||
         channel.kept_bytes() > least_bulk_bytes)

@@ -11,7 +11,7 @@ namespace quorate::channel {
 
 class Channel;
 
-/// The segments with data that one TCP connection has sent. The counters may wrap around.
+/// Counts the data segments that one TCP connection has sent. The counters may wrap around.
 struct SegmentCounts {
     std::uint32_t sent = 0;  ///< includes the retransmitted segments
     std::uint32_t retransmitted = 0;
@@ -33,7 +33,7 @@ private:
     struct Sums {
         double sent = 0;
         double retransmitted = 0;
-        double evidence = 0;  ///< like `retransmitted`, but with a limit for each update()
+        double evidence = 0;  ///< like `retransmitted`, but each update() adds a capped amount
         Nanos expires_at = base::long_ago;
     };
 

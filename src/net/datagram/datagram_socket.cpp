@@ -21,7 +21,7 @@ void set_udp_option(const Fd& socket, int level, int option, int value) {
     setsockopt(socket.get(), level, option, &value, sizeof value);
 }
 
-/// `header.msg_control` must have space for `info`.
+/// Stores `info` as the only control message of `header`, whose `msg_control` must be large enough.
 template <class Info>
 void set_packet_info(msghdr& header, int level, int type, const Info& info) {
     header.msg_controllen = CMSG_SPACE(sizeof info);

@@ -73,11 +73,10 @@ public:
     /// offer, or if its sender's public key differs from that of the open link's peer.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the close of an incoming connection. Sends a new offer, to restart the setup, if:
-    /// - the connection had carried the last accepted offer; and
-    /// - may_accept() has rejected an offer, for example because it came on an older connection.
-    /// The rejected offer may have been the peer's latest, in which case the peer must send
-    /// another.
+    /// Handles the close of an incoming connection. If it carried the last accepted offer, and
+    /// may_accept() has rejected another offer, restarts the setup by sending a new offer. The
+    /// rejected offer may have been the peer's latest even if it came on an older connection, so
+    /// the peer must be prompted to send another.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or

@@ -46,8 +46,9 @@ bool is_retransmitting(int socket) {
 }
 
 channel::SegmentCounts count_segments(int socket) {
-    // glibc's tcp_info ends before tcpi_data_segs_out, and <linux/tcp.h> conflicts with its header.
-    // These are the positions of the two fields in the kernel's ABI, on all architectures.
+    // Read the kernel's tcp_info as an array of 32-bit words, because glibc's struct ends before
+    // tcpi_data_segs_out, and <linux/tcp.h> conflicts with <netinet/tcp.h>. The indices of the two
+    // fields are the same on all architectures.
     constexpr std::size_t total_retrans = 25;
     constexpr std::size_t data_segs_out = 39;
     static_assert(offsetof(tcp_info, tcpi_total_retrans) == total_retrans * sizeof(std::uint32_t));

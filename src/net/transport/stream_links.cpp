@@ -32,8 +32,8 @@ constexpr std::size_t rounds_a_long_dial = 64;
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// A channel keeps copies of sent frames for retransmission. push() frees the copies when their
-/// size exceeds `limits_.link_bytes`. This constant is the minimum for that threshold.
+/// push() frees a channel's retransmission copies once they exceed both this many bytes and
+/// `limits_.link_bytes`. Frames that still wait in the link's TCP queue do not count.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
@@ -488,7 +488,8 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
     });
 }
 
-/// Measures the loss of the connections that could use another path, and redials the dead ones.
+/// Redials each dead connection. If a peer has several paths, also samples TCP's retransmission
+/// counters, so that choose_path() can move the connection off a lossy path.
 void StreamLinks::check_connections(base::Nanos now) {
     dead_check_at_ = now + dead_check_interval;
     for_each([now](Link& link) {

@@ -154,7 +154,7 @@ private:
         /// and i + 1 for further[i].
         std::vector<std::size_t> paths;
         bool timed_out = false;   ///< a dial in this pass over `addresses` has timed out
-        bool is_reverse = false;  ///< the peer has dialled the connection, so `at` is not its path
+        bool is_reverse = false;  ///< the peer dialled this connection, so its path is unknown
         bool wants_dial = false;  ///< dial once, even without queued frames
         std::size_t path_of(std::size_t address) const {
             return paths.empty() ? 0 : paths[address];
