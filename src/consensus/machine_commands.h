@@ -113,10 +113,9 @@ struct ReplicaNote {
     /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if this replica includes stopped replicas that may return
-    /// (UserMachine::Control::absent) when it computes Replicated::common_version(), the lowest
-    /// version among the replicas. Quorate sets this flag from release 0.3.0 on, so false
-    /// identifies an older release.
+    /// True if this replica's Replicated::common_version(), the lowest version among the replicas,
+    /// also counts the stopped replicas that may return (UserMachine::Control::absent). Quorate
+    /// sets this flag from release 0.3.0 on, so false identifies an older release.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };

@@ -209,9 +209,9 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Updates the version requirements of the commands since the latest checkpoint
-/// (Control::after_checkpoint) to cover a new command from `sender`. See CommandVersions for the
-/// two requirements. Neither ever decreases here.
+/// Updates Control::after_checkpoint for a new command from `sender`. That field holds the state
+/// machine versions that a replica needs to apply, and to compact, the commands since the latest
+/// checkpoint. This function never lowers either version.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);

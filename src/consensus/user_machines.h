@@ -51,8 +51,8 @@ struct CommandVersions {
 };
 
 struct UserMachine {
-    /// The fields that commands rarely change. Copies of a UserMachine share one Control, so a
-    /// change replaces it as a whole.
+    /// The fields that storing a command rarely changes. Copies of a UserMachine share one
+    /// immutable Control, so changing a field requires a new Control.
     struct Control {
         Payload name;
         std::vector<MemberId> replicas = {};  ///< the members that a checkpoint waits for; sorted

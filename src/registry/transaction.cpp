@@ -10,7 +10,9 @@ namespace quorate::registry {
 
 namespace {
 
-/// refuse_exhausted_sequences() makes a path invalid by replacing its leading slash with this byte.
+/// Marks a sequential Create whose parent has run out of sequence numbers.
+/// refuse_exhausted_sequences() replaces the path's leading slash with this byte, so that every
+/// member rejects the Create.
 constexpr char exhausted_mark = '\x01';
 
 Error problem(ErrorCode code, std::string_view path, std::string_view message) {

@@ -152,10 +152,11 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
-        // The submitter has not promised never to report this command as successful (`waived`), so
-        // assume that it has reported it. The exception is a submitter at protocol level 4, which
-        // cannot make that promise. If its snapshot has the same checksum as `own`, then `own`
-        // lacks nothing that the submitter has reported.
+        // The submitter has not waived this command, so assume that it has reported the command to
+        // its user as successful.
+        //
+        // A submitter at protocol level 4 cannot send waivers, so compare snapshots instead. If its
+        // checksum equals that of `own`, then `own` contains every effect that it has reported.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -170,8 +171,8 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
 bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
                                     const UserMachine& machine) const {
     const UserMachine::Control& control = *machine.control;
-    // `own.inert` means that this replica's state has never changed. On an observer, that suggests
-    // a stub machine, which exists only to submit commands and keeps no real state.
+    // Detect a placeholder: an observer's stub machine, which only submits commands and whose state
+    // has never changed (`own.inert`). Storing its snapshot would erase the real state.
     const bool is_placeholder = own.inert && context_.options.member.role == Role::observer &&
                                 (control.checkpoint.offset > 0 || own.report.state_bytes == 0);
     const bool may_hide_state =
@@ -252,7 +253,9 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
         if (machine.commands.size() > CompactionPin::max_bytes) return true;
         new_bytes = machine.commands.end() - checkpoint.offset;
     }
-    // If snapshots keep failing, spend at most a tenth of the component's time on them.
+    // After an abandoned checkpoint, wait at least ten times as long as its snapshot took, so that
+    // failing checkpoints use at most a tenth of the component's time. Skip the wait if the replica
+    // has since retried the commands for which apply() threw (`replayed_after`).
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
         checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
@@ -313,9 +316,10 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
                                                 {},
                                                 progress.upload_end,
                                                 chunk})) {
-            // Refund the rejected chunk's bytes. The loop does not sleep after exhausting
-            // `copy_budget`, so without the refund it would spin until the leadership transfer ends
-            // or the log has room.
+            // The proposal was rejected, for example during a leadership transfer or because the
+            // log is full. Refund the chunk's bytes to `copy_budget`, the limit on bytes copied per
+            // loop iteration. The loop skips its sleep when that budget is spent, so it would
+            // otherwise spin for as long as proposals are rejected.
             context_.copy_budget = budget;
             return;
         }

@@ -60,8 +60,9 @@ private:
     using Step = consensus::ControlMachine::Step;
     /// What this member has observed and proposed for one machine.
     struct Progress {
-        /// The checkpoint's id and phase, the uploaded bytes, and whether the log has this member's
-        /// report (the digest of its snapshot) for that checkpoint.
+        /// The checkpoint's progress as last observed: its id, its phase, the uploaded bytes and,
+        /// while it collects reports, whether it has this member's. Timeouts count from the last
+        /// change of this value (`stage_since`).
         std::tuple<std::uint64_t, consensus::Checkpoint::Phase, std::uint64_t, bool> stage;
         Nanos stage_since = base::never;
         /// The last step that was proposed, its checkpoint and the Raft term.

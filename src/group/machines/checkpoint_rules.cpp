@@ -153,9 +153,9 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
         const auto claim =
             std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
         const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
-        // Different replies do not prove that the states differ. To decide that, find_unmet_claim()
-        // needs the reports of at least two replicas. With fewer, count a submitter whose replies
-        // differ as unconfirmed.
+        // If the submitter's claim differs from this replica's replies, either the states differ or
+        // the replies depend on the host. find_unmet_claim() needs the reports of at least two
+        // replicas to distinguish these cases. With fewer, count the submitter as unconfirmed.
         const bool is_undecided =
             control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
         const std::size_t unclaimed = digest.lead_over(claimed);
@@ -190,9 +190,10 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     // or to free space once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // Quorate 0.2.0 (for which `awaits_absent` is false) can refuse to apply the stored
-        // commands even though its machine version passes the check below. Only the text of its
-        // problem shows that. Such a replica needs a new snapshot, not the stored one.
+        // A replica that refuses to apply the stored commands needs a new snapshot, not the stored
+        // one. The version check below normally detects that. But a replica on Quorate 0.2.0
+        // (`awaits_absent` is false) can pass the check and still refuse, so look for its error
+        // message.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

@@ -61,9 +61,10 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // Detect that the missing submitters are back. They may have restarted under new ids, so count
-    // reports instead of looking for their ids. All full members must have reported. Observers can
-    // submit commands too, so the number of reports must also reach the peak number of replicas.
+    // Compaction waits for `submitters_` to return and apply the stored commands again. They may
+    // return under new ids, so count the checkpoint's reports instead of matching ids. All full
+    // members must have reported. Observers can submit commands too, so the number of reports must
+    // also reach the peak number of replicas.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
     // Stop deferring compaction if a replica needs a new snapshot to recover. That is the case if

@@ -27,11 +27,11 @@ public:
     void publish(std::uint64_t applied, bool synced);
     /// Returns MachineView::synced of the last published view: nonzero if that view is up to date.
     std::uint64_t synced() const { return view_.synced; }
-    /// Records that this member's command with the number `request` was stored at log index
-    /// `index`.
+    /// Call it when this member's command with the number `request` is stored at log index `index`.
+    /// Remembers the index of the first command that this process submitted, for restarted_at().
     void on_own_command(std::uint64_t request, std::uint64_t index);
-    /// Returns the log index up to which this member's commands may predate its restart
-    /// (MachineView::restarted_at). `applied` is the last applied log index.
+    /// Returns the log index up to which this member's commands may predate its restart, or 0 if it
+    /// has not restarted (MachineView::restarted_at). `applied` is the last applied log index.
     std::uint64_t restarted_at(std::uint64_t applied) const;
 
 private:

@@ -310,7 +310,8 @@ void MachineReplica::restore(const UserMachine& stored) {
     std::optional<std::string> failure;
     if (control.snapshot_id != 0) {
         failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
-        // Advance `furthest_`, the latest command that the user's state has included. Do so before
+        // The state now includes the snapshot's commands. Record that in `furthest_`, which
+        // is_carried_over() uses to detect commands lost in a group reset. Do so before
         // verify_restore(), because the state has been replaced even if that check fails.
         if (!failure && stored.commands.begin() > 0 && control.snapshot_id > furthest_.index) {
             furthest_ = {control.snapshot_id, {}};

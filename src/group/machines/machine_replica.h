@@ -191,11 +191,12 @@ private:
     /// - `recurred`: after that repair, its state still differed from the chosen snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
-    /// True once a different initial state on this replica cannot go unnoticed. The group must have
-    /// stored a snapshot, and one of the following must hold (adopt_first_snapshot()):
+    /// True once this replica needs no further check that it started from the same initial state as
+    /// the others. adopt_first_snapshot() makes that check when the group has stored a snapshot.
+    /// Any one of these conditions is sufficient:
     /// - this replica has restored that snapshot;
     /// - the snapshot equals a state that this replica has had; or
-    /// - this replica compares checksums at every checkpoint.
+    /// - this replica compares checksums at every checkpoint, which reveals any difference.
     bool has_common_origin_ = false;
     /// The checkpoint id and checksum of the last snapshot that this replica took before
     /// `has_common_origin_` became true. adopt_first_snapshot() uses them to recognize the group's
@@ -224,8 +225,9 @@ private:
     std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
     std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
     bool can_run_ = true;             ///< false while this replica cannot run in the group
-    /// While the replica is current, the number of the sync period (MachineView::synced) in which
-    /// it caught up; otherwise 0. is_current() is true only as long as that period lasts.
+    /// The value of MachineView::synced at which the replica caught up, or 0 if it is not current.
+    /// That value changes when the member loses contact with the group, so is_current() compares
+    /// the two to detect the loss at once.
     std::atomic<std::uint64_t> current_in_{0};
     std::atomic<bool> accepts_commands_{true};
     std::atomic<std::uint32_t> common_version_{0};

@@ -110,7 +110,9 @@ std::optional<std::string> MachineReplica::verify_restore(const UserMachine& sto
     if (is_newer) {
         downgraded_ = !matches;
     } else if (replaces_initial) {
-        // Equal states may serialize to different bytes, so report only a difference in size.
+        // The group's initial snapshot has replaced this replica's initial state, so warn the user
+        // if the two differ. Compare only their sizes: with compare_snapshots off, equal states may
+        // serialize to different bytes.
         if (initial_state_ && state.size() != initial_state_->size()) {
             report(ErrorCode::diverged,
                    "this replica's initial state differs from that of " +

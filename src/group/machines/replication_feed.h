@@ -61,8 +61,9 @@ public:
     // ---- any thread ----
     /// Returns MachineView::synced of the latest view.
     std::uint64_t synced() const { return synced_.load(); }
-    /// Returns true if a replica with `required_for_lease` is new or has failed. The caller must
-    /// then treat the lease as lost, because the worker withdraws it only in its next iteration.
+    /// Returns true if a replica with `required_for_lease` is not ready, because it is new or has
+    /// failed. The caller must then treat the leader lease as lost. The published lease can still
+    /// look valid, because the worker withdraws it only in its next loop iteration.
     bool blocks_lease() const { return blocks_lease_.load(); }
 
 private:

@@ -30,7 +30,7 @@ public:
     /// replies before that checkpoint from the digests. Does nothing unless the last mark() was for
     /// that checkpoint.
     void rebase(std::uint64_t snapshot);
-    /// Records that the replica has been restored from `snapshot`.
+    /// Clears the digests. Call it when the replica has restored the snapshot with id `snapshot`.
     void restart(std::uint64_t snapshot);
     /// Returns the digest of the replies to this member's commands, or 0 if there are none. The
     /// member writes this digest to the log. A replica that computed different replies then delays

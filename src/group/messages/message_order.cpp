@@ -142,9 +142,9 @@ void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
     if (count == 0) return;
     Sender& sender = sender_of(id);
     if (count <= sender.next) return;
-    // Count the skipped messages as lost, with one exception. If this record is new and
-    // forget_one() has erased a record (`forgot_`), the erased one may have been this sender's. The
-    // messages that seem to be missing may then have been delivered already.
+    // Count the skipped messages as lost, unless they may have been delivered already. That is
+    // possible if `sender` is a new record and forget_one() has evicted one (`forgot_`): the
+    // evicted record may have held the count of this sender's delivered messages.
     if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
     sender.next = count;
 }

@@ -172,8 +172,10 @@ bool Mirrors::is_too_small(const OpenMirror& mirror) const {
     return mirror.rejected.sequence != 0 && mirror.rejected == newest_seen(mirror);
 }
 
-/// Returns whether `mirror` is current without having timed out on any voter but the former leader.
-/// A voter that did not respond to this member may still be reachable for the others.
+/// Returns whether `mirror` is known to have the newest block, so that a leader can confirm that to
+/// its followers (MirrorBlock::is_newest). This is stricter than `is_complete`, which a timeout can
+/// also set: a voter that did not respond to this member may have a newer block that the followers
+/// can still fetch. Only the former leader's response may be missing.
 bool Mirrors::knows_newest(const OpenMirror& mirror) const {
     if (!mirror.is_complete || is_too_small(mirror)) return false;
     return newest_seen(mirror).token == token_ ||
@@ -242,11 +244,11 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // This result goes into requests, and peers send only blocks that are newer than it.
+    // Requests carry the returned version, and peers send only blocks that are newer than it.
     //
     // A tombstone records the version of a block that was too large for this mirror. Subtract one
-    // from that version, so that a peer offers the same block again, but no older one. This takes
-    // effect only when on_turn() clears `mirror.rejected` in order to retry.
+    // from that version, so that a peer offers the same block again, but no older one. Until
+    // on_turn() clears `mirror.rejected` for a retry, the max() below cancels the subtraction.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }
@@ -298,10 +300,10 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
-    // On a follower, send nothing to a requester that does not need this member's copy: duplicates
-    // of the leader's blocks would halve a slow link's rate. A requester with a block of the
-    // current term needs no copy if it is the leader itself, or if the leader is still publishing
-    // (has_fresh_block()) and so presumably supplies it directly.
+    // A follower avoids sending duplicates of the leader's blocks, which would halve a slow link's
+    // rate. So it skips a requester that already has a block of the current term, if:
+    // - the requester is the leader itself; or
+    // - the leader is still publishing (has_fresh_block()), and so presumably supplies it directly.
     if (leader_ && !group_.leads() && request.query_term == 0 && request.newest.token == token_ &&
         (from == leader_ || has_fresh_block(context_, *mirror.channel)))
         return;

@@ -41,7 +41,7 @@ private:
     const Propose propose_;
     std::vector<std::string> identities_;  ///< The most recently used identity is last.
     bool hung_ = false;
-    std::uint64_t revoked_ = 0;  ///< The highest token whose node was proposed for removal.
+    std::uint64_t revoked_ = 0;  ///< The locks with tokens up to this value are revoked.
     Nanos check_at_ = base::never;
     Nanos retry_delay_{};
 };

@@ -65,13 +65,12 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // If this clock deviates from the majority time (the median of the voters' clocks) just after
-    // this member's first timed action, delay the request instead of rejecting it, because the
-    // majority time may be about to change.
+    // Under a seccomp filter, asking the kernel whether the clock is synchronised might kill the
+    // process, so a member does not ask until its first timed action. The answer can then move the
+    // majority time (the median of the voters' clocks), which prefers synchronised clocks.
     //
-    // This happens only under a seccomp filter. There, a member does not ask the kernel whether its
-    // clock is synchronised until its first timed action, as the system call might kill the
-    // process. The answer can move the median, which prefers synchronised clocks.
+    // Just after that first action, this clock's deviation from the majority time may therefore be
+    // temporary. Delay the request instead of rejecting it.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())

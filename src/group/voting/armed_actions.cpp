@@ -23,13 +23,13 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if the action may have run before the restart, judging by `acted_before_`, the
-/// stored time of the last performed action.
-///
-/// An action that is scheduled after that time has not run. One that is scheduled well before it
-/// (by more than its tolerance) can still be new, if the clock has been set back since. Such an
-/// action is left to was_settled(), which checks the stored list of actions. It is assumed to have
-/// run only if there is no list, or if it uses the monotonic clock, which cannot be set back.
+/// Returns true if the action may have run before the restart. Compares its scheduled time with
+/// `acted_before_`, the stored time of the last performed action:
+/// - Later: returns false.
+/// - Equal, or earlier by at most the action's tolerance: returns true.
+/// - Earlier still: normally returns false, because the action can be new if the clock was set
+///   back, and was_settled() finds the old actions in the stored list. Returns true if no list was
+///   stored, or if the action uses the monotonic clock, which cannot be set back.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&

@@ -15,7 +15,8 @@ constexpr Nanos max_accumulated_error = base::never / 8;
 /// far that followers would reject the leader's timestamps.
 constexpr Nanos max_reported_time = base::never / 8;
 /// A follower adopts the leader's clock only if it is at most this far behind the follower's own
-/// estimate. Such a small correction makes the group time pause for its readers, not step back.
+/// estimate. Readers of the group time see such a small correction as a pause, not as a backward
+/// step.
 constexpr Nanos max_setback = GroupTime::longest_standstill / 2;
 
 }  // namespace

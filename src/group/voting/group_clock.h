@@ -75,7 +75,8 @@ public:
     void forget(MemberId follower) { answers_.erase(follower); }
     /// Returns the timestamps for an Append that is about to be sent to `follower`.
     wire::Tick tick_for(MemberId follower, const Moment& now);
-    /// Jumps forward to the reported time if this member leads and is clearly behind it.
+    /// On the leader, advances the group clock to the time in another member's `report`, if the
+    /// clock is clearly behind that time. Does nothing on a follower.
     void catch_up(const wire::ClockReport& report, const Moment& now);
 
     // ---- follower ----

@@ -103,8 +103,8 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     const auto* append = std::get_if<raft::Append>(&frame.message);
     const bool answer = frame.raw > Nanos{0};
     if (!answer && (append == nullptr || !frame.tick)) return;
-    // This frame may have made Raft step down. Pass that on to clock_ first, because it ignores the
-    // new leader's timestamps while it is the source of the group time itself.
+    // This frame may have made this member step down as leader. Update clock_'s role first, because
+    // GroupClock::learn() ignores the new leader's timestamps while clock_.leads() is true.
     on_raft_step();
     // The sender's id may be forged. Record replies only from members of the Raft configuration, so
     // that the clock's table of replies stays bounded.

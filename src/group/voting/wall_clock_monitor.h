@@ -63,9 +63,9 @@ private:
     bool is_synchronised_ = false;  ///< the kernel's wall clock status; false while unknown
     Nanos queried_kernel_at_ = base::long_ago;
     /// The group clock's accumulated error (GroupTime::strayed) when this leader last computed the
-    /// median, or 0 if the last attempt failed. The median is an offset from the group clock, and a
-    /// different accumulated error means that this clock may have shifted. median() therefore
-    /// returns nullopt unless this field equals the current accumulated error.
+    /// median, or 0 if the last attempt failed. If the accumulated error has changed since, the
+    /// group clock may have shifted. The median is an offset from that clock, so it is then stale,
+    /// and median() returns nullopt.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;
