@@ -88,8 +88,8 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
     // Avoid a false "degraded" alert in a group that is meant to run only one program. After a
-    // member restarts, expects_standby() is true until `is_only_program_at_`, so a standby appears
-    // to be missing. Count the alert's delay from that time.
+    // member restarts, expects_standby() is true for a grace period, so a standby appears to be
+    // missing. Start the delay `before_alert` only when that period ends (`is_only_program_at_`).
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

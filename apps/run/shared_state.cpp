@@ -167,9 +167,9 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     } else if (!status.quorum && status.incarnation == incarnation_ && status.timing &&
                now < had_leader_at_ + status.timing->election_max / 2 &&
                !is_live_peer(status, leader_)) {
-        // This member lost its leader and quorum too quickly for a partition, which only a timeout
-        // detects. So the leader crashed or left. Without a partition, there is no majority
-        // elsewhere that could accept new operator settings unseen by this member.
+        // Detecting a partition takes an election timeout, but this member lost its leader and
+        // quorum sooner than that. So the leader crashed or left, and there is no partitioned
+        // majority that could be accepting new settings from the operator.
         may_miss_orders_ = false;
     }
 }
@@ -184,9 +184,9 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
     const bool has_node = control_node_.version || history_node_.version;
     if (!has_leader) has_leader_since_.reset();
     if (!has_leader || !is_complete) is_complete_since_.reset();
-    // Stop waiting if some member has already activated its program since the reset. Also stop if
-    // all members have joined and new data has arrived. Even new history proves that the orders are
-    // restored, because members write the orders first.
+    // Stop waiting if some member has already activated its program since the reset, or if all
+    // members have joined and either node has new data. A change to the history node is enough,
+    // because a member restores the orders before it writes the history.
     if (was_activated || (has_new_data && is_complete)) {
         awaits_orders_ = false;
     } else if (has_leader) {
@@ -195,8 +195,9 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
         // Otherwise wait for `time_to_restore`, plus `election_max` because joins may be delayed
         // until the new leader has its lease.
         Duration until = *has_leader_since_ + time_to_restore;
-        // Shorten the wait if the orders or the history exist and all members have joined. The last
-        // member to join then needs only `election_max` to overwrite outdated data.
+        // Skip the rest of `time_to_restore` if all members have joined and the registry holds the
+        // operator's settings or the history. The remaining `election_max` lets the last member
+        // that joined overwrite them if its cached copy is newer.
         if (has_node && is_complete_since_) until = std::min(until, *is_complete_since_);
         awaits_orders_ = now < until + status.timing->election_max;
     }

@@ -32,7 +32,8 @@ public:
     /// that were discarded because that time ran out.
     ///
     /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` is the
-    /// deadline for reading the masks. If it passes, this call assumes that the signal is fatal.
+    /// deadline for reading the threads' masks. A signal whose check is cut short by that deadline
+    /// counts as unsafe, and this call does not send it.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:

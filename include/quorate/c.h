@@ -229,8 +229,8 @@ enum quorate_event_kind {
     /// A request of this member has completed. Sets `request` and `error`. Some requests also
     /// return a result in `index`, `id` or `data`, as their functions describe.
     QUORATE_EVENT_REQUEST_DONE = 30,
-    /// This member is about to redeliver the ordered messages stored in its log, starting at
-    /// `index`.
+    /// This member is about to redeliver the ordered messages stored in its log, as the option
+    /// "replay_from" requested. `index` is the log position at which the replay starts.
     QUORATE_EVENT_REPLAY = 31,
     /// The state of this member's disk has changed, as `text` describes. `error` is
     /// QUORATE_UNUSABLE_DATA if the disk is full, has stalled or has failed.
@@ -295,7 +295,8 @@ void quorate_options_destroy(quorate_options* options);
 /// Sets an integer, duration or boolean (0 or 1) option, such as "size". quorate_join() checks the range.
 /// One thread at a time; allocates.
 int quorate_options_set_int(quorate_options* options, const char* name, int64_t value);
-/// Sets an option such as "listen" or "data_dir" to a copy of `value`. One thread at a time; blocks to read key files.
+/// Sets an option such as "listen" or "data_dir" to a copy of `value`. One thread at a time;
+/// blocks, because an option that names a key file may read that file.
 int quorate_options_set_string(quorate_options* options, const char* name, const char* value);
 
 // ---- coordinator ----
@@ -401,7 +402,8 @@ int quorate_send_to_member(quorate_group* group, quorate_id member, const void* 
 /// arrives within `timeout_ns`. Any thread; real-time.
 int quorate_ask(quorate_group* group, quorate_id member, const void* data, size_t size, int64_t timeout_ns,
                 quorate_callback done, void* context);
-/// Answers a QUORATE_EVENT_QUESTION with a copy of `data`. Any thread; real-time.
+/// Responds to a request from quorate_ask() with a copy of `data`. `question` is the `id` of the
+/// QUORATE_EVENT_QUESTION that delivered the request. Any thread; real-time.
 int quorate_answer(quorate_group* group, quorate_id question, const void* data, size_t size, quorate_callback done,
                    void* context);
 /// Sends a copy of `data` to the members that have subscribed to a prefix of `topic`. Any thread; real-time.
@@ -463,8 +465,8 @@ int quorate_request_action(quorate_group* group, const void* topic, size_t size,
 int quorate_request_action_in(quorate_group* group, const void* topic, size_t size, int64_t delay_ns,
                               const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
                               void* context);
-/// Cancels an action. Completes with QUORATE_TOO_LATE if less than the action's `margin_ns` remains before
-/// its scheduled time. Any thread; real-time.
+/// Cancels the timed action that was proposed in `poll`. Completes with QUORATE_TOO_LATE if the
+/// action is due in less than its quorate_poll_options.margin_ns. Any thread; real-time.
 int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callback done, void* context);
 
 // ---- mirrors ----

@@ -28,8 +28,9 @@ struct ReplicaStatus {
 struct MachineStatus {
     std::string name;
     std::uint64_t snapshot_bytes = 0;
-    std::uint64_t command_bytes = 0;        ///< the size of the commands since the snapshot
-    std::uint64_t command_limit_bytes = 0;  ///< new commands are rejected at this `command_bytes`
+    std::uint64_t command_bytes = 0;  ///< the size of the commands since the snapshot
+    /// The group rejects new commands when `command_bytes` reaches this limit.
+    std::uint64_t command_limit_bytes = 0;
     std::vector<ReplicaStatus> replicas = {};
 };
 

@@ -83,7 +83,8 @@ struct PollRecord {
     std::optional<Duration> lateness;
     /// Explains why this member missed the action, or why the poll could not reach `min_yes`.
     std::string reason;
-    std::uint32_t min_yes = 0;  ///< VoteOptions::min_yes
+    /// The minimum number of yes votes that the poll needs to pass (VoteOptions::min_yes).
+    std::uint32_t min_yes = 0;
     bool operator==(const PollRecord&) const = default;
 };
 

@@ -146,9 +146,11 @@ public:
     /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
-    /// Deletes the machine's snapshot and commands from the group. All its replicas report `lost` and stop,
-    /// and `required_for_lease` no longer applies to them. Once the request has completed, a new Replicated
-    /// of the same name starts a new machine. Fails with `refused` while any member runs Quorate 0.1.0.
+    /// Deletes the machine's snapshot and commands from the group. All its replicas report `lost`
+    /// and stop. Their members can still hold the lease, even with
+    /// ReplicatedOptions::required_for_lease. Once the request has completed, a new Replicated of
+    /// the same name starts a new machine. Fails with `refused` while any member runs Quorate
+    /// 0.1.0.
     Request remove(Completion done = {});
 
     /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and

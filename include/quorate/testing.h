@@ -233,9 +233,9 @@ public:
     /// on. Without it, the wall clock has no error bound. request_action() then works only if you
     /// use ActionClock::group, or state a bound in MemberOptions::clock_error.
     void set_time_service(Coordinator& host, bool running);
-    /// Makes the host report the bound on its clock's error that the daemon `service` would report.
-    /// That bound does not change when step_clock() is called. Without this call, a host reports
-    /// its clock's true error.
+    /// Simulates the time daemon `service` on the host. By default, a host reports its clock's true
+    /// error. After this call, it reports the daemon's error bound instead, which does not reflect
+    /// any error that step_clock() introduces.
     void install_time_service(Coordinator& host, TimeService service);
 
     /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws

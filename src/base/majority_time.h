@@ -31,7 +31,8 @@ struct MajorityTime {
     /// The host's total time in suspend when the estimate was made. Moment::raw stops during a
     /// suspend, so the estimate is invalid once the host has been suspended again.
     Nanos slept{};
-    Nanos own_offset{};  ///< this member's wall clock minus Moment::raw, at `since`
+    /// This member's wall clock minus CLOCK_MONOTONIC_RAW, measured at the time `since`.
+    Nanos own_offset{};
     /// A lower bound on how far this member's wall clock was from the majority time, at `since`.
     Nanos own_distance{};
 

@@ -81,7 +81,8 @@ const char* quorate_error_message() {
 const char* quorate_error_name(int code) {
     if (code == QUORATE_OK) return "ok";
     if (code < 0 || code > QUORATE_REPLY_LOST) return "unknown";
-    return to_string(static_cast<quorate::ErrorCode>(code - 1)).data();  // a string literal
+    // The view refers to a string literal, so data() is zero-terminated and stays valid.
+    return to_string(static_cast<quorate::ErrorCode>(code - 1)).data();
 }
 
 const char* quorate_version() {

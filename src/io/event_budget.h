@@ -1,12 +1,12 @@
 // Limits the queue of events for the application, by count and by bytes. One thread adds events,
 // and one removes them.
 //
-// There are two main classes of events. The first has stricter limits, so that a flood of it cannot
-// crowd out the second:
-// - A *message* is a message that bypasses the Raft log. All queued events count against its
-//   limits, which are EventLimits::events and 3/4 of EventLimits::bytes.
-// - A *decision* is any other event, such as a message from the log. Only decisions count against
-//   its limit of EventLimits::events, and it may fill the queue up to EventLimits::bytes.
+// There are two main classes of events. Messages have stricter limits, so that a flood of them
+// cannot crowd out decisions:
+// - A *message* delivers data that bypassed the Raft log. It is accepted while the whole queue
+//   stays within EventLimits::events and 3/4 of EventLimits::bytes.
+// - A *decision* is any other event, such as the delivery of a log entry. It is accepted while the
+//   decisions alone stay within EventLimits::events, and the whole queue within EventLimits::bytes.
 //
 // The byte limit is ignored if the queue holds no bytes of the new event's class. Otherwise an
 // event larger than the limit could never be delivered.
@@ -84,8 +84,8 @@ public:
         return true;
     }
 
-    /// Charges `count` decisions with `bytes` of data in total to the budget. Returns false, and
-    /// charges none, if they might not all fit.
+    /// Charges a batch of `count` events of the class `decision` (see the top of this file), whose
+    /// data totals `bytes`. Returns false, and charges none, if the batch would exceed a limit.
     bool try_add_decisions(std::size_t count, std::size_t bytes) {
         if (counts_[decision] + count > limits_.events) return false;
         if (limits_.bytes > 0) {

@@ -66,8 +66,10 @@ enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
     longer,     ///< more bytes, as after a change of format
-    altered,    ///< same size but other bytes, or back at the initial state: data may be missing
-    shorter,    ///< fewer bytes: data is probably missing
+    /// The size is equal but the bytes differ, or the output is the machine's initial state. Data
+    /// may be missing.
+    altered,
+    shorter,  ///< fewer bytes: data is probably missing
 };
 
 /// The result of a replica's snapshot() for a checkpoint.
@@ -110,11 +112,11 @@ struct ReplicaSignals {
     /// could read the old digest together with the new snapshot id.
     std::atomic<std::uint64_t> claim{0};
     std::atomic<std::uint64_t> claim_snapshot{0};
-    /// A destroyed replica may leave some of this member's commands unapplied. Two threads can take
-    /// over those commands, and only the first to set this flag does so:
-    /// - The application's thread, to pass them to a new replica.
-    /// - The worker, when the member leaves the group. It declares in the log that the commands
-    ///   will never be reported as successful (see LocalReplica::waived).
+    /// Decides which thread handles this member's commands that were still unapplied when the
+    /// replica was destroyed. Two threads compete, and the first to set this flag wins:
+    /// - The application's thread passes the commands to a new replica.
+    /// - The worker, when the member leaves the group, declares in the log that the commands will
+    ///   never be reported as successful (see LocalReplica::waived).
     std::atomic<bool> rest_taken{false};
     /// True once the worker or the replica has seen that the state machine was removed from the
     /// group (Replicated::remove()).
@@ -143,9 +145,9 @@ struct LocalReplica {
     /// True if the replica has caught up with the group (Replicated::is_current()) at least once
     /// since its last fault or restore.
     bool ready = false;
-    /// The value of MachineView::synced when the replica caught up, or 0 if it is not caught up
-    /// (Replicated::is_current()). `synced` changes when the member loses contact with the group,
-    /// so a value from before such a loss no longer matches.
+    /// The number of the period of unbroken contact with the group (MachineView::synced) in which
+    /// the replica caught up, or 0 if it is not caught up. The worker treats the replica as current
+    /// only during that period, so a loss of contact takes effect before the replica notices it.
     std::uint64_t current_in = 0;
     std::string problem = {};  ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;  ///< the number of problems so far

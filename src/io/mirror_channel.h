@@ -70,15 +70,16 @@ struct MirrorChannel {
     MirrorChannel(std::uint64_t its_id, std::string its_name, std::size_t its_capacity)
         : id(its_id), name(std::move(its_name)), capacity(its_capacity) {}
 
-    /// Returns the header of the newer of `own` and `received`, or nullopt if there is no block or
-    /// the newer one is a tombstone. Also copies the block to `into` if it fits.
+    /// Returns the header of the newest block, whether this member published it (`own`) or received
+    /// it. Also copies the block to `into` if it fits. Returns nullopt if there is no block, or if
+    /// the newest was too large to store (BlockHeader::is_tombstone).
     std::optional<BlockHeader> newest(std::span<std::byte> into = {}) const {
         const BlockHeader header = newest_or_tombstone(into);
         if (header.version.sequence == 0 || header.is_tombstone) return std::nullopt;
         return header;
     }
-    /// Like newest(), but never returns nullopt. A tombstone's header is returned like any other.
-    /// If there is no block, the returned header has version zero.
+    /// Like newest(), but also returns the header of a block that was too large to store (a
+    /// tombstone). If there is no block, returns a header with version zero.
     BlockHeader newest_or_tombstone(std::span<std::byte> into = {}) const {
         const base::BlockVersion own_version = usable_version(own.load());
         const base::BlockVersion received_version = usable_version(received.load());

@@ -19,7 +19,8 @@ struct MetricFamily {
     std::string name;
     std::string help;
     MetricType type = MetricType::Gauge;
-    std::string samples = {};  ///< one line each
+    /// The formatted samples, one per line.
+    std::string samples = {};
 
     /// Appends a sample, whose name is `name` followed by `suffix`.
     void add(double value, const std::vector<MetricLabel>& labels = {},

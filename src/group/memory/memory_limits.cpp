@@ -23,8 +23,8 @@ namespace quorate::group {
 namespace {
 
 constexpr std::uint64_t one_mebibyte = 1 << 20;
-/// This much spare memory is enough for the default size limits of the log and the queues, and for
-/// a malloc arena for each thread.
+/// With at least this much spare memory, a member keeps its default settings. The amount covers the
+/// log and the queues at their default size limits, and a malloc arena for each thread.
 constexpr std::uint64_t ample_memory = 1024 * one_mebibyte;
 /// A process that maps at least this many bytes is assumed to run under a sanitizer, whose shadow
 /// memory is huge. Sanitizers turn mlockall() into a no-op, so the RLIMIT_MEMLOCK check is skipped.
@@ -105,7 +105,8 @@ struct MemoryLimit {
     }
 };
 
-/// Returns the finite limits that apply once `member` has joined.
+/// Returns those of RLIMIT_MEMLOCK, RLIMIT_AS and RLIMIT_DATA that will restrict the process once
+/// `member` has joined, each with its current usage. Unlimited resources are omitted.
 std::vector<MemoryLimit> memory_limits_for(const MemberOptions& member) {
     std::vector<MemoryLimit> limits;
     rlimit limit{};
@@ -132,7 +133,8 @@ std::vector<MemoryLimit> memory_limits_for(const MemberOptions& member) {
     return limits;
 }
 
-/// Returns how much the tightest limit leaves for the heap, but at most ample_memory.
+/// Returns the bytes left for the heap under the tightest resource limit, after subtracting the
+/// current usage and `member`'s thread stacks. The result is capped at ample_memory.
 std::uint64_t spare_memory_for(const MemberOptions& member) {
     std::uint64_t spare = ample_memory;
     for (const MemoryLimit& limit : memory_limits_for(member)) {

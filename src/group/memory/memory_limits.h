@@ -30,9 +30,12 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 /// get an arena, so the worker thread calls this when it starts.
 Result<> check_worker_heap(const std::string& user);
 
-/// Makes new threads share the existing malloc arenas, if a memory limit is tight, or if `member`
-/// locks its memory and has no real-time thread. This affects the whole process. Call it before
-/// starting the member's threads.
+/// Makes new threads share the existing malloc arenas, because each new arena reserves 64 MiB. It
+/// does so in two cases:
+/// - A memory limit is *tight*, that is, leaves less than 1 GiB for the heap.
+/// - `member` locks its memory and has no real-time thread.
+///
+/// This affects the whole process. Call it before starting the member's threads.
 void limit_malloc_arenas(const MemberOptions& member);
 
 /// Lowers the log and queue size limits in `member` so that they fit into the process's memory

@@ -24,8 +24,8 @@ class ClientsFeed {
 public:
     // ---- the worker ----
     /// Passes `news` to `send`, and then publishes `tree`. If the component has a backlog of more
-    /// than 128 MiB of registry changes, first drops the changes from `news` and marks it as
-    /// incomplete (`lists_all`).
+    /// than 128 MiB of registry changes, first drops the changes from `news`, and clears
+    /// `news.lists_all` to show that changes are missing.
     template <class Send>
     void publish(io::ClientNews news, const registry::Tree& tree, Send&& send) {
         constexpr std::size_t max_bytes = 128 << 20;

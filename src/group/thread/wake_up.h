@@ -39,8 +39,9 @@ public:
     /// Woken::ready spuriously.
     template <class Condition>
     Woken wait(base::Nanos deadline, Condition is_ready) {
-        // Use exchange() because QEMU 7.2, emulating arm64 on x86, can reorder a store with the
-        // load in is_ready(). On real hardware, a store would suffice.
+        // `asleep_` must be set before is_ready() runs, or a concurrent wake() could be missed. On
+        // real hardware a store guarantees that order. Use exchange() because QEMU 7.2, emulating
+        // arm64 on x86, can reorder a store with the load in is_ready().
         asleep_.exchange(true);
         const Woken woken = is_ready() ? Woken::ready : sleep(deadline);
         asleep_ = false;

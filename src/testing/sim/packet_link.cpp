@@ -149,7 +149,8 @@ void PacketLink::check_connection() {
     hang_up();
 }
 
-/// Redials on the best network if channel::decide_redial() advises it.
+/// Finds the network with the best path to the peer. If channel::decide_redial() returns true,
+/// drops the TCP connection and reconnects over that network.
 void PacketLink::choose_network() {
     const bool is_restored = std::exchange(is_restored_, false);
     channel_.set_stream_path(lan_);

@@ -252,12 +252,13 @@ Nanos TcpConnection::timeout() const {
 
 void TcpConnection::arm_timer(Nanos timeout_at, bool may_probe) {
     timer_probes_ = may_probe && recovery_ == Recovery::none;
-    // With only one segment outstanding, probe later, because the receiver might delay its ACK.
+    // Schedule the tail loss probe (RFC 8985) after two round trips. With only one segment
+    // outstanding, wait longer, because the receiver might delay its ACK.
     const Nanos probe_at =
         now() + 2 * round_trip_ + (segments_.size() > 1 ? 2ms : tcp_least_timeout);
     const Nanos due = timer_probes_ ? std::min(probe_at, timeout_at) : timeout_at;
-    // Round up as Linux's timer wheel does: each level spans 63 steps, and is eight times coarser
-    // than the previous one.
+    // Round the deadline up to a multiple of `step`, as Linux's timer wheel does. The step starts
+    // at one tick, and grows eightfold until the deadline is less than 63 steps away.
     Nanos step = tcp_timer_tick;
     while (due - now() >= 63 * step) step *= 8;
     const Nanos phase = from_ * tcp_wheel_offset;
