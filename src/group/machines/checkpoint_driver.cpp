@@ -255,7 +255,7 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     }
     // After an abandoned checkpoint, wait at least ten times as long as its snapshot took, so that
     // failing checkpoints use at most a tenth of the component's time. Skip the wait if the replica
-    // has since retried the commands for which apply() threw (`replayed_after`).
+    // has since made its first retry of the commands for which apply() threw (`replayed_after`).
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
         checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
