@@ -10,11 +10,12 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// How long the leader suspends the postponing of commit notices once it has caused stalls.
+/// How long the leader goes back to sending every commit notice at once, after postponed notices
+/// have stalled a proposer twice within this same duration.
 ///
-/// Postponing stalls a proposer that waits for a follower to apply each entry before it proposes
-/// the next. The leader counts a stall if the next proposal arrives max_delay or more after a
-/// commit. It suspends postponing if two stalls occur less than pause_after_run apart.
+/// A postponed notice stalls a proposer that waits for a follower to apply each entry before it
+/// proposes the next. The leader counts a stall if the next proposal arrives max_delay or more
+/// after a commit.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// While commit notices are postponed, an Append with entries carries a new commit index only if
 /// the leader last reported one at least this long ago. A follower thus applies entries in batches.

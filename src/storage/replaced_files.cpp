@@ -194,10 +194,10 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const auto names = folder.names();
     if (!names) return names.error();
 
-    // Delete the files that the previous repair left in `aside`, unless it was interrupted and this
-    // call resumes it. A repair moves the metadata file first, so a missing metadata file suggests
-    // an interruption. But it moves the manifest last, so a manifest in both directories shows that
-    // it finished and began a new log.
+    // Delete the files that the previous repair left in `aside`, unless this call resumes that
+    // repair after an interruption. A repair moves the metadata file first and the manifest last.
+    // So a missing metadata file indicates an interrupted repair, with one exception: if both
+    // `path` and `aside` hold a manifest, the repair finished and began a new log.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

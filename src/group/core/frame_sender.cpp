@@ -9,9 +9,9 @@ namespace {
 /// The smallest backlog of bulk data (see note_bulk()) for which has_bulk_for() returns true. A
 /// smaller backlog delays the next frame by at most 0.13 s, even at 1 Mbit/s.
 constexpr std::size_t least_bulk_bytes = 16 << 10;
-/// An Append bypasses the send queue only if at least this much bulk data is queued. If there is
-/// less bulk data, the queue may hold mostly earlier Appends. The follower would reject an Append
-/// that arrived before those, and Raft would then resend all entries in flight.
+/// An Append bypasses the send queue only if at least this much bulk data is queued. With less, the
+/// queue may hold mostly earlier Appends, and overtaking them does harm: the follower would reject
+/// the out-of-order Append, and Raft would resend all entries in flight.
 constexpr std::size_t least_overtaken_bytes = 64 << 10;
 
 /// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive

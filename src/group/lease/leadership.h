@@ -20,9 +20,11 @@ public:
         : context_(context), group_(group), mailbox_(mailbox) {}
 
     /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
-    /// enough for this member to lead and to hold the lease. `synced` (io::MachineView::synced)
-    /// numbers the current period of unbroken contact with the group. It is 0 until this member has
-    /// completed a sync with the leader in that period.
+    /// enough for this member to lead and to hold the lease.
+    ///
+    /// `synced` (io::MachineView::synced) identifies this member's current period of unbroken
+    /// contact with the group, or is 0 until a sync with the leader completes in that period. The
+    /// lease requires that each of those replicas has caught up within the same period.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;

@@ -77,9 +77,12 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 }  // namespace
 
 /// A durable group queues all commands but Join and Leave in `early_` until its first commit, which
-/// shows that the founding (bootstrap) has succeeded. If the founding fails, the members must
-/// discard the log, and they do so only if it holds no application data. After the first commit,
-/// new commands are still queued until `early_` is empty, to preserve their order.
+/// shows that the founding (bootstrap) has succeeded. After a failed founding, the members must
+/// discard the log to try again. They never discard application data, so a command that was
+/// appended too early could block the retry.
+///
+/// After the first commit, new commands are still queued until `early_` is empty, to preserve their
+/// order.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }

@@ -36,10 +36,10 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       applied_index_(group.raft->handed_out()) {}
 
 void RaftDriver::process_output() {
-    // Free compacted entries here only if the member is idle or several compactions have piled up.
-    // Otherwise they are freed as new entries are applied, so that the new entries reuse the
-    // memory. If all were freed at once, malloc would return the memory to the system, and later
-    // allocations would cause page faults.
+    // Free the entries that compaction has removed from the log, but only if the member is idle or
+    // several compactions have piled up. A busy member frees them at the rate at which it applies
+    // new entries, so that malloc reuses the memory. If all were freed at once, malloc would return
+    // the memory to the system, and later allocations would cause page faults.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
     if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
@@ -47,9 +47,10 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // Convert the remaining budget `may_apply_` into the bytes of committed entries to fetch.
-        // Applying a batch of entries costs 1 per byte, and applying a single entry costs
-        // `cost_outside_runs` per byte. Expect a batch if the last entry was in one.
+        // `slice` is how many bytes of committed entries fit into `may_apply_`, this loop
+        // iteration's remaining budget. A byte costs 1 if its entry is applied in a batch
+        // (consensus::OrderedRun), and `cost_outside_runs` otherwise. Assume that the next entries
+        // will be batched if the last one was.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;

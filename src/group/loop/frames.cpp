@@ -57,10 +57,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // Revive a peer that was wrongly declared dead. That can happen if the peer has moved to a new
-    // address and another member has taken its old one. The peer must answer a Hello that was sent
-    // after it was declared dead, and must report a new endpoint. This check precedes `gate_`,
-    // which drops the replies of dead peers.
+    // Revive a peer that was declared dead because it moved and another member replied at its old
+    // address. As proof of life, require a HelloReply that reports a new endpoint and answers a
+    // Hello sent after `dead_at`. This check must precede `gate_`, which drops the replies of dead
+    // peers.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)

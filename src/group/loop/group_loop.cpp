@@ -329,8 +329,8 @@ void GroupLoop::Impl::look_for_group() {
         founding_.restart_wait();
         context_.set_join_problem({});
     }
-    // If this member has taken a new id, reset its message counts: peers number their messages to
-    // that id from 0.
+    // joining_.on_turn() may have given this member a new id. Peers number their application
+    // messages to a new id from 0, so reset the sequence numbers in `messages_`.
     if (context_.self != former) messages_.reset();
     if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
 }
@@ -422,10 +422,11 @@ void GroupLoop::Impl::rejoin_if_needed() {
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // This restarted member hears no leader, possibly because its data directory is a copy. A
-        // reply from another member would reveal that, so send Hellos to the whole roster. Asking
-        // the seeds is not enough: the only seed may be running on the original directory, and only
-        // a sole voter handles replies that carry its own id.
+        // This restarted member hears no leader, possibly because peers treat its data directory as
+        // a copy and drop its frames. Their HelloReplies would report that, so send Hellos to the
+        // whole roster. The seeds are not enough: the only seed may be the process on the original
+        // directory. Its replies carry this member's own id, so this member ignores them unless it
+        // is the sole voter (take_frame_with_own_id()).
         watch_.greet_members();
     }
 }

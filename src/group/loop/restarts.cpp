@@ -20,10 +20,9 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether the data directory with the start history `copy` descends from the process start
-/// `original`: the history is consistent with `original`, and continues with a later start. If the
-/// process `original` is still running, that directory must have been copied from the process's
-/// own.
+/// Returns whether the start history `copy` is consistent with the start `original` and continues
+/// with a later start. If the process `original` is still running, that later start cannot be a
+/// restart, so it must have used a copy of the data directory.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
@@ -53,19 +52,20 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Accept the frame unless it is from before the sender's latest known restart. If this
-        // member has no data directory, run_of() returns 0, which disables the check. Application
-        // messages and Farewells (leave messages) must never be attributed to the wrong process, so
-        // they are checked against addressed_run_of(), which has no such exception.
+        // Accept the frame unless its run number predates the sender's latest known restart. A
+        // member without a data directory skips this check for most frames, because its run_of()
+        // returns 0. But application messages and Farewells (leave messages) must never be
+        // attributed to the wrong process, so such a member checks those too, using
+        // addressed_run_of().
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // The frame has an outdated run number, so its sender has normally exited. But the higher
-        // run number that this member knows may be a clone's, because a member without a data
-        // directory accepts run numbers unverified. Switch back to the older process if it is still
-        // sending long afterwards, and the log records it as that member's latest start.
+        // The frame has an outdated run number, so its sender has normally exited. But a member
+        // without a data directory accepts higher run numbers unverified, and may have accepted a
+        // clone's. Such a member switches back to the sender if frames still arrive
+        // 4 * peer_timeout later, and the log names the sender as the latest process with its id.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -122,16 +122,16 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // A quorum does not imply that this member hears a leader, because answers to its pre-votes
-    // count towards the quorum. For example, if the leader was restored from a backup, this member
-    // drops the leader's frames, but the other voters still answer its pre-votes.
+    // Check is_led() too, because has_quorum() can be true while this member hears no leader. For
+    // example, this member drops the frames of a leader that was restored from a backup. The other
+    // voters still answer its pre-votes, and those answers keep has_quorum() true.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // Rule out a delayed reply from a process that has exited: the reply must answer a Hello that
-    // was sent after this member accepted the other process (`run_known_at`). That time is unknown
-    // for a sender that left the roster long ago. Such a sender needs only a start token, which is
-    // checked against the log below.
+    // `is_recent` rules out a delayed reply from a process that has exited. The reply must answer a
+    // Hello sent after `run_known_at`, when this member accepted another process with the sender's
+    // id. If the sender left the roster long ago, that time is unknown. Then require only a start
+    // token, so that the code below can check the sender against the log.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
@@ -221,10 +221,11 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Warn the sender that it may be a clone. A sole voter admits itself to the group, so it
-        // can only suspect that. Any other member needs other voters for its admission, and sends
-        // `confirmed`. If this process has been admitted, `confirmed` makes the sender lose in
-        // outranks().
+        // Reply that the sender may be a clone. If this member is the sole voter, the objection is
+        // only `suspected`: each of the two processes can commit its own Join entry, so being
+        // admitted proves nothing. Otherwise admission needs other voters, and the objection is
+        // `confirmed`. In outranks(), the sender yields to a `confirmed` objection from an admitted
+        // process.
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -287,8 +288,9 @@ void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
-    // Keep `conflict_` while no leader is known. A leader that was restored from a backup may still
-    // use older, slower timing settings, so this member may time out between its heartbeats.
+    // Keep the recorded log conflict (`conflict_`) while no leader is known. A leader that was
+    // restored from a backup may still use an older, longer heartbeat interval. This member then
+    // times out between heartbeats, and would otherwise forget the conflict each time.
     if (!inside_ || group_.leader()) {
         const MemberId id = since == base::never ? MemberId{} : group_.leader();
         if (id != conflict_.leader) conflict_ = {id, since};

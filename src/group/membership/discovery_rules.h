@@ -18,9 +18,9 @@ inline bool in_a_crowd(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd;
 }
 
-/// Returns whether a HelloReply was late within the last 10 * election_max plus `longer`. If so,
-/// the Hellos themselves may be congesting the network. This member then behaves as in a large
-/// group: it sends fewer Hellos, and lists fewer peers in each.
+/// Returns whether a HelloReply was late within the last 10 * election_max; `longer` extends that
+/// window. A late reply suggests that the Hellos themselves are congesting the network. This member
+/// then behaves as in a large group: it sends fewer Hellos, and lists fewer peers in each.
 inline bool is_congested(const Context& context, Nanos longer = {}) {
     return context.now() < context.congested_at + 10 * context.timing().election_max + longer;
 }

@@ -235,7 +235,8 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
 
 void Founding::on_turn() {
     if (waits_for_data()) return abandon("a peer holds the group's data");
-    // The other members enter only a founding with the spec that they accepted.
+    // Abandon the proposal if this member's spec has changed since it proposed. The proposal cannot
+    // switch to the new spec, because the other founders enter only with the one they accepted.
     if (context_.options.spec != accepted_spec_) return abandon("the group's size changed");
     const Nanos age = context_.time.elapsed - own_->sent;
     if (age >= age_limit()) {
@@ -328,8 +329,9 @@ void Founding::founded(const wire::FoundingDone& done) {
         std::any_of(founding.roster.begin(), founding.roster.end(),
                     [&](const MemberRecord& member) { return member.id == context_.self; });
     // Enter only a founding that this member accepted under its current id, and only if it has not
-    // entered another incarnation since. A peer that runs 0.2.0 resends FoundingDone with the
-    // group's current spec, which may not be the one at index 0.
+    // entered another incarnation since. Also require the spec that was accepted, because all
+    // founders must build the same initial snapshot. A peer that runs Quorate 0.2.0 resends
+    // FoundingDone with the group's current spec, which may have changed since the founding.
     if (group_.raft || context_.leaving || !hold_off_.has_accepted(founding.incarnation) ||
         !named || founding.spec != accepted_spec_) {
         ++context_.drops.stale;

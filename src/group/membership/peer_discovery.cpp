@@ -344,8 +344,8 @@ wire::HelloReply PeerDiscovery::reply_to(const wire::Hello& hello) {
 
 void PeerDiscovery::object(const wire::Header& from, const wire::Hello& hello,
                            wire::Objection objection) {
-    // Add the peer's endpoint to the Hello targets first, because Links closes links to unknown
-    // endpoints.
+    // Make the peer's endpoint a Hello target before replying. Links::on_heartbeat() closes links
+    // to unknown endpoints, which could discard the reply.
     const std::string& endpoint = hello.self.endpoint;
     if (peers_.find_greeting(endpoint) == nullptr) peers_.greet(endpoint, context_.now());
     wire::HelloReply reply = reply_to(hello);

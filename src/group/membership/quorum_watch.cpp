@@ -21,8 +21,9 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether the start of the peer `founders.newest` explains why enough founders have been
-/// available from the time `since`. If so, the caller may shorten its wait for the missing voters.
+/// Enough members to found the group again have been reachable since the time `since`. Returns
+/// whether the cause was that the peer `founders.newest` started at about that time. If so, the
+/// caller may shorten its wait for the missing voters.
 ///
 /// Returns false if the end of a network outage may be the cause instead, because more voters may
 /// then reconnect. There are two signs of that: this member reaches a quorum, or a peer reaches a
@@ -241,8 +242,9 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (has_usable_quorum() != had) {
         context_.status_changed();
         context_.log_info(had ? "quorum lost" : "quorum regained");
-        // The voters may have been restored from backups that predate this observer, and would then
-        // never contact it. Send Hellos, so that the rollback can be detected.
+        // A durable observer that loses its quorum sends Hellos to all peers. If the voters were
+        // restored from backups taken before it joined, they do not know it and never contact it,
+        // so only their replies can reveal the rollback.
         if (had && context_.run > 0 && context_.options.member.role == Role::observer)
             peers_.greet_all_again(context_.now());
     }
@@ -360,8 +362,8 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 ///   another incarnation (count_ungrouped()).
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
-    // Data commits only if a quorum stores it. Voters that abandoned this incarnation with no data
-    // have stored none. If the remaining voters are too few for a quorum, no data has committed.
+    // A commit needs a quorum that stores the entry. If so many voters have abandoned this
+    // incarnation without application data that the rest are no quorum, no such data has committed.
     if (!may_have_committed_data(context_, group_, peers_, {})) return true;
     if (!is_empty()) return false;
     // Keep waiting for a while if a quorum still replies to Hellos. The first election takes

@@ -65,9 +65,9 @@ public:
     bool is_led() const {
         return seen_.leader_heard_at + 2 * context_.timing().election_max >= context_.now();
     }
-    /// Returns true if a quorum was recently reachable, but for 2 * election_max no entry has been
-    /// committed, and no leader was heard while the whole log was committed. Call it every
-    /// heartbeat.
+    /// Returns true if the group has made no progress for 2 * election_max, although a quorum was
+    /// reachable in that time. Progress means a new commit or, if there is nothing to commit,
+    /// hearing the leader. Call it every heartbeat.
     bool check_stuck();
     /// Returns the time at which this member became the leader, or base::never if it is not the
     /// leader.

@@ -138,9 +138,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
     if (start == accepted) return true;
-    // Accept the new process (`contender`) if the log's last Join entry for this id names it.
-    // However, if it did not start after the currently accepted process, it may be dead, and its
-    // frames merely delayed. It must then first prove that it is alive by replying to a Hello.
+    // Accept the process `contender` if the log's last Join entry for this id names it. But unless
+    // its run number exceeds the accepted process's, its frames may be delayed ones from a process
+    // that has exited. In that case, wait until it has replied to a Hello.
     if (start == logged_start(contender.id))
         return start.run > accepted.run || contender.has_replied;
     if (!contender.introduction) return false;

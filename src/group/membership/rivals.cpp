@@ -36,11 +36,12 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // Test whether `peer` is `voter`, and has left for `destination` without data. Such a
-            // voter takes a new id that is derived from its old one (derive_id()).
+            // Test whether `peer` is `voter`, and has moved to the incarnation `destination`
+            // without data. Such a voter takes a new id that is derived from its old one
+            // (derive_id()).
             //
-            // An empty `destination` means "in no incarnation". The voter's replies also said that
-            // before it joined, so in this case require a recent reply under the new id.
+            // An empty `destination` means "in no incarnation". A stale reply from before the voter
+            // joined would match that too, so then require a recent reply under the new id.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -114,9 +115,9 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
     bool has_lost = split && yields;
     if (has_stored_data(peer)) {
-        // A member with data never leaves its incarnation for a rival of an older Quorate version.
-        // Such a rival does not report whether `quorate recover` created it, and its members never
-        // stop because of a split.
+        // A member with data never yields to a rival that runs an older Quorate version. Such a
+        // rival does not report whether `quorate recover` created it, which prevails() needs to
+        // choose the survivor. The rival's own members never stop because of a split either.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
         // This incarnation also loses to a rival that has data if, during 3 * peer_timeout of
         // contact with the rival, this member has heard no leader of its own. The wait gives this
