@@ -274,9 +274,9 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     const bool is_held =
         (dissenter || differs) && !find_unconfirmed_submitters(own, stored).empty();
     const bool is_contested = dissenter && is_held;
-    // This replica and `dissenter` disagree. If no other replica has this replica's checksum, this
-    // one may be the faulty one. It then rebuilds its state from the stored snapshot and commands,
-    // even if the checkpoint chose its snapshot.
+    // When this replica and `dissenter` disagree, either may be faulty. This replica suspects
+    // itself if no other replica reported the same checksum. It then rebuilds its state from the
+    // stored snapshot and commands, even if the checkpoint chose this replica's snapshot.
     const bool is_alone =
         is_contested && std::ranges::count(checkpoint.reports, own.report.checksum,
                                            &consensus::SnapshotReport::checksum) < 2;
@@ -311,12 +311,14 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Clears `failed_`, the list of commands for which apply() threw, on a replica that cannot
-/// complete a checkpoint. Normally a completed checkpoint clears the list. But a replica that seems
-/// to have lost data in restore() (RoundTrip::shorter) never uploads a snapshot.
+/// Lets a replica recover from exceptions in apply() even if it cannot complete a checkpoint.
+/// `failed_` lists the commands that threw, and is_trusted() is false until the list is empty.
+/// Normally a completed checkpoint clears the list. But a replica that seems to have lost data in
+/// restore() (RoundTrip::shorter) never uploads a snapshot.
 ///
-/// The list is cleared only if each command in it threw again on a retry, and its submitter has
-/// promised never to report it as successful (Control::waived).
+/// On such a replica, this function clears the list if every listed command meets two conditions:
+/// - The command threw again on a retry.
+/// - Its submitter will never report it as successful (Control::waived).
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&
@@ -349,7 +351,8 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
     replay_at_ = base::long_ago;
     replay_pause_ = {};
     // With compare_snapshots off, the checksum is only the number of commands for which apply()
-    // threw. Another replica with the same number may have failed on different commands.
+    // threw. Two replicas with the same nonzero count may have failed on different commands, so
+    // their equal checksums prove nothing.
     const bool is_unverifiable =
         !compares_snapshots_ && chosen.replica != status_.member && own.failures > 0;
     if (own.has_snapshot && own.checksum == chosen.checksum && !is_unverifiable) {

@@ -149,9 +149,11 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     }
 }
 
-/// Proposes the indexes in `replica.waived` (commands that this member will never report as
-/// successful) that `control.waived` still lacks. Each proposal starts at the first missing index,
-/// so if the last index has been replicated, all have.
+/// Proposes the waivers in `replica.waived` that are not yet replicated (`control.waived`). A
+/// waiver is the index of a command that this member will never report as successful.
+///
+/// Each proposal starts at the first missing waiver, so replication leaves no gaps. Checking the
+/// last waiver therefore shows whether any is missing.
 void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
                                       const consensus::UserMachine::Control& control,
                                       Tracked& tracked) {
@@ -198,9 +200,10 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
 /// Proposes that the group stop waiting for replicas that will not return. While the group waits
 /// for a replica of an older version, the machine's common version cannot rise.
 ///
-/// A running member that has announced no replica within `time_to_announce` is assumed to have
-/// none. So at most one replica can return for each member that is missing from the roster, and the
-/// proposal shortens the list of awaited replicas (Control::absent) to that number.
+/// A running member that announces no replica within `time_to_announce` is assumed to have none.
+/// After that time, only the members that are missing from the roster can bring a replica back, one
+/// each. So the proposal limits the awaited replicas (Control::absent) to the number of missing
+/// members.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

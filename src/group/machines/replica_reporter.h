@@ -25,17 +25,17 @@ public:
         : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
 
     /// Proposes the notes, waivers and claims (see the top of this file) that the replicated state
-    /// lacks. Call it in every loop iteration, and also before handling the component's requests.
-    /// The log then has a replica's version before its commands, and its waivers before the
-    /// member's Leave.
+    /// lacks. Call it in every loop iteration. Also call it before handling the component's
+    /// requests, to ensure this order in the log:
+    /// - The note with a replica's version precedes that replica's commands.
+    /// - This member's waivers precede its Leave entry.
     void on_turn(std::span<const io::LocalReplica> replicas);
-    /// Call it when the member begins to leave. Proposes the final digests of the replies to this
-    /// member's commands.
+    /// Proposes the final digests of the replies to this member's commands. Call it when the member
+    /// begins to leave.
     ///
-    /// If a replica was destroyed before it applied some of this member's commands, also promises
-    /// in the log that those will never be reported as successful. The promise excludes the
-    /// commands up to the log index `restarted_at`, which the previous process may already have
-    /// reported.
+    /// Also waives this member's commands that a destroyed replica left unapplied: they will never
+    /// be reported as successful. Commands up to the log index `restarted_at` are not waived,
+    /// because this member's previous process may already have reported them.
     void on_leave(std::span<const io::LocalReplica> replicas, std::uint64_t restarted_at);
 
 private:
@@ -86,8 +86,8 @@ private:
     const Peers& peers_;
     const CheckpointDriver::Propose propose_;
     std::map<std::string, Tracked> tracked_;
-    /// When withdraw_notes() is next due, which removes the status records (notes) of this member's
-    /// destroyed replicas from the replicated state. `never` until this member has had a replica.
+    /// The next time to run withdraw_notes(), or `never` until this member has had a replica. That
+    /// function removes the notes of this member's destroyed replicas from the replicated state.
     Nanos withdrawal_due_ = base::never;
 };
 

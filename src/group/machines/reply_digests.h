@@ -52,9 +52,9 @@ private:
     Sums marked_sums_;
     std::uint64_t marked_ = 0;
     std::uint64_t last_failure_ = 0;
-    /// Used to check that applying the commands again, after restart(), gives the same replies.
-    /// `last_own_` is the index of this member's last command, and `first_sum_` is the digest of
-    /// the replies to this member's commands up to that index. If the second pass gives another
+    /// These fields check that applying the commands again, after restart(), gives the same
+    /// replies. The first pass records the index of this member's last command in `last_own_`, and
+    /// this member's digest at that index in `first_sum_`. If the second pass has a different
     /// digest at that index, `is_reproducible_` becomes false.
     std::uint64_t last_own_ = 0;
     std::uint64_t first_sum_ = 0;

@@ -51,9 +51,10 @@ void Admission::restored() {
 void Admission::asked(const wire::Header& from, const wire::JoinRequest& request) {
     const Raft& raft = *group_.raft;
     if (group_.has(from.sender) && raft.log().snapshot()->index == 0 && !raft.leader()) {
-        // The sender is a founder that missed FoundingDone. Resend it, because the group may be
-        // unable to elect a leader without this founder. It must describe the state at index 0, so
-        // read the snapshot: later entries may have changed the machine's size and timing.
+        // The sender is a founder that missed FoundingDone. Resend the frame, because the group may
+        // be unable to elect a leader without this founder. FoundingDone must describe the state at
+        // index 0. Read that state from the snapshot, because later entries may have changed the
+        // group's size and timing.
         const auto first =
             consensus::StateMachine::restore(raft.log().snapshot()->state.read_all());
         if (first) {

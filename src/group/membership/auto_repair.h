@@ -22,8 +22,8 @@ public:
     /// stopped using its old id.
     void begin(io::Remains remains);
     bool is_waiting() const { return remains_.has_value(); }
-    /// Handles the reply to a Hello that was sent at `asked_at`. Returns true if it ends the wait.
-    /// The caller must then set the directory aside.
+    /// Handles the reply to a Hello that was sent at `asked_at`. Returns true if the reply ends the
+    /// wait. The caller must then move the member's old files aside (storage/replaced_files.h).
     bool is_ended_by(const wire::HelloReply& reply, Nanos asked_at);
 
 private:

@@ -37,12 +37,12 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers) {
 }
 
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
-    // `offers` returns whether a peer offers to carry its registry over to the next incarnation. If
-    // one does, this member offers its own registry too, so that the most recent one wins.
+    // The most recent registry should survive. So if a peer offers its registry to the next
+    // incarnation, this member offers its own too.
     //
     // Two members that are still in an incarnation could each keep offering only because the other
-    // does. To break that cycle, the offer of such a peer counts only if its log is older than this
-    // member's.
+    // does. So a peer that is still in an incarnation counts only if its log is older than this
+    // member's. That test cannot pass in both directions.
     const auto offers = [&](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
         return theirs.inheritance &&

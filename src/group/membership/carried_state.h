@@ -32,9 +32,9 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers);
 /// This member must be in an incarnation.
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers);
 
-/// Returns how recent the registry is that this member offers to the next incarnation, as the
-/// epoch, term and index of its last log entry. The member with the greatest value founds that
-/// incarnation. Returns nullopt if this member has no registry to carry over.
+/// Returns the version of the registry that this member offers to the next incarnation, or nullopt
+/// if it offers none. The version is the epoch, term and index of this member's last log entry. The
+/// member with the highest version founds the next incarnation.
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
                                              const Peers& peers);
 

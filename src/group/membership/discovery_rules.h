@@ -46,9 +46,9 @@ inline Nanos greeting_beat(const Context& context, const Peers& peers,
 /// or by a quarter of election_min if that is longer.
 inline Nanos fresh_for(const Context& context, const Peers& peers) {
     const Timing& timing = context.timing();
-    // A Hello that was scheduled during congestion keeps its longer delay even if the congestion
-    // ends. To allow for that, the third argument makes greeting_beat() treat the network as
-    // congested for one more Hello interval.
+    // A reply must stay valid until the next one is due. Just after congestion ends, the next Hello
+    // is still scheduled with the longer interval used during congestion. The third argument makes
+    // greeting_beat() return that longer interval for one more round of Hellos.
     return greeting_beat(context, peers, timing.heartbeat * peers.peer_count()) +
            std::max<Nanos>(3 * timing.heartbeat, timing.election_min / 4);
 }

@@ -8,9 +8,9 @@ namespace quorate::group {
 void FailureDetector::suspect(MemberId id) {
     if (peers_.is_dead(id) || sender_.endpoint_of(id).empty()) return;
     if (const auto known = suspects_.find(id); known != suspects_.end()) {
-        // The peer is already suspected. If a frame from it has arrived since then, move the start
-        // of the suspicion to now, so that on_turn() does not take that frame as proof of life. A
-        // crash closes several connections, and a last frame may be read between two close events.
+        // The peer is already suspected. A crash closes several connections, and the peer's last
+        // frame may be read between two of the close events. on_turn() must not take that frame as
+        // proof of life. So restart the suspicion if a frame has arrived since the suspicion began.
         if (last_heard_at(id) > known->second.since) known->second.since = context_.now();
         return;
     }

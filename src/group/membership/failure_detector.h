@@ -38,11 +38,13 @@ public:
     /// Restarts the timeout if `id` was heard since the last call. Does nothing if the endpoint of
     /// `id` is unknown.
     void suspect(MemberId id);
-    /// Suspects each voter that has no open connection and has been silent for election_max. This
-    /// catches crashes that a follower would otherwise miss: it may have had no connection to the
-    /// voter that could close, or a delayed frame may have ended an earlier suspicion. After a call
-    /// that suspects a voter, further calls do nothing for 4 * peer_timeout. This member must be in
-    /// an incarnation.
+    /// Suspects each voter that has no open connection and has been silent for election_max. A
+    /// follower normally notices a crash when a connection closes. This function covers two gaps:
+    /// - The follower had no connection to the crashed voter.
+    /// - A delayed frame from the crashed voter ended an earlier suspicion.
+    ///
+    /// After a call that suspects a voter, further calls do nothing for 4 * peer_timeout. This
+    /// member must be in an incarnation.
     void suspect_disconnected_voters();
     bool suspects(MemberId id) const { return suspects_.contains(id); }
     void on_turn();
@@ -57,8 +59,9 @@ public:
     /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
     /// election_max ago, unless it is a volatile member that sent a Farewell.
     void speaks(MemberId id);
-    /// Revives `id` if it was declared dead at another endpoint than `endpoint`, which must come
-    /// from the roster or a fresh HelloReply. Call it before Peers::introduce().
+    /// Revives the peer `id` if it was declared dead but has only moved, that is, if `endpoint`
+    /// differs from its known endpoint. `endpoint` must come from the roster or a fresh HelloReply.
+    /// Call it before Peers::introduce() overwrites the known endpoint.
     void note_endpoint(MemberId id, const std::string& endpoint);
     /// Records another start of the durable member `id`. The member is then considered alive, even
     /// if it was declared dead or sent a Farewell.

@@ -38,16 +38,15 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
         voter_is_returning |= configuration.is_voter(id) && id != context.self &&
                               !answers(context, peers, peer) &&
                               peer.heard_indirectly_at + fresh_for(context, peers) >= context.now();
-        // Count a peer even if it reports a different group size. After an interrupted resize,
-        // members agree on the size only once they have abandoned the incarnation
-        // (resize_tracker.h), so requiring equal sizes here could keep them from ever abandoning
-        // it.
+        // Count a peer even if it reports a different group size. Requiring equal sizes could
+        // deadlock after an interrupted resize. The members would need equal sizes to abandon the
+        // incarnation, but they agree on a size only after abandoning it (resize_tracker.h).
         if (!may_found(context, peers, peer, peer.size)) continue;
         const wire::Standing& theirs = peer.standing;
         const bool is_here = theirs.incarnation == group.incarnation();
-        // Skip a member whose last reply shows it outside this incarnation, if that reply arrived
-        // before this member last heard a leader. Such a reply may be stale: the member may have
-        // joined since, and members exchange no Hellos while they have a leader.
+        // A reply that shows the peer outside this incarnation may be stale. The peer may have
+        // joined since, and Hellos stop while there is a leader. So if the peer belongs to the
+        // group, trust such a reply only if it arrived after this member last heard a leader.
         if (!is_here && peer.answered_at <= leader_heard_at && group.counts(id)) continue;
         if (theirs.quorum && (theirs.leader || !is_here)) continue;
         all.add(peer.intro.role);

@@ -67,9 +67,9 @@ void Founding::note_data(const wire::Header& from, const wire::Introduction& sen
     }
 }
 
-/// Returns whether this member must not found the group, because a peer stores the group's data. A
-/// silent peer is ignored once spec.size members, including this one, are reachable and in no
-/// incarnation. The group is then complete without that peer, so it has presumably been replaced.
+/// Returns whether this member must not found the group, because a peer stores the group's data.
+/// Even a silent peer blocks the founding, until that peer seems to have been replaced. It counts
+/// as replaced once spec.size members, including this one, are reachable and in no incarnation.
 bool Founding::waits_for_data() const {
     if (data_holders_.empty()) return false;
     const auto is_running = [&](const auto& holder) {
@@ -235,8 +235,9 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
 
 void Founding::on_turn() {
     if (waits_for_data()) return abandon("a peer holds the group's data");
-    // Abandon the proposal if this member's spec has changed since it proposed. The proposal cannot
-    // switch to the new spec, because the other founders enter only with the one they accepted.
+    // Abandon the proposal if this member's spec has changed since it proposed. Founding with the
+    // new spec would fail: the other founders accepted the old spec, and drop a FoundingDone that
+    // carries any other.
     if (context_.options.spec != accepted_spec_) return abandon("the group's size changed");
     const Nanos age = context_.time.elapsed - own_->sent;
     if (age >= age_limit()) {
@@ -328,10 +329,12 @@ void Founding::founded(const wire::FoundingDone& done) {
     const bool named =
         std::any_of(founding.roster.begin(), founding.roster.end(),
                     [&](const MemberRecord& member) { return member.id == context_.self; });
-    // Enter only a founding that this member accepted under its current id, and only if it has not
-    // entered another incarnation since. Also require the spec that was accepted, because all
-    // founders must build the same initial snapshot. A peer that runs Quorate 0.2.0 resends
-    // FoundingDone with the group's current spec, which may have changed since the founding.
+    // Enter the new incarnation only if this member accepted its founding under the current member
+    // id, and has entered no other incarnation since.
+    //
+    // The spec must also be the accepted one, because all founders must build the same initial
+    // snapshot. The specs can differ if the sender runs Quorate 0.2.0. That version resends
+    // FoundingDone with the group's current spec instead of the original spec.
     if (group_.raft || context_.leaving || !hold_off_.has_accepted(founding.incarnation) ||
         !named || founding.spec != accepted_spec_) {
         ++context_.drops.stale;

@@ -48,9 +48,9 @@ public:
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
     void may_try_after(Nanos delay) { retry_at_ = context_.now() + delay; }
-    /// For the next election_max, lets this member propose a founding without waiting for more
-    /// members to appear. Call it if the member already waited for them in its previous
-    /// incarnation. This does not shorten the wait for earlier leader leases to expire
+    /// Skips the usual wait for more peers before this member proposes a founding. The effect lasts
+    /// for election_max. Call it if this member already waited for peers before it abandoned its
+    /// previous incarnation. The separate wait for earlier leader leases to expire still applies
     /// (election_hold_off.h).
     void skip_wait() { skips_wait_until_ = context_.now() + context_.timing().election_max; }
 
@@ -102,15 +102,18 @@ private:
     ElectionHoldOff& hold_off_;
     Enter enter_;
     std::optional<Own> own_;
-    /// The spec of the last founding that this member accepted. This member may since have adopted
-    /// a later size or timing from the founded group.
+    /// The spec of the last founding that this member proposed or accepted. FoundingDone must match
+    /// it. The member's current spec cannot serve for that check, because the member may already
+    /// have adopted a newer size or timing from the founded group.
     GroupSpec accepted_spec_;
     struct DataHolder {
         wire::Introduction intro;
         Nanos heard_at{};
     };
-    /// The peers that store the group's data, by endpoint. A silent peer stays listed, because the
-    /// operator may have stopped it to run `quorate recover`.
+    /// The peers that store the group's data, by endpoint. A listed peer keeps this member from
+    /// founding an empty group (see waits_for_data()). A peer stays listed when it falls silent:
+    /// the operator may have stopped it to run `quorate recover`, and it will then return with the
+    /// data.
     std::map<std::string, DataHolder> data_holders_;
     Nanos majority_seen_at_ = base::never;
     Nanos majority_last_seen_at_ = base::long_ago;

@@ -11,9 +11,9 @@ namespace {
 /// connection. A small number keeps such changes rare.
 constexpr std::size_t hubs_in_discovery = 2;
 
-/// Returns a key that ranks a peer by how harmful it would be to found the group without knowing of
-/// that peer. From highest to lowest: it has a lease, has a quorum, has state to carry over, stores
-/// data, or is merely in an incarnation.
+/// Returns a sort key for a peer's evidence that the group already exists. The higher the key, the
+/// more harm a founding would do by overlooking the peer. From highest to lowest, the peer has a
+/// lease, has a quorum, has state to carry over, stores data, or is merely in an incarnation.
 auto importance_of(const wire::Standing& standing, Role role) {
     const bool has_data =
         standing.incarnation && !standing.unused && !standing.empty && role != Role::observer;

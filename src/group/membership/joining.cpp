@@ -110,8 +110,9 @@ void Joining::send_request() {
     }
     target_->asked_there = asked;
     if (inside) {
-        // If no request was sent, send a Hello instead. The leader may have been declared dead
-        // because it moved or restarted elsewhere, and its HelloReply will revive it.
+        // The loop above skips a leader that was declared dead, but that leader may only have moved
+        // or restarted elsewhere. So if no request was sent, send a Hello. A reply marks the leader
+        // as alive again.
         if (!asked) peers_.greet(target_->endpoint, context_.now());
         return;
     }

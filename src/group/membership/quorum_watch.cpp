@@ -21,13 +21,13 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Enough members to found the group again have been reachable since the time `since`. Returns
-/// whether the cause was that the peer `founders.newest` started at about that time. If so, the
-/// caller may shorten its wait for the missing voters.
+/// Returns whether the start of the peer `founders.newest` is what made enough founders available.
+/// If so, the caller may shorten its wait for the missing voters. `since` is the time when enough
+/// founders became available, and the peer must have started at about that time.
 ///
-/// Returns false if the end of a network outage may be the cause instead, because more voters may
-/// then reconnect. There are two signs of that: this member reaches a quorum, or a peer reaches a
-/// voter that this member cannot reach yet.
+/// Returns false if a network outage may have just ended, because more voters may then reconnect.
+/// Either of two signs suggests that: this member reaches a quorum, or a peer reaches a voter that
+/// this member cannot reach yet.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // `latest_start` is the reply's arrival time minus the reported uptime, so it is later than the
@@ -164,9 +164,13 @@ void QuorumWatch::on_raft_message(MemberId from, const raft::Message& message) {
         seen_.leaderless_at[from] = now;
 }
 
-/// Updates `is_cut_off`. This member is cut off if it hears no leader, and the voters known to be
-/// leaderless are too few to elect one. After the leader falls silent, `is_cut_off` keeps its value
-/// for as long as an election takes, so that an ordinary leader change does not set it.
+/// Updates `is_cut_off`, which means that the other voters seem to follow a leader that this member
+/// cannot hear. This member concludes that when both of these hold:
+/// - It hears no leader.
+/// - The voters known to have no leader are too few to elect one.
+///
+/// An ordinary leader change must not set the flag. So after the leader falls silent, the flag is
+/// not set until an election has had time to finish.
 void QuorumWatch::check_cut_off() {
     const Nanos now = context_.now();
     const Nanos timeout = context_.timing().election_max;
@@ -242,9 +246,9 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (has_usable_quorum() != had) {
         context_.status_changed();
         context_.log_info(had ? "quorum lost" : "quorum regained");
-        // A durable observer that loses its quorum sends Hellos to all peers. If the voters were
-        // restored from backups taken before it joined, they do not know it and never contact it,
-        // so only their replies can reveal the rollback.
+        // A durable observer that loses its quorum sends Hellos to all peers, to detect a rollback.
+        // The voters may have been restored from backups taken before the observer joined. Such
+        // voters do not know the observer, so they would never contact it first.
         if (had && context_.run > 0 && context_.options.member.role == Role::observer)
             peers_.greet_all_again(context_.now());
     }
@@ -362,8 +366,9 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 ///   another incarnation (count_ungrouped()).
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
-    // A commit needs a quorum that stores the entry. If so many voters have abandoned this
-    // incarnation without application data that the rest are no quorum, no such data has committed.
+    // Application data can commit only if a quorum stores it. Voters that abandoned this
+    // incarnation without data cannot have been in that quorum. If the remaining voters are too few
+    // for a quorum, no data has committed.
     if (!may_have_committed_data(context_, group_, peers_, {})) return true;
     if (!is_empty()) return false;
     // Keep waiting for a while if a quorum still replies to Hellos. The first election takes
@@ -385,8 +390,8 @@ bool QuorumWatch::can_be_replaced() const {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
         // The log holds no application data here, so !is_unused() means that this member has seen
         // other entries commit, such as roster changes. The other founders may have missed those
-        // commits and abandoned the incarnation. Follow them only under a stricter test: count only
-        // the peers that are in no incarnation, and do not count this member.
+        // commits and abandoned the incarnation. This member may then abandon it too, but under a
+        // stricter test: only peers in no incarnation count, and this member does not count itself.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };

@@ -74,8 +74,9 @@ public:
     Nanos led_since() const { return seen_.led_since; }
 
     // ---- the quorum ----
-    /// Returns whether the incarnation has a quorum, as far as this member hears. The rules for
-    /// abandoning an incarnation use this, so a member that is merely cut off keeps its state.
+    /// Returns whether the incarnation has a quorum, as far as this member knows. The result stays
+    /// true if this member is cut off from the leader but still hears a quorum of voters. The rules
+    /// for abandoning an incarnation use this value, so such a member keeps its state.
     bool has_quorum() const { return seen_.has_quorum; }
     /// Returns whether has_quorum() is true and this member is not cut off from a leader that the
     /// other voters follow. The component's events and the status report this value.
@@ -83,8 +84,8 @@ public:
     /// Like has_usable_quorum(), but returns false while a restarted durable member only assumes a
     /// quorum, because it has neither heard a leader nor timed out waiting for one.
     bool has_confirmed_quorum() const { return has_usable_quorum() && !seen_.is_presumed; }
-    /// Records whether `message` shows an active leader or a voter without one, which
-    /// has_usable_quorum() depends on. This member must be in an incarnation.
+    /// Collects evidence for has_usable_quorum(). Records whether `message` comes from a leader, or
+    /// from a voter that has no leader. This member must be in an incarnation.
     void on_raft_message(MemberId from, const raft::Message& message);
     /// Returns whether the voters that have not been declared dead could form a quorum. Also
     /// returns true while this member has not joined, and has heard a leader recently. This member
@@ -111,8 +112,8 @@ public:
     /// Returns whether this incarnation holds no data, as far as this member knows: no entry is
     /// committed, and the log contains only roster changes and Raft's own entries.
     bool is_unused() const;
-    /// Returns whether this member is in a durable incarnation that has acknowledged no application
-    /// data, as far as its log shows.
+    /// Returns whether this member is in a durable incarnation and its log holds no application
+    /// data, committed or not. Unlike is_unused(), it allows other entries to have committed.
     bool is_empty() const;
     /// Returns whether the log up to index `up_to` contains application data. Every entry counts as
     /// such, except for Raft's own entries and changes of the roster, protocol level or epoch. Also
@@ -146,7 +147,8 @@ private:
         Nanos progress_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;
-        Nanos quorum_at{};  ///< The last time that this member had or reached a quorum.
+        /// The last time that `has_quorum` or Founders::include_quorum was true.
+        Nanos quorum_at{};
         Nanos founders_since = base::never;  ///< The time since which Founders::suffice has held.
         /// The last time that Founders::suffice held.
         Nanos founders_at{};
@@ -157,8 +159,8 @@ private:
         /// When this member entered the incarnation, or resumed after a stall.
         Nanos listening_since{};
         Nanos leader_frame_at = base::long_ago;
-        /// The last time that this member led, or received a leader's frame within election_max of
-        /// the previous one.
+        /// The last time that this member was the leader or had steady contact with a leader.
+        /// Contact is steady when two frames from a leader arrive within election_max.
         Nanos steadily_led_at = base::long_ago;
         /// For each voter, when its vote request or response last showed that it has no leader.
         std::map<MemberId, Nanos> leaderless_at;

@@ -61,8 +61,8 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const base::Start accepted = peers_.start_of(from.sender);
     Contender* contender = find(from.sender, from.start());
     if (contender == nullptr && from.start() != accepted) {
-        // The guard detects a copied data directory by comparing start tokens. So let the frame
-        // pass if there is no token to compare the sender's with.
+        // The guard detects a copied data directory by comparing the sender's start token with a
+        // known token. If no suitable token is known, let the frame pass.
         const base::Start logged = logged_start(from.sender);
         if (accepted.token == 0 && (logged.token == 0 || from.run < accepted.run))
             return wire::Objection::none;
@@ -138,9 +138,11 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
     if (start == accepted) return true;
-    // Accept the process `contender` if the log's last Join entry for this id names it. But unless
-    // its run number exceeds the accepted process's, its frames may be delayed ones from a process
-    // that has exited. In that case, wait until it has replied to a Hello.
+    // If the log's last Join entry for this id names the contender, accept the contender in either
+    // of two cases:
+    // - It has a higher run number than the accepted process.
+    // - It has replied to a Hello. The reply shows that its frames are not just delayed frames from
+    //   a process that has exited.
     if (start == logged_start(contender.id))
         return start.run > accepted.run || contender.has_replied;
     if (!contender.introduction) return false;

@@ -57,8 +57,9 @@ private:
         Nanos asked_at = base::long_ago;
         std::optional<wire::Introduction> introduction = {};
         bool has_replied = false;
-        /// Identifies the accepted process, if it replied to a Hello sent after the contender had
-        /// appeared. Such a reply proves that two processes are running with this id.
+        /// Set once two processes are known to be running with this id. The proof is a reply from
+        /// the accepted process to a Hello sent after the contender appeared. The value identifies
+        /// the process that replied.
         std::optional<base::Start> twin = {};
         std::vector<io::FrameArrived> held = {};
         std::size_t held_bytes = 0;

@@ -37,11 +37,11 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
             // Test whether `peer` is `voter`, and has moved to the incarnation `destination`
-            // without data. Such a voter takes a new id that is derived from its old one
-            // (derive_id()).
+            // without data. Such a voter derives its new id from its old id (derive_id()).
             //
-            // An empty `destination` means "in no incarnation". A stale reply from before the voter
-            // joined would match that too, so then require a recent reply under the new id.
+            // An empty `destination` means "in no incarnation". The voter was also in no
+            // incarnation before it joined, so a stale reply could match. For an empty
+            // `destination`, the reply must therefore be recent and carry the new id.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -61,9 +61,10 @@ bool Rivals::has_stored_data(const Peer& rival) const {
     // Committed entries always count as data. Uncommitted entries count too if they may have
     // committed without this member knowing.
     //
-    // Uncommitted entries do not count if the rival runs an older Quorate version (below
-    // level_of_fleets), because meet() never lets a member with data join such a rival. If the
-    // other founders had joined it, this member would be left without a quorum forever.
+    // The exception is a rival that runs an older Quorate version (below level_of_fleets). meet()
+    // never lets a member with data join such a rival. If uncommitted entries counted, this member
+    // could be left behind while the other founders join the rival. It would then never regain a
+    // quorum.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -115,9 +116,10 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
     bool has_lost = split && yields;
     if (has_stored_data(peer)) {
-        // A member with data never yields to a rival that runs an older Quorate version. Such a
-        // rival does not report whether `quorate recover` created it, which prevails() needs to
-        // choose the survivor. The rival's own members never stop because of a split either.
+        // A member with data never yields to a rival that runs an older Quorate version. To choose
+        // the survivor, prevails() must know whether `quorate recover` created the rival, and older
+        // versions do not report that. Both incarnations may thus keep running, because a split
+        // never stops a member of an older version.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
         // This incarnation also loses to a rival that has data if, during 3 * peer_timeout of
         // contact with the rival, this member has heard no leader of its own. The wait gives this
@@ -152,9 +154,9 @@ std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
         context_.now() < raise_at_ || !supports_level(group_, peers_, consensus::level_of_fleets))
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
-    // Take the new epoch from the wall clock (in seconds), because the rival's epoch plus 1 may be
-    // too small. A lock's fencing token is a multiple of the epoch plus the log index, so a rival
-    // with a much longer log could still have issued higher tokens.
+    // The new epoch must put this incarnation's fencing tokens above the rival's. A lock's token is
+    // (epoch * constant) + log index. So the rival's epoch plus 1 may be too small if the rival's
+    // log is much longer. Use the wall clock (in seconds), which normally gives a larger increase.
     const Nanos own_offset = context_.wall_clock().deviation().value_or(Deviation{}).offset;
     const std::uint64_t epoch =
         consensus::epoch_after(rival_epoch_, context_.clock.realtime() - own_offset);

@@ -16,10 +16,12 @@ namespace quorate::group {
 /// the newer one was created by `quorate recover` or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
-/// Returns `fresh` with its last 32 bits replaced by those of `former`. A durable member takes a
-/// new id when it abandons an incarnation. It builds the id with this function only if it stored no
-/// application data. The matching bits thus prove to peers that `former` acknowledged no write. If
-/// the bits differ, peers must assume that the member acknowledged writes and then lost its disk.
+/// Returns a new member id which proves to peers that the member `former` acknowledged no write.
+/// The id is `fresh` with its last 32 bits replaced by those of `former`.
+///
+/// A durable member takes a new id when it abandons an incarnation. It uses this function only if
+/// it stored no application data. If the last 32 bits of the two ids differ, peers must assume that
+/// the member acknowledged writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
 /// Returns whether application data may have committed without this member knowing. A commit needs
@@ -44,8 +46,9 @@ public:
     bool has_stored_data(const Peer& rival) const;
 
     /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
-    /// Does nothing if that epoch is below this incarnation's. Also does nothing if the rival is
-    /// about to replace this incarnation, because the survivor must have the higher epoch.
+    /// Does nothing if that epoch is below this incarnation's. Also does nothing if this
+    /// incarnation is about to lose to the rival: the loser must not raise its epoch above the
+    /// survivor's.
     void note_epoch(const wire::Standing& theirs);
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
