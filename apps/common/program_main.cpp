@@ -23,8 +23,9 @@ void end_on_broken_invariant(std::string_view where, std::string_view what) {
     _exit(exit_internal);
 }
 
-/// Opens /dev/null in place of stdin, stdout or stderr if it is closed. Otherwise a file or socket
-/// opened later could get descriptor 0, 1 or 2, and be mistaken for that stream.
+/// Ensures that descriptors 0, 1 and 2 are open, by opening /dev/null on each closed one. A closed
+/// descriptor could be reused for a file or socket, which would then be mistaken for stdin, stdout
+/// or stderr.
 void open_standard_descriptors() {
     int fd = STDIN_FILENO;
     while (fd >= STDIN_FILENO && fd <= STDERR_FILENO) fd = open("/dev/null", O_RDWR);

@@ -5,8 +5,9 @@
 
 namespace quorate::apps {
 
-/// Calls `run` with the program's arguments, and returns its exit status. An exception or a
-/// violated invariant gives exit_internal, and a failed write to standard output gives exit_output.
+/// Calls `run` with the program's arguments, and normally returns the result of `run`. Returns
+/// exit_output if `run` succeeded but a write to standard output failed. Returns exit_internal if
+/// `run` throws. A violated invariant ends the process at once, also with exit_internal.
 int program_main(int argc, char** argv, int (*run)(const Arguments&));
 
 }  // namespace quorate::apps

@@ -98,10 +98,10 @@ void GroupSession::execute(const CommandName& name, const command::RequestAction
     const Duration at = group_.action_time() + command.in;
     const ActionOptions options{
         .kind = command.kind, .timeout = command.timeout, .min_yes = command.min_yes};
-    // Prefer request_action(), which schedules the action exactly at `at`, the time that this
-    // command reports. It requires a known bound on the clock's error, for example from NTP.
-    // Without a bound, use request_action_in(). It computes the time itself, so `at` is only
-    // approximate.
+    // This command reports `at` as the action's time, so prefer request_action(), which schedules
+    // the action exactly at `at`. However, request_action() needs a known bound on the clock's
+    // error, for example from NTP. Without a bound, fall back to request_action_in(), which takes a
+    // delay. The reported `at` is then only approximate.
     expect({.name = name, .at = at},
            group_.action_time_error()
                ? group_.request_action(command.topic, at, options)

@@ -12,7 +12,7 @@ namespace quorate::apps::page {
 
 struct Listeners {
     std::vector<http::Socket> sockets;  ///< non-blocking, and all on the same port
-    std::string host;                   ///< the unresolved host, as it appears in a URL
+    std::string host;                   ///< the host name or IP address to use in a URL
     std::uint16_t port = 0;
     bool on_loopback = false;
 };

@@ -10,8 +10,8 @@
 namespace quorate::apps {
 
 /// Queries the peers of `member`, and returns one line of text for each faulty network path that
-/// they report. If the paths of some peers remain unknown, a last line gives the number of those
-/// peers. Queries up to 16 peers in parallel, and waits at most 0.5 s.
+/// they report. A last line counts the peers, if any, that were not queried or did not report their
+/// paths. Queries up to 16 peers in parallel, and waits at most 0.5 s.
 std::string readable_peer_paths(const InspectedStatus& member, InspectorOptions options,
                                 const Screen& screen);
 

@@ -20,7 +20,8 @@ namespace {
 /// does not cause a switch-over.
 constexpr Duration shortest_check_timeout = std::chrono::seconds(2);
 
-/// Prevents child processes from inheriting the sockets of sd_listen_fds(3).
+/// Prevents child processes from inheriting the sockets that systemd passed to `quorate run` by
+/// socket activation (see sd_listen_fds(3)).
 void withhold_activated_sockets() {
     const char* variable = std::getenv("LISTEN_FDS");
     const int count = variable != nullptr ? std::atoi(variable) : 0;

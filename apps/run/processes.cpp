@@ -32,7 +32,8 @@ int pass_on(int descriptor) {
 }
 
 [[noreturn]] void execute_job(std::vector<std::string> command, const Inheritance& inheritance) {
-    if (inheritance.socket_activated) {  // sd_listen_fds(3)
+    if (inheritance.socket_activated) {
+        // sd_listen_fds(3) accepts inherited sockets only if LISTEN_PID is the caller's own pid.
         setenv("LISTEN_PID", std::to_string(getpid()).c_str(), 1);
         unsetenv("LISTEN_PIDFDID");
     }

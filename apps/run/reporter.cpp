@@ -56,7 +56,7 @@ std::optional<standby::Assessment> Reporter::update(Duration now, standby::Progr
 ///
 /// Each member that runs a program publishes a ProgramStatus. If all members have joined but at
 /// most one has published a status, the group seems to have no standby. A status may merely be
-/// late, however, so this function waits until `is_only_program_at_` before it returns false.
+/// late, however, so the result stays true for a grace period, which ends at `is_only_program_at_`.
 bool Reporter::expects_standby(Duration now, const GroupStatus& status) {
     if (!status.timing || !standby::seems_to_have_one_program(status)) {
         is_only_program_at_.reset();
@@ -89,7 +89,8 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
     // Avoid a false "degraded" alert in a group that is meant to run only one program. After a
     // member restarts, expects_standby() is true for a grace period, so a standby appears to be
-    // missing. Start the delay `before_alert` only when that period ends (`is_only_program_at_`).
+    // missing. The grace period ends at `is_only_program_at_`. Alert only if the group is still
+    // degraded when a further `before_alert` has passed.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

@@ -135,8 +135,9 @@ void RunSession::exit() {
 }
 
 /// Asks the service manager to extend its stop timeout by the longest duration of a graceful
-/// shutdown. During the shutdown, the request is repeated every second until the program exits,
-/// because the program can ask for more time with EXTEND_TIMEOUT_USEC=.
+/// shutdown. One extension may not be enough, because the program can prolong its shutdown by
+/// sending EXTEND_TIMEOUT_USEC=. The event loop therefore calls this function every second until
+/// the program exits.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
     // Count `shutdown_within` twice, because a --warm program (one that keeps running on standby)

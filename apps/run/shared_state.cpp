@@ -15,7 +15,7 @@ constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
 /// A group reset (a new bootstrap with a new log) can lose the operator's settings in the registry.
 /// This is how long to wait for other members to rejoin and restore the settings from their caches.
-/// It allows for one retry of the connection and one of the write.
+/// The wait is long enough for a member to retry its connection once and its registry write once.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
 /// The JSON field that records when the operator wrote the settings, as a Node::changed_at() value.
@@ -174,9 +174,9 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     }
 }
 
-/// Clears `awaits_orders_` once the program may be activated after a group reset. The wait gives
-/// the other members time to restore two registry nodes from their caches: first the operator's
-/// settings (the "orders"), and then the switch-over history.
+/// After a group reset, `awaits_orders_` delays the program's activation. The delay lets the other
+/// members restore two registry nodes from their caches: the operator's settings (the "orders") and
+/// the switch-over history. This function clears `awaits_orders_` when the delay is over.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;
@@ -184,20 +184,23 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
     const bool has_node = control_node_.version || history_node_.version;
     if (!has_leader) has_leader_since_.reset();
     if (!has_leader || !is_complete) is_complete_since_.reset();
-    // Stop waiting if some member has already activated its program since the reset, or if all
-    // members have joined and either node has new data. A change to the history node is enough,
-    // because a member restores the orders before it writes the history.
+    // Stop waiting for the operator's settings in either of these cases:
+    // - Some member has already activated its program since the reset.
+    // - All members have joined, and the settings or the history have just changed. A member
+    //   restores the settings before it writes the history, so a changed history implies that the
+    //   settings are restored.
     if (was_activated || (has_new_data && is_complete)) {
         awaits_orders_ = false;
     } else if (has_leader) {
         if (!has_leader_since_) has_leader_since_ = now;
         if (is_complete && !is_complete_since_) is_complete_since_ = now;
-        // Otherwise wait for `time_to_restore`, plus `election_max` because joins may be delayed
-        // until the new leader has its lease.
+        // Wait for at most `time_to_restore` + `election_max` after a leader appears. The
+        // `election_max` is added below, because members may be unable to join until the new leader
+        // has its lease.
         Duration until = *has_leader_since_ + time_to_restore;
-        // Skip the rest of `time_to_restore` if all members have joined and the registry holds the
-        // operator's settings or the history. The remaining `election_max` lets the last member
-        // that joined overwrite them if its cached copy is newer.
+        // Shorten the wait if all members have joined and the registry already holds the settings
+        // or the history. The last member to join may still have a newer copy in its cache, so
+        // allow that member `election_max` to write its copy.
         if (has_node && is_complete_since_) until = std::min(until, *is_complete_since_);
         awaits_orders_ = now < until + status.timing->election_max;
     }

@@ -51,8 +51,9 @@ private:
         std::string data = {};  ///< kept if the node disappears
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
-        /// The node's `changed_at` when the operator wrote these settings. Unlike `changed_at`, it
-        /// does not advance when a member rewrites the node, for example after a group reset.
+        /// Shows which of two copies of the settings is newer. This is the value that `changed_at`
+        /// had when the operator wrote the settings. A member that rewrites the node, for example
+        /// after a group reset, advances `changed_at` but not `ordered_at`.
         std::uint64_t ordered_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         /// True if the registry's node is missing or older than `data`, so `data` must be written
@@ -86,9 +87,10 @@ private:
     IncarnationId incarnation_;
     Duration had_leader_at_{};
     MemberId leader_;
-    /// True if the operator may have changed the settings on the other side of a partition, unseen
-    /// by this member. False until this member first joins. Also false after it loses its quorum
-    /// because the leader crashed or left, as that is not a partition.
+    /// True if a partition could have hidden a change of the operator's settings from this member.
+    /// Set whenever this member has joined and has a leader, because a partition can begin at any
+    /// time. Cleared if the quorum is lost through the leader's crash or departure, rather than
+    /// through a partition.
     bool may_miss_orders_ = false;
     std::optional<Duration> has_leader_since_;
     std::optional<Duration> is_complete_since_;

@@ -18,7 +18,9 @@ constexpr Duration longest_signal_hold = std::chrono::milliseconds(500);
 constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
 
 enum class SignalSample {
-    safe,     ///< the signal is handled, ignored, awaited, or blocked while others are not
+    /// The program handles, ignores, awaits or deliberately blocks the signal. Blocking counts as
+    /// deliberate if the program leaves some other signal unblocked.
+    safe,
     masked,   ///< every thread blocks all signals, perhaps only briefly
     exposed,  ///< the signal may terminate the program
 };
@@ -55,7 +57,8 @@ bool has_executed(const std::string& process) {
     const std::string stat = read_proc_file(process + "/stat");
     std::istringstream fields(stat.substr(stat.rfind(')') + 1));
     std::string skipped;
-    for (int field = 3; field < 9; ++field) fields >> skipped;  // up to flags, see proc(5)
+    // Skip to field 9 of the stat file, which holds the process flags (see proc(5)).
+    for (int field = 3; field < 9; ++field) fields >> skipped;
     unsigned flags = 0;
     return fields >> flags && (flags & forked_without_exec) == 0;
 }

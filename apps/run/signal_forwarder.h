@@ -7,8 +7,9 @@
 //   signals while they start a process.
 //
 // The forwarder therefore keeps sampling for up to half a second, and sends the signal as soon as a
-// sample shows that it is safe. When the time is up, it sends the signal if every sample showed it
-// blocked, and otherwise discards it.
+// sample shows that it is safe. A sample in which all signals are blocked is inconclusive. If every
+// sample is of that kind, the forwarder assumes that the blocking is permanent, and sends the
+// signal when the time is up. Any other signal that is still pending then is discarded.
 #pragma once
 
 #include <sys/types.h>
@@ -32,14 +33,17 @@ public:
     /// that were discarded because that time ran out.
     ///
     /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` is the
-    /// deadline for reading the threads' masks. A signal whose check is cut short by that deadline
-    /// counts as unsafe, and this call does not send it.
+    /// deadline for reading the threads' masks. If that deadline passes while a signal is being
+    /// checked, this call assumes that the signal would terminate the process, and does not send
+    /// the signal.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:
     struct Held {
         Duration until;
-        bool always_masked = true;  ///< the program blocked all signals in every sample
+        /// True if every sample so far has shown the program blocking all signals. If this is still
+        /// true at `until`, forward() sends the signal instead of discarding it.
+        bool always_masked = true;
     };
     std::map<int, Held> held_;
     Duration due_at_{};

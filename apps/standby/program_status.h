@@ -71,8 +71,9 @@ struct Assessment {
     std::string active;              ///< the name of the active member, or empty
     std::vector<std::string> ready;  ///< the names of the members that can take over
 };
-/// Returns true if all planned members (`group.size`) are in the roster, and at most one has
-/// published a ProgramStatus.
+/// Returns true if the group appears to be deployed without a standby program. That is the case if
+/// all planned members (`group.size`) are in the roster, but at most one has published a
+/// ProgramStatus.
 bool seems_to_have_one_program(const GroupStatus& group);
 /// Assesses a standby group from one member's status. Returns nullopt if no member in the roster
 /// runs a program. A member that is missing from the roster is assumed to be a standby.

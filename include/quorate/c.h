@@ -128,7 +128,8 @@ static inline bool quorate_token_older(quorate_token a, quorate_token b) {
 
 enum quorate_role { QUORATE_ROLE_MEMBER = 0, QUORATE_ROLE_OBSERVER = 1, QUORATE_ROLE_WITNESS = 2 };
 enum quorate_voting { QUORATE_VOTING_MAJORITY = 0, QUORATE_VOTING_CONSENSUS = 1 };
-/// The outcome of a poll (an application-level vote; see quorate_request_vote()). No value is 0.
+/// The outcome of a poll (an application-level vote; see quorate_request_vote()). The values start
+/// at 1, so a zeroed field is never a valid outcome.
 enum quorate_outcome {
     QUORATE_OUTCOME_YES = 1,
     QUORATE_OUTCOME_NO = 2,
@@ -206,7 +207,8 @@ enum quorate_event_kind {
     /// `member` has sent the request in `data` with quorate_ask(). To respond, pass `id` to
     /// quorate_answer().
     QUORATE_EVENT_QUESTION = 22,
-    /// `count` unordered messages from `member` to this member were lost in transit.
+    /// `count` messages from `member` to this member were lost in transit. Only messages that
+    /// bypass the log can be lost in this way.
     QUORATE_EVENT_MESSAGES_LOST = 23,
     /// The event queue has overflowed, and `count` events were dropped.
     QUORATE_EVENT_EVENTS_LOST = 24,
@@ -214,8 +216,8 @@ enum quorate_event_kind {
     /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0.
     QUORATE_EVENT_VOTE_REQUEST = 25,
     /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `index` and
-    /// `count` (how many members were entitled to vote). When passed to the `on_result` callback of
-    /// quorate_request_vote() or a similar function, it also sets `request` and `error`.
+    /// `count` (how many members were entitled to vote). The event that an `on_result` callback
+    /// receives (see quorate_request_vote()) also sets `request` and `error`.
     QUORATE_EVENT_VOTE_RESULT = 26,
     /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. The event is
     /// queued within the action's `tolerance_ns` of the scheduled time. If you call
@@ -267,7 +269,7 @@ typedef struct quorate_event {
     uint32_t yes_votes;
     uint32_t no_votes;
     bool held;             ///< whether this member holds the lease
-    bool from_leader;      ///< whether the sender was the leader, with the fencing token `token`
+    bool from_leader;      ///< whether the sender was the leader; if so, `token` is its fencing token
     bool lost;             ///< true if `member` was evicted, false if it left voluntarily
     /// For QUORATE_EVENT_GROUP_RESET: true if this member offers to carry its state machines over
     /// the reset. The group restarts from the most up-to-date state that any member offers.
@@ -296,21 +298,22 @@ void quorate_options_destroy(quorate_options* options);
 /// One thread at a time; allocates.
 int quorate_options_set_int(quorate_options* options, const char* name, int64_t value);
 /// Sets an option such as "listen" or "data_dir" to a copy of `value`. One thread at a time;
-/// blocks, because an option that names a key file may read that file.
+/// blocks, because the call may read a key file that `value` names.
 int quorate_options_set_string(quorate_options* options, const char* name, const char* value);
 
 // ---- coordinator ----
 
-/// Creates a coordinator, which the caller must destroy. `component` is the name that other members see:
-/// up to 64 printable characters, which quorate_join() checks, or "" for the host name and process id.
-/// Any thread; blocks.
+/// Creates a coordinator, which the caller must destroy. `component` is the name that other members
+/// see. Pass "" to use the host name and process id. The name may have up to 64 printable
+/// characters, but is not checked until quorate_join(). Any thread; blocks.
 int quorate_coordinator_create(const char* component, quorate_coordinator** coordinator);
 /// Stops all groups like quorate_stop(), and frees them and the coordinator. Pending callbacks never run.
 /// Ignores NULL. Dispatch thread, outside callbacks; blocks for up to about 2 s.
 void quorate_coordinator_destroy(quorate_coordinator* coordinator);
-/// Starts to join the group TYPE.INSTANCE. QUORATE_EVENT_JOINED reports success. `options` is
-/// copied, and may be NULL. On success, stores the handle in `*group` unless `group` is NULL. The
-/// coordinator owns the handle, which stays valid even after the member leaves.
+/// Starts to join the group TYPE.INSTANCE. QUORATE_EVENT_JOINED follows once the member has joined.
+/// `options` is copied, and may be NULL. A call that returns QUORATE_OK stores the group's handle
+/// in `*group` unless `group` is NULL. The coordinator owns the handle, which stays valid even
+/// after the member leaves.
 ///
 /// If the coordinator has already joined this group, the member keeps its current options. The call
 /// then fails with QUORATE_BAD_ARGUMENT if a group-wide option, such as "size", differs. Any
@@ -320,19 +323,22 @@ int quorate_join(quorate_coordinator* coordinator, const char* type, const char*
 /// Creates a group's handle without joining the group, and stores it in `*group`. The coordinator
 /// owns the handle, and a later quorate_join() uses the same one.
 ///
-/// This lets the dispatch thread set the callbacks before another thread calls quorate_join(). That
-/// thread should pass NULL as `group`, so that it does not write your handle variable while the
-/// dispatch thread reads it. Any thread; allocates.
+/// This lets the dispatch thread set the callbacks before another thread calls quorate_join(). In
+/// that case, pass NULL as the `group` argument of quorate_join(). Otherwise quorate_join() would
+/// write to your handle variable while the dispatch thread may be reading the variable.
+/// Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
 int quorate_leave(quorate_coordinator* coordinator, quorate_group* group);
 /// Like quorate_leave(), but a durable member (one that stores its log on disk) stays in the Raft
 /// configuration, so that it can resume after a restart. Any thread; real-time.
 int quorate_stop(quorate_coordinator* coordinator, quorate_group* group);
-/// Runs the callbacks of up to `max_events` queued events (SIZE_MAX: all), and stores the number of
-/// events in `*handled` unless `handled` is NULL. If no event is queued, waits for up to
-/// `timeout_ns` (0 or more; -1: forever) or until a signal arrives. Does nothing if called from a
-/// callback.
+/// Runs the callbacks of up to `max_events` queued events. Pass SIZE_MAX for no limit. Stores the
+/// number of events in `*handled` unless `handled` is NULL. Does nothing if called from a callback.
+///
+/// If no event is queued, waits up to `timeout_ns` for one. `timeout_ns` must be at least 0, or -1
+/// to wait forever. A signal also ends the wait.
+///
 /// Dispatch thread; real-time if `timeout_ns` is 0, except that it allocates to run state machine
 /// replicas and to deliver QUORATE_EVENT_LEFT.
 int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_t max_events, size_t* handled);
@@ -349,7 +355,7 @@ int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 int quorate_am_leader(const quorate_group* group, bool* held);
 /// Gets the CLOCK_MONOTONIC time at which this member's lease expires, or fails with
 /// QUORATE_NOT_LEADER. By default, a leadership transfer can end the lease earlier. With the option
-/// "keeps_lease", no other member gets the lease before that time, unless this member resigns or
+/// "keeps_lease", no other member gets the lease before `*time_ns`, unless this member resigns or
 /// leaves. Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
@@ -364,8 +370,9 @@ int quorate_member_count(const quorate_group* group, size_t* count);
 /// Copies the roster. If it has more than `capacity` entries, fails with QUORATE_TOO_LARGE but still sets
 /// `count`. Any thread; allocates.
 int quorate_members(const quorate_group* group, quorate_member* members, size_t capacity, size_t* count);
-/// Copies a member's property, which is empty if it is not set. If it exceeds `capacity` bytes, fails with
-/// QUORATE_TOO_LARGE but still sets `size`. Any thread; allocates.
+/// Copies the property `name` of `member` to `value`. An unset property reads as empty. If the
+/// property exceeds `capacity` bytes, fails with QUORATE_TOO_LARGE but still sets `size`.
+/// Any thread; allocates.
 int quorate_property(const quorate_group* group, quorate_id member, const char* name, void* value, size_t capacity,
                      size_t* size);
 /// Reads the clock that schedules timed actions. The option "clock" selects it. Any thread; lock-free.
@@ -423,7 +430,7 @@ int quorate_sync(quorate_group* group, quorate_callback done, void* context);
 /// Releases the lease and transfers leadership to another voter. This member then does not take the
 /// lease again for `pause_ns`. Any thread; real-time.
 int quorate_resign(quorate_group* group, int64_t pause_ns, quorate_callback done, void* context);
-/// Transfers leadership from this member to another voter. Any thread; real-time.
+/// Transfers leadership from this member to `member`, which must be a voter. Any thread; real-time.
 int quorate_transfer_leadership(quorate_group* group, quorate_id member, quorate_callback done, void* context);
 /// Changes this member's election priority (0 to 255). A leader transfers leadership to a member
 /// that has a higher value and keeps up with the log. Any thread; real-time.
@@ -447,13 +454,14 @@ typedef struct quorate_poll_options {
 /// Opens a poll that asks all members to vote on `topic`, which is copied. `options` may be NULL.
 /// The two optional callbacks get the same `context`:
 /// - `done` runs when the poll has opened, with the poll's id in quorate_event.id.
-/// - `on_result` runs once after `done`, with a QUORATE_EVENT_VOTE_RESULT. It runs even if `done`
-///   has reported an error.
+/// - `on_result` runs once, with a QUORATE_EVENT_VOTE_RESULT. It runs after `done`, even if
+///   `done` has reported an error.
 ///
 /// Any thread; real-time.
 int quorate_request_vote(quorate_group* group, const void* topic, size_t size, const quorate_poll_options* options,
                          quorate_callback done, quorate_callback on_result, void* context);
-/// Casts this member's vote on a QUORATE_EVENT_VOTE_REQUEST. Any thread; real-time.
+/// Casts this member's vote. `poll` is the `id` from the QUORATE_EVENT_VOTE_REQUEST.
+/// Any thread; real-time.
 int quorate_send_vote(quorate_group* group, quorate_id poll, bool yes, quorate_callback done, void* context);
 /// Proposes a timed action, and opens a poll on it like quorate_request_vote(). If the poll passes,
 /// the polled members get QUORATE_EVENT_ACTION_DUE when quorate_action_time() reaches `at_ns`.
@@ -465,8 +473,9 @@ int quorate_request_action(quorate_group* group, const void* topic, size_t size,
 int quorate_request_action_in(quorate_group* group, const void* topic, size_t size, int64_t delay_ns,
                               const quorate_poll_options* options, quorate_callback done, quorate_callback on_result,
                               void* context);
-/// Cancels the timed action that was proposed in `poll`. Completes with QUORATE_TOO_LATE if the
-/// action is due in less than its quorate_poll_options.margin_ns. Any thread; real-time.
+/// Cancels the timed action that was proposed in `poll`. Completes with QUORATE_TOO_LATE if less
+/// than quorate_poll_options.margin_ns remains until the action's scheduled time.
+/// Any thread; real-time.
 int quorate_cancel_action(quorate_group* group, quorate_id poll, quorate_callback done, void* context);
 
 // ---- mirrors ----
@@ -488,8 +497,8 @@ int quorate_mirror_create(quorate_group* group, const char* name, size_t capacit
 /// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
 void quorate_mirror_destroy(quorate_mirror* mirror);
 /// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease,
-/// and with QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity.
-/// Any thread; real-time, even above the usual limit of 4,000 bytes.
+/// and with QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity. Any thread; real-time.
+/// Unlike other real-time functions, this one does not allocate even if `size` exceeds 4,000 bytes.
 int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
 /// Copies the most recently published block to `data`, and describes it in `*block`. If this member
 /// has no block yet, succeeds and zeroes `*block`. If the block exceeds `capacity` bytes, fails
@@ -499,9 +508,9 @@ int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacit
 /// Gets whether this member has the newest published block, or knows that none exists. After a
 /// leader change, the result is false for at least a round trip.
 ///
-/// Call quorate_fencing_token() before this function. In the opposite order, this member could gain
-/// a new lease between the two calls, and you would act on an outdated block with a valid token.
-/// Any thread; lock-free.
+/// Call quorate_fencing_token() before this function. In the opposite order, another member could
+/// take the lease and publish a newer block between your two calls. If the lease then passed to
+/// this member, you would get a valid token but act on an outdated block. Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
 /// block exceeds this mirror's capacity. Any thread; allocates.

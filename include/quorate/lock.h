@@ -1,5 +1,6 @@
 // Lock is a distributed lock. Contenders queue at a path in their group's registry (registry.h),
-// and by default one of them holds the lock at a time. For a leader election, never release it.
+// and by default one of them holds the lock at a time. To use a Lock for leader election, treat the
+// holder as the leader and do not call release().
 //
 //   quorate::Lock disk(plant.registry(), "/disk");
 //   disk.on_granted([&](std::uint64_t token) {

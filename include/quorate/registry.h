@@ -16,8 +16,9 @@
 // outage does not erase the data: a member without a quorum (GroupStatus::quorum) keeps its
 // replica, which may be outdated.
 //
-// A path starts with "/". Apart from the root, it does not end with "/", except that a sequential
-// node may be created at a path such as "/queue/"; its name is then just the number.
+// A path starts with "/". Only the root's path ends with "/". When you create a sequential node,
+// however, you may pass a prefix such as "/queue/". The new node's name is then just its sequence
+// number.
 //
 // Any thread may make requests, and requests do not block. As in group.h, a request either returns
 // an error immediately or completes with a RequestDone, which has one PartDone per operation. A

@@ -18,7 +18,8 @@
 // A durable group keeps the state through any crash. A volatile group can lose it if a majority crashes.
 //
 // The library calls the machine only on the component's thread, inside dispatch(), next_event() or
-// await(), so that thread reads the state without a lock. docs/how-to/replicated_state.md is the guide.
+// await(). Your code on that thread can therefore read the state without a lock.
+// docs/how-to/replicated_state.md is the guide.
 #pragma once
 
 #include <chrono>
@@ -90,9 +91,9 @@ struct ReplicatedOptions {
     /// snapshot() can return different bytes for equal states.
     bool compare_snapshots = true;
     /// The version of your state machine. Raise it when you add commands or change the snapshot's
-    /// format. If the replicas' snapshots differ, the group prefers to store the one with the
-    /// highest version. A nonzero value is refused while any member runs Quorate 0.1.0. Once a
-    /// nonzero value is in use, members that run 0.1.0 cannot join.
+    /// format. If the replicas' snapshots differ, the group prefers to store the snapshot from the
+    /// replica with the highest version. A nonzero value is refused while any member runs Quorate
+    /// 0.1.0. Once a nonzero value is in use, members that run 0.1.0 cannot join.
     std::uint32_t version = 0;
     /// If true, this member holds the lease only while Replicated::is_current() is true. A leader
     /// whose replica is not current transfers leadership to a member that can hold the lease. The
@@ -101,7 +102,8 @@ struct ReplicatedOptions {
 };
 
 /// This member's replica of a named state machine. Members that create a Replicated with the same
-/// name share one state. The other members, including the leader, need no such object.
+/// name share one state. Not every member needs a replica. The machine works even if the leader has
+/// none.
 ///
 /// Any thread may call submit(), retry(), sync(), remove(), is_current() and common_version(). All other
 /// functions must be called on the component's thread. None of them blocks.
@@ -147,10 +149,10 @@ public:
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
     /// Deletes the machine's snapshot and commands from the group. All its replicas report `lost`
-    /// and stop. Their members can still hold the lease, even with
-    /// ReplicatedOptions::required_for_lease. Once the request has completed, a new Replicated of
-    /// the same name starts a new machine. Fails with `refused` while any member runs Quorate
-    /// 0.1.0.
+    /// and stop. ReplicatedOptions::required_for_lease then no longer applies, so a stopped replica
+    /// does not keep its member from holding the lease. Once the request has completed, a new
+    /// Replicated of the same name starts a new machine. Fails with `refused` while any member runs
+    /// Quorate 0.1.0.
     Request remove(Completion done = {});
 
     /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and
@@ -158,7 +160,8 @@ public:
     /// sync() waits for them. Lock-free.
     bool is_current() const;
     /// Returns the lowest ReplicatedOptions::version among the replicas, or 0 while a replica's
-    /// version is unknown. The replica of a member that is down also counts, as it may return.
+    /// version is unknown. The replica of a member that is down also counts, because that member
+    /// may restart.
     ///
     /// Use this during a rolling upgrade: if version 2 adds a command, submit that command only
     /// once the result is at least 2, so that every replica can apply it.
@@ -178,11 +181,12 @@ public:
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
     /// - lost: the machine was removed, or the group was reset (it bootstrapped again with a new
     ///   log) and may have lost commands. After a reset, the machine keeps its old state until the
-    ///   handler returns. It then gets the new group's state, which is normally the initial state.
+    ///   handler returns. The machine then gets the new group's state, normally the initial state.
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
     ///
-    /// If snapshot() does not reproduce the bytes that restore() was given, the code is diverged
-    /// with ReplicatedOptions::version 0, and machine_failed with any other version.
+    /// If snapshot() does not reproduce the bytes that restore() was given, the error depends on
+    /// ReplicatedOptions::version. Version 0 reports `diverged`, and any other version reports
+    /// `machine_failed`.
     void on_error(std::function<void(const Error&)> handler);
 
 private:

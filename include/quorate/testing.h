@@ -95,8 +95,8 @@ struct FaultOptions {
 
 /// A clock synchronisation daemon that Cluster::install_time_service() can simulate. The error
 /// bound that a daemon reports can be far above the clock's true error. With chrony, for example,
-/// the bound starts at about 256 ms: it grows by 0.5 ms per second after each query to the time
-/// server, and the simulation begins 512 s after such a query.
+/// the bound grows by 0.5 ms per second between queries to the time server. The simulation begins
+/// 512 s after a query, so the initial bound is about 256 ms.
 enum class TimeService : std::uint8_t { chrony, timesyncd, phc2sys };
 
 /// Whether a restarted host keeps its data directories.

@@ -53,8 +53,9 @@ private:
     };
     using Region = std::unique_ptr<std::byte, Unmap>;
 
-    /// Uses mmap, because malloc may keep a freed region mapped, where it would still count towards
-    /// the process's locked memory.
+    /// Grows the pool by one region. Uses mmap so that destroying the pool returns the region to
+    /// the kernel. malloc may keep a freed region mapped, and after mlockall() that region would
+    /// still count towards the process's locked memory.
     void add_region() {
         void* const region = mmap(nullptr, region_bytes_, PROT_READ | PROT_WRITE,
                                   MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -23,7 +23,7 @@ struct ClockMedian {
 };
 
 struct MajorityTime {
-    ClockMedian median;  ///< its offset is relative to CLOCK_MONOTONIC_RAW (Moment::raw)
+    ClockMedian median;  ///< majority time = CLOCK_MONOTONIC_RAW (Moment::raw) + `median.offset`
     /// The time (Moment::raw) at which the error bound was `median.error`. Because clocks drift,
     /// the bound grows by `drift_ppm` millionths of the time that has passed since.
     Nanos since{};

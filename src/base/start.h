@@ -35,8 +35,9 @@ struct Lineage {
         return start.token != 0 && age < tokens.size() &&
                tokens[static_cast<std::size_t>(age)] != start.token;
     }
-    /// Records a start with a higher run number. Any runs in between get the token 0. Such gaps
-    /// arise if an older version of Quorate, which records no tokens, has used the directory.
+    /// Records `start` as the latest start. `start.run` must be greater than `run`. Any skipped run
+    /// numbers get the token 0. Such gaps arise if an older version of Quorate, which records no
+    /// tokens, has used the directory.
     void add(Start start) {
         for (; run + 1 < start.run && !tokens.empty(); ++run) push(0);
         run = start.run;
