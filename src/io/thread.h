@@ -3,10 +3,10 @@
 //
 //   thread_ = io::Thread(io::Stack::small, [this] { run(); });
 //
-// A thread that another thread joins or waits for must not take the dynamic loader's lock. The
-// waiting thread may hold the lock, as in a plugin's destructor during dlclose(), and the two would
-// deadlock (base/thread_cleanup.h). This rules out loading a shared library, as getaddrinfo() does,
-// and using a thread_local with a destructor.
+// If thread A joins or waits for thread B, then B must not take the dynamic loader's lock. A may
+// hold that lock, as in a plugin's destructor during dlclose(), and the two would deadlock
+// (base/thread_cleanup.h). So B must not load a shared library, which getaddrinfo() does. Nor may B
+// use a thread_local with a destructor.
 #pragma once
 
 #include <pthread.h>
@@ -72,8 +72,8 @@ public:
         if (stack_) std::terminate();
         if (std::exchange(joinable_, false)) pthread_detach(handle_);
     }
-    /// Tries to mlock() the whole stack. (map_full_stack() locks only the top of it, or nothing.)
-    /// Does nothing if glibc allocated the stack.
+    /// Tries to mlock() the whole stack, which map_full_stack() may have left partly or entirely
+    /// unlocked. Does nothing if glibc allocated the stack.
     void lock_stack() {
         if (!stack_) return;
         mlock(static_cast<char*>(stack_.get()) + stack_guard_bytes,
@@ -90,7 +90,8 @@ private:
 /// The name of the thread that logs to standard error.
 ///
 /// This thread must never start another thread. SmallDefaultStack briefly lowers the process's
-/// default stack size, and assumes that a thread with this name starts none in the meantime.
+/// default stack size, even while the log thread runs. A thread started during that time would get
+/// the small stack by accident.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

@@ -10,24 +10,24 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// How long the leader goes back to sending every commit notice at once, after postponed notices
-/// have stalled a proposer twice within this same duration.
+/// How long the leader stops postponing commit notices after they have stalled a proposer.
 ///
-/// A postponed notice stalls a proposer that waits for a follower to apply each entry before it
-/// proposes the next. The leader counts a stall if the next proposal arrives max_delay or more
-/// after a commit.
+/// Some proposers wait for a follower to apply each entry before they propose the next. A postponed
+/// notice stalls such a proposer. The leader counts a stall if the next proposal arrives max_delay
+/// or more after a commit. Two stalls less than pause_after_run apart start the pause.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
 /// While commit notices are postponed, an Append with entries carries a new commit index only if
 /// the leader last reported one at least this long ago. A follower thus applies entries in batches.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
-/// Once this many committed entries are unreported, the leader does not wait for notice_interval.
-/// Applying a larger batch would delay the follower's next acknowledgement.
+/// Limits the batch that a follower applies at once, because a large batch delays the follower's
+/// next acknowledgement. Once this many committed entries await a notice, the next Append with
+/// entries carries the notice, even if notice_interval has not passed.
 constexpr Index entries_per_notice = 100;
 
-/// Returns the longest gap between a commit of `entries` entries and the next proposal for which
-/// the proposal counts as prompt. A prompt proposal suggests that the proposer waits only for the
-/// leader to commit, not for a follower to apply. Postponing the followers' commit notice does not
-/// slow down such a proposer.
+/// Returns how soon a proposal must follow a commit to count as *prompt*. `entries` is the number
+/// of entries committed since the previous proposal. A prompt proposal suggests that the proposer
+/// waits only for the leader to commit, not for a follower to apply. Postponing the followers'
+/// commit notice does not slow down such a proposer.
 Nanos prompt_within(Index entries) {
     return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
 }

@@ -31,7 +31,8 @@ public:
 
     /// Returns the commit index to put into Appends.
     Index index() const { return index_; }
-    /// Returns when release() must be called at the latest, or base::never.
+    /// Returns the time by which the caller must call release(), or base::never if no notice is
+    /// postponed.
     Nanos deadline() const { return deadline_; }
 
 private:
@@ -41,8 +42,9 @@ private:
     Nanos deadline_ = base::never;
     Nanos committed_at_ = base::long_ago;
     Index committed_since_proposal_ = 0;
-    /// Rises with each proposal that closely follows a commit, and falls with each late one.
-    /// Notices are postponed only while it is at least postponing_score.
+    /// Measures the leader's confidence that a proposal will closely follow the next commit. Each
+    /// prompt proposal raises the score, and each late proposal lowers it. Notices are postponed
+    /// only while the score is at least postponing_score.
     int score_ = 0;
     Nanos paused_until_ = base::long_ago;
 };

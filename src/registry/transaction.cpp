@@ -94,8 +94,8 @@ std::uint64_t find_free_number(const Children& children, std::string_view name,
 }  // namespace
 
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending) {
-    // `raised_to` is the highest children_ever (the counter that numbers sequential nodes) that a
-    // SetStat earlier in `parts` sets. `tree` does not reflect those SetStats yet.
+    // A SetStat can raise children_ever, the counter that numbers sequential nodes. `tree` does not
+    // yet reflect the SetStats in `parts`, so `raised_to` tracks their highest value so far.
     std::uint64_t raised_to = 0;
     for (Part& part : parts) {
         if (const auto* stat = std::get_if<SetStat>(&part); stat && stat->children_ever > 0)

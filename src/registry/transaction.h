@@ -67,10 +67,10 @@ private:
 /// max_sequence_number. `pending` is the number of nodes that may be created in `tree` before this
 /// transaction is applied.
 ///
-/// The leader calls this before it appends the transaction to the log. Checking at apply time would
-/// make replicas diverge, because earlier Quorate versions do not enforce the limit. Instead, this
-/// function gives the Create an invalid path, which every version rejects. The Transaction class
-/// recognizes that path, and reports that the sequence numbers have run out.
+/// The leader calls this before it appends the transaction to the log. The limit cannot be checked
+/// at apply time: earlier Quorate versions do not enforce it, so replicas would diverge. Every
+/// version does reject an invalid path, so this function makes the Create's path invalid. The
+/// Transaction class recognizes that path, and reports that the sequence numbers have run out.
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending);
 
 /// Removes the childless node at `path`, and records the change number `at` in its parent.

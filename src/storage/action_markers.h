@@ -28,8 +28,9 @@ public:
         }
         return marked_;
     }
-    /// Creates the marker file for `action`. Ignores errors, because the disk is already full and
-    /// the member must keep running while it waits for space.
+    /// Creates the marker file for `action`. Call it when a full disk blocks the log write.
+    /// Creating the file may then fail too. Errors are ignored, because the member must keep
+    /// running while it waits for space.
     void add(PollId action) {
         is_adding_ = true;
         if (folder_.create(file_of(action))) {

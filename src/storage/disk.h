@@ -97,6 +97,7 @@ private:
     Queue finished_;  ///< completed writes, which take() frees
     /// Timed actions that were performed but may not be recorded on disk yet. If a full disk blocks
     /// the log write, wait_for() records each of them in an empty marker file (action_markers.h).
+    /// An empty file needs no data block, so it usually still fits.
     std::vector<PollId> unrecorded_;
     /// The sequence number of the pending write that records the last action in `unrecorded_`. When
     /// that write completes, `unrecorded_` and the marker files are cleared.

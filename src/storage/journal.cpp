@@ -233,9 +233,10 @@ void Journal::close_entries() {
 
 Result<> Journal::add(const Identity& identity) {
     // A new member id must not become durable without the hard state and the snapshot that follow
-    // it in the log. A switch to a new segment between them would sync the id too early. So switch
-    // now, unless this segment has room for four blocks: the id (2 words), the hard state (3
-    // words), the reference to the snapshot (4 words) and an empty sync marker.
+    // it in the log. Switching to a new segment syncs the log, so a switch between these blocks
+    // would sync the id too early. So switch now, unless this segment has room for four blocks: the
+    // id (2 words), the hard state (3 words), the reference to the snapshot (4 words) and an empty
+    // sync marker.
     constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;

@@ -78,9 +78,10 @@ public:
     /// Opens the log for appending, and records this start of the member. If LogState::is_frozen is
     /// set, neither begin() nor stop() writes anything.
     ///
-    /// Also replaces the newest segment, if any, with a synced copy, because the blocks that
-    /// recovery read from it may exist only in the page cache. Calling fsync on the original would
-    /// not suffice: after a failed fsync, a second one does not make the same blocks durable.
+    /// Also replaces the newest segment, if any, with a synced copy. Recovery may have read blocks
+    /// of that segment that exist only in the page cache. Calling fsync on the original would not
+    /// suffice. An fsync of those blocks may have failed before the restart, and the kernel does
+    /// not write them again on a later fsync.
     Result<> begin();
 
     Result<> add(const raft::HardState& state);

@@ -31,8 +31,9 @@ struct LogEnd {
     std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
     /// The timed actions that this member has recorded as missed, performed or about to be
-    /// performed. A restart must not schedule them again. Each new segment repeats this list in a
-    /// separate `applied` block, because the segment's first block has a fixed size.
+    /// performed. A restart must not schedule them again. Each new segment repeats the other fields
+    /// of LogEnd in its first block. That block has a fixed size, so this list follows in a
+    /// separate `applied` block.
     std::optional<std::vector<PollId>> settled_actions = {};
 
     void note_act(base::Nanos at);

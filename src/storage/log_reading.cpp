@@ -19,8 +19,9 @@ std::shared_ptr<raft::Snapshot> place_of(const SavedState& state) {
 
 Result<> LogReading::read(const raft::MakeStateReader& read) {
     // Read the manifest before the log, because inspect_data() may read a directory while a member
-    // writes to it. A manifest read later could record synced blocks that the log did not yet hold
-    // when it was read, so the log would appear damaged.
+    // writes to it. In the opposite order, the member could append and sync blocks between the two
+    // reads. The manifest would then record blocks that this reader never saw, so the log would
+    // appear damaged.
     auto manifest = read_manifest(folder_, owner_);
     if (auto found = find_files(); !found) return found;
     skip_covered();
@@ -301,7 +302,8 @@ void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
     log_state.last_block = before_identity_->last_block;
     log_state.end.self = before_identity_->self;
     log_state.end.hard_state = before_identity_->hard_state;
-    // Clear the hard state first, because `replay_` otherwise rejects a decrease of the term.
+    // The restored term may be lower than the current one. `replay_` accepts a lower term only in
+    // an empty hard state, so pass an empty hard state first.
     (void)replay_->take(raft::HardState{});
     (void)replay_->take(log_state.end.hard_state);
 }

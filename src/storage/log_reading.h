@@ -76,9 +76,9 @@ private:
     std::optional<Replay> replay_;
     Recovered found_;
     bool stopped_ = false;
-    /// The log's state just before its last `identity` block (a new member id), which
-    /// discard_torn_identity() restores. `before_identity_` is set only while that block is the
-    /// last one read, or is followed only by a hard state.
+    /// Lets discard_torn_identity() undo an `identity` block (a new member id) at the end of the
+    /// log. Holds the log's state from just before that block. `before_identity_` is cleared when
+    /// any later block other than a hard state is read.
     struct BeforeIdentity {
         std::uint64_t last_block = 0;
         MemberId self;

@@ -27,8 +27,9 @@ Result<> LogWriter::start_empty_log() {
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
     // The empty log keeps the old log's run number (the count of this member's starts) and its list
-    // of recent starts. Request numbers contain the run number in their high bits, so they could
-    // repeat if it were reset. Subtract 1 because Journal::begin() increments it.
+    // of recent starts. Request numbers contain the run number in their high bits, so resetting the
+    // run number could produce duplicate request numbers. Subtract 1 because Journal::begin()
+    // increments the run number.
     LogState empty;
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();

@@ -18,11 +18,13 @@ struct Manifest {
     MemberId owner;  ///< the data directory's id, as in its metadata file
     /// The number of times that the manifest has been written, or 0 if there is no manifest.
     std::uint64_t sequence = 0;
-    /// The number of a log block that is known to be synced. A log that ends before it is damaged.
+    /// The number of a log block that is known to be synced. If the log does not reach this block,
+    /// the log is damaged.
     std::uint64_t last_block = 0;
-    /// The last entry known to be committed when the log was synced up to `last_block`. `first` is
-    /// the entry's index, and `term` is its term, or 0 if no such entry is known. `token`
-    /// identifies the process that was leader in that term (base::Start::token).
+    /// The last entry known to be committed, as of the sync that reached `last_block`:
+    /// - `first` is the entry's index.
+    /// - `term` is the entry's term. A term of 0 means that no committed entry is known.
+    /// - `token` identifies the process that was leader in that term (base::Start::token).
     raft::TermHistory::Span committed = {};
     IncarnationId incarnation = {};
     base::Lineage lineage = {};
@@ -37,8 +39,9 @@ struct Manifest {
 Result<Manifest> read_manifest(Folder& folder, MemberId owner);
 /// Replaces the file atomically, with `manifest` in both slots.
 Result<> create_manifest(Folder& folder, Manifest& manifest);
-/// Overwrites and syncs the older slot. This process must have called create_manifest(), so that
-/// the other slot is known to be valid if this write is torn.
+/// Overwrites and syncs the older slot. A power loss can tear this write, so the other slot must be
+/// valid on disk. To ensure that, this process must already have called create_manifest(), which
+/// writes and syncs both slots.
 Result<> update_manifest(Folder& folder, Manifest& manifest);
 
 }  // namespace quorate::storage

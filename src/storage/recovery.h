@@ -6,8 +6,9 @@
 //
 // A power loss can tear any of the blocks written since the last fsync. Such blocks were never
 // acknowledged, so they are discarded. An unreadable block counts as torn only if it is in the
-// newest segment and neither that segment (see Journal::mark()) nor the manifest records it as
-// synced. Otherwise it counts as damage. These functions do not modify the directory.
+// newest segment and is not known to be synced. (The segment's sync markers and the manifest record
+// which blocks are synced; see Journal::mark().) Any other unreadable block counts as damage. These
+// functions do not modify the directory.
 #pragma once
 
 #include "io/log_store.h"

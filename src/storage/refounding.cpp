@@ -81,7 +81,7 @@ Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string
     beginning.take_user_machines(machine->user_machines().carried_over(last));
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = last;
-    snapshot->term = last == 0 ? 0 : term - 1;  // Peers reject any other term at index 0.
+    snapshot->term = last == 0 ? 0 : term - 1;  // Peers reject a nonzero term at index 0.
     snapshot->configuration.voters = {self};    // more voters are added as members join
     snapshot->state = raft::State(std::make_shared<const codec::SnapshotImage>(beginning));
 

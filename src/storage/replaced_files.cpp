@@ -98,10 +98,12 @@ Result<std::string> places_aside(const Steps& steps) {
 }
 
 /// Moves the member's files into the subdirectory `aside`, which may already exist. Picks an unused
-/// name if `aside` is empty. Leaves the `joins` file, which forbids founding a group, in place.
+/// name if `aside` is an empty string. Leaves the `joins` file, which forbids founding a group, in
+/// place.
 ///
-/// Moves and syncs the metadata file and the files in `first` before all others. This makes a crash
-/// halfway safe: a member refuses to load a log that has no metadata file.
+/// Moves and syncs the metadata file and the files in `first` before all others. A crash may leave
+/// only part of the log behind. That partial log then has no metadata file, so a member refuses to
+/// load it.
 Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -196,8 +198,9 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
 
     // Delete the files that the previous repair left in `aside`, unless this call resumes that
     // repair after an interruption. A repair moves the metadata file first and the manifest last.
-    // So a missing metadata file indicates an interrupted repair, with one exception: if both
-    // `path` and `aside` hold a manifest, the repair finished and began a new log.
+    // So a missing metadata file normally indicates an interrupted repair. But if both `path` and
+    // `aside` hold a manifest, the repair moved every file and began a new log. The metadata file
+    // was then lost after that repair.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
     const bool resumes = !is_among(metadata_name, *names) &&

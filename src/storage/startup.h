@@ -10,8 +10,8 @@ namespace quorate::storage {
 
 /// Loads the member's state with recover(). In two cases, returns no state and forbids writes to
 /// the directory (LogState::is_frozen):
-/// - The directory needs a repair, and `member.auto_repair` is set. It needs one if it is damaged,
-///   or is known to be a stale copy or a clone. `stored.remains` describes what is still readable.
+/// - `member.auto_repair` is set, and the directory is damaged or is known to be a stale copy or a
+///   clone. `stored.remains` describes what is still readable.
 /// - The member marked the directory as unusable before it restarted, and cannot repair it
 ///   automatically. `stored.refusal` holds the reason.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
@@ -20,9 +20,10 @@ Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOp
 /// is read-only, and describes the salvaged data in `stored.remains`.
 ///
 /// Returns the error `problem` instead if a repair would be unsafe:
-/// - `quorate recover` has rebuilt the group from another member's directory.
+/// - `quorate recover` has rebuilt the group from another member's directory. This directory may
+///   then hold entries that the rebuilt group lacks.
 /// - Neither the manifest nor a snapshot is readable. The member then does not know its group's
-///   incarnation (lifetime), and could accept the leader of an unrelated one.
+///   incarnation (lifetime), and could accept the leader of an unrelated incarnation.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);
 
 }  // namespace quorate::storage

@@ -12,9 +12,10 @@
 
 namespace quorate::support {
 
-/// Returns an error message if `host` is an IPv4 address that the system would misread, because it
-/// parses numbers with a leading zero as octal. Returns nullopt for any other host, including
-/// 192.168.001.007, which is the same address in octal and in decimal.
+/// Returns an error message if `host` is an IPv4 address that the system would misread. The system
+/// parses a number with a leading zero as octal, so 192.168.1.010 means 192.168.1.8. Returns
+/// nullopt for any other host, including 192.168.001.007, which is the same address in octal and in
+/// decimal.
 inline std::optional<std::string> find_octal_problem(std::string_view host) {
     host.remove_prefix(host.rfind(':') + 1);  // an IPv6 address may end in an IPv4 address
     if (host.find('.') == host.npos || host.find_first_not_of("0123456789.") != host.npos)

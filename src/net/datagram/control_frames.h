@@ -35,9 +35,9 @@ struct ChannelOffer {
     /// If false, the sender has no UDP socket. Send it no datagrams: another program may own the
     /// port.
     bool has_socket = false;
-    /// The endpoints on other networks (`also_advertise`) of the sender, and possibly of other
-    /// members. The sender always has an entry. An entry with an empty list means that the member
-    /// has no such endpoints, so the receiver erases that member from its own address book.
+    /// Lists members' further endpoints (`also_advertise`). The sender always has an entry, and may
+    /// add entries for other members. An entry with an empty list means that the member has no such
+    /// endpoints, so the receiver erases that member from its own address book.
     AddressBook book = {};
 };
 

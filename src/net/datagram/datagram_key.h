@@ -27,7 +27,8 @@ constexpr std::uint64_t channel_of(std::uint64_t key_id) {
 /// those datagrams generates the key, and sends it to its peer in a ChannelOffer. Every offer
 /// carries a new key.
 struct DatagramKey {
-    /// Starts every datagram, so that the receiver can find the socket, the channel and the key:
+    /// Every datagram begins with this id. The receiver uses the id to find the socket, the channel
+    /// and the key:
     /// - Bits 0-7 select the receiver's UDP socket, if several groups share its port.
     /// - Bits 8-15 number the keys that the receiver has generated for this channel.
     /// - Bits 16-63 are the random id of the receiver's end of the channel.

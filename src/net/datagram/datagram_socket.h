@@ -15,9 +15,10 @@
 
 namespace quorate::net {
 
-/// The UDP sockets on one port, one for each group that shares it. The kernel passes a datagram to
-/// the socket whose index is the datagram's first byte. Each group's worker thread thus reads its
-/// own socket, and never waits for another group's thread.
+/// The UDP sockets on one port, one for each group that shares it. The sender of a datagram puts
+/// the index of the receiving group's socket into the first byte (DatagramKey::id). The kernel uses
+/// that byte to select the socket. Each group's worker thread thus reads its own socket, and never
+/// waits for another group's thread.
 class DatagramPort {
 public:
     struct Slot {

@@ -2,7 +2,8 @@
 //
 // Invariant: datagrams flow only if the peer has authenticated with the same public key on both TCP
 // connections: the outgoing link, and the incoming one that carried the last accepted ChannelOffer.
-// A member thus cannot pose as another by naming the other's endpoint in an offer.
+// This prevents impersonation. An impostor can name another member's endpoint in an offer. But the
+// outgoing link dials that endpoint and reaches the real member, so the two keys differ.
 #pragma once
 
 #include <array>
@@ -28,8 +29,9 @@ struct ChannelHost {
     base::Nanos now{};                                  ///< the current time, cached
     std::vector<io::TransportEvent>* events = nullptr;  ///< the output of PeerChannels::collect()
 
-    /// Returns a ChannelOffer with only the addresses filled in: this member's endpoints and, if
-    /// `with_book` is set, those of up to max_offered_peers peers from `book`.
+    /// Returns a ChannelOffer with only the addresses filled in. The offer always lists this
+    /// member's endpoints. If `with_book` is set, the offer also lists the endpoints of up to
+    /// max_offered_peers other members, copied from the address book `book`.
     ChannelOffer address_offer(bool with_book) const;
 };
 
@@ -49,8 +51,9 @@ public:
     const base::PublicKey& peer_key() const { return peer_key_; }
 
     // ---- the outgoing link ----
-    /// Takes over the queue of `stream`, which has just completed a handshake with the holder of
-    /// `key`. Until detach(), all frames for `stream` must go through channel().
+    /// Makes `stream` the channel's TCP link, and passes the stream's queued frames to the channel.
+    /// Call it right after the handshake. `key` is the peer's public key from that handshake. Until
+    /// detach(), all frames for `stream` must go through channel().
     void attach(OutgoingStream& stream, const base::PublicKey& key);
     void detach();
     bool is_attached() const { return stream_ != nullptr; }
@@ -69,14 +72,18 @@ public:
     bool hears_stream() const;
 
     // ---- input ----
-    /// Returns false if the offer in `frame` arrived on an older connection than the last accepted
-    /// offer, or if its sender's public key differs from that of the open link's peer.
+    /// Returns whether the offer in `frame` may be accepted. Both conditions must hold:
+    /// - The offer's connection is no older than the connection of the last accepted offer.
+    /// - If the outgoing link is open, the offer's sender has the same public key as the peer on
+    ///   that link.
     bool may_accept(const io::FrameArrived& frame);
     void accept(const ChannelOffer& offer, const io::FrameArrived& frame);
-    /// Handles the close of an incoming connection. If it carried the last accepted offer, and
-    /// may_accept() has rejected another offer, restarts the setup by sending a new offer. The
-    /// rejected offer may have been the peer's latest even if it came on an older connection, so
-    /// the peer must be prompted to send another.
+    /// Handles the close of an incoming connection. Does nothing unless that connection carried the
+    /// last accepted offer.
+    ///
+    /// If may_accept() has rejected an offer, the rejected offer may have been the peer's latest,
+    /// even if it came on an older connection. In that case this member restarts the channel's
+    /// setup: it sends its own offer, to prompt the peer to offer again.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or
@@ -113,7 +120,7 @@ private:
     std::uint64_t peer_id_ = 0;
     base::PublicKey peer_key_;
     std::optional<DatagramKey> send_key_;
-    io::ConnectionId connection_ = 0;  ///< the connection that brought the last offer
+    io::ConnectionId connection_ = 0;  ///< the connection that carried the last accepted offer
     bool has_rejected_offer_ = false;
     base::Nanos heard_stream_at_ = base::long_ago;
 };

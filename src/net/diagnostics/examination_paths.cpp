@@ -20,7 +20,8 @@ constexpr const char* udp_firewall_advice =
 constexpr const char* udp_port_advice =
     "Choose another port in MemberOptions::listen, or stop the process that `ss -lunp` shows.";
 
-/// Adds `finding` unless `subjects` is empty, and appends the first few of them to its text.
+/// Appends the first few `subjects` to the text of `finding`, and adds `finding` to `findings`.
+/// Does nothing if `subjects` is empty.
 void add_listing(Finding finding, const std::vector<std::string>& subjects,
                  std::vector<Finding>& findings) {
     constexpr std::size_t max_listed = 8;

@@ -73,8 +73,9 @@ struct EndpointCheck {
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 
     /// Returns whether the peer is another `quorate doctor` process that has answered a query over
-    /// TCP. `long_asked` implies such an answer, because a long response is requested only after a
-    /// short one has arrived.
+    /// TCP. This process sends each peer two queries, and sends the second only after the peer has
+    /// answered the first. `long_asked` marks the second query, so it proves that the peer
+    /// answered.
     bool is_connected_doctor() const { return peer.examination && long_asked && !itself; }
 };
 

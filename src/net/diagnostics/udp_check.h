@@ -17,9 +17,11 @@ public:
     /// Binds the UDP port that a member with these options would use. problem() reports any
     /// failure.
     ///
-    /// The port comes from `member.listen`. If that names no port, it comes from `endpoint`, the
-    /// address that this process announces. This fallback is skipped if `member.advertise` is set,
-    /// because an advertised port need not be a local one (as behind NAT).
+    /// Uses the first of these ports that applies:
+    /// - The port in `member.listen`, if there is one.
+    /// - The port in `endpoint`, the address that this process announces, unless `member.advertise`
+    ///   is set. A port in `member.advertise` need not be a local one (as behind NAT).
+    /// - Any free port.
     UdpCheck(const MemberOptions& member, const std::string& endpoint);
 
     /// Reads incoming datagrams, and periodically sends one to every other doctor process.

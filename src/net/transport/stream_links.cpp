@@ -88,8 +88,9 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
     if (channel->kept_bytes() >
         link.stream.waiting_bytes() + std::max(limits_.link_bytes, least_kept_in_transit))
         channel->stop_keeping(channels_->now());
-    // If more bytes are unacknowledged than the socket buffers can hold, the peer is reading frames
-    // without acknowledging them. Treat the link as full.
+    // With a very large `link_bytes`, the copies can outgrow the socket buffers before they are
+    // freed above. The peer must then be reading frames without acknowledging them. Treat the link
+    // as full, so that the copies stop growing.
     if (channel->kept_bytes() > most_in_transit + limits_.frame_bytes + link.stream.waiting_bytes())
         return false;
     channel->send(std::move(frame), channels_->now());

@@ -15,9 +15,9 @@ constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 
 /// Attaches `link`, which has just completed its handshake, to the peer's channel.
 ///
-/// A link stays unattached, and sends its frames directly over TCP, if the peer does not support
-/// channels or if it is not the peer's main link (the one in `links_`). Its queue may still hold
-/// channel control frames from an earlier connection, so this function removes them.
+/// Only the main link to a peer (the one in `links_`) is attached, and only if the peer supports
+/// channels. Any other link sends its frames directly over TCP. The queue of such a link may still
+/// hold control frames from an earlier connection, so this function removes those frames.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);

@@ -12,7 +12,7 @@
 namespace quorate::sim {
 
 struct ServiceReports {
-    bool estimates_error = false;  ///< true for chrony
+    bool estimates_error = false;  ///< the daemon reports an error estimate, as chrony does
     Nanos poll_interval{};
     Nanos since_poll{};  ///< the age of the daemon's last poll when install_time_service() runs
 };
