@@ -1,8 +1,9 @@
-// Runs a function when one of the library's threads ends.
+// Runs a function when one of the library's threads ends. Use this instead of a thread_local
+// destructor, which could deadlock.
 //
-// A thread_local destructor could deadlock, because glibc takes the dynamic loader's lock to
-// register it. dlopen() and dlclose() hold that lock while they run a plugin's static constructors
-// and destructors, which may in turn wait for the library's thread.
+// To register such a destructor, a thread needs glibc's dynamic loader lock. dlopen() and dlclose()
+// hold that lock while they run a plugin's static constructors and destructors. If the plugin's
+// code waits for the registering thread, neither thread can continue.
 #pragma once
 
 namespace quorate::base {

@@ -17,27 +17,28 @@ public:
     /// not enough.
     bool has_heavy_loss() const { return excess_losses_ >= 3; }
 
-    /// Reports that the peer has acknowledged a packet. Normally only packets with data are
-    /// reported. While new frames go over TCP, such packets are rare, so empty ones count too.
+    /// Reports that the peer has acknowledged a packet. Call it for each packet with data. While
+    /// new frames go over TCP, few packets have data, so call it for empty packets too.
     void note_delivery();
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
-    /// Reports that the peer responds again after an outage of `length`. `is_lossy` means that
-    /// every path that is up has heavy loss. If it is true and outages follow each other closely,
-    /// the breaker assumes congestion collapse and trips.
+    /// Reports that the peer responds again after an outage of `length`. Pass true for `is_lossy`
+    /// if all working paths have heavy loss. Several outages in quick succession on such a link
+    /// indicate congestion collapse, and trip the breaker.
     ///
-    /// An outage at least as long as the leader's `lease` (and at least 150 ms) counts as several,
-    /// because it can start an election, in which all members contact each other. On a shared
-    /// medium, their probes and retransmissions can keep the network overloaded forever, at a loss
-    /// rate that is too low for note_losses() to trip the breaker.
+    /// An outage counts as several if it lasts for the leader's `lease` and for at least 150 ms.
+    /// Such an outage can start an election, in which all members contact each other. On a shared
+    /// medium, their probes and retransmissions can keep the network overloaded forever.
+    /// note_losses() would miss that overload, because the loss rate stays below its threshold.
     void note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now);
     /// Opens the breaker for long enough that the network's backlog drains and an election ends.
     void note_collapse(base::Nanos now);
     /// Opens the breaker. Trials begin after the hold-off, which lasts at least `least_hold_off`.
     void trip(base::Nanos now, base::Nanos least_hold_off = {});
 
-    /// Returns whether the hold-off is over, so that the next probe must have the full size.
+    /// Returns whether the next probe must be a trial (a full-size probe). Trials are due when the
+    /// breaker is open and its hold-off time has passed.
     bool wants_trial(base::Nanos now) const { return !is_closed() && now >= trial_at_; }
     /// Records whether a trial (a full-size probe) has arrived. Several arrivals in a row close the
     /// breaker, so that the channel sends data as datagrams again.

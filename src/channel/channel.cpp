@@ -21,8 +21,9 @@ constexpr std::size_t segments_per_batch = 2;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
 /// report_no_progress() falls back to TCP only if every path that is up loses at least this
-/// fraction of its packets. On an overloaded network, each link that falls back reduces the loss,
-/// until it drops below this value. The value must thus be low enough for an election over TCP.
+/// fraction of its packets. On an overloaded network, each link that falls back lowers the loss
+/// rate. Once the rate is below this value, no more links fall back, and the remaining loss
+/// persists. An election over TCP must succeed despite that loss, so keep this value low.
 constexpr double overload_loss = 0.1;
 
 }  // namespace
@@ -36,8 +37,8 @@ void Channel::set_heartbeat(Nanos heartbeat) {
 void Channel::set_packet_limit(std::size_t bytes, Nanos now) {
     const bool was_too_long = size_.loses_only_long_packets(now);
     size_.set_limit(bytes);
-    // Only oversized packets were lost, and the new limit prevents them. Stop treating the link as
-    // lossy, so that bursts use TCP again.
+    // Stop treating the link as lossy if only oversized packets were lost and the new limit
+    // prevents such packets. A lossy link sends even bursts as datagrams, although TCP is cheaper.
     if (was_too_long && !size_.has_black_hole(now)) lossy_until_ = base::long_ago;
 }
 
@@ -72,10 +73,12 @@ void Channel::monitor(Nanos now) {
 void Channel::report_no_progress(Nanos now) {
     const bool is_first = now > std::exchange(no_progress_at_, now) + 3 * heartbeat_;
     if (is_first || !is_up() || !paths_.all_lose(overload_loss)) overloaded_since_ = now;
-    // Fall back to TCP only after four election timeouts of loss without progress. The loss may be
-    // random. In that case an election soon succeeds over datagrams, but might never succeed over
-    // TCP. If the breaker has closed only recently, also wait for has_settled(): other links may
-    // still be using TCP alone, and their breakers need time to close.
+    // Fall back to TCP only after four election timeouts of loss without progress. The wait guards
+    // against random loss, under which an election soon succeeds over datagrams but might never
+    // succeed over TCP.
+    //
+    // If the breaker has closed only recently, also wait for has_settled(). The election may be
+    // failing because other links still use only TCP, so give their breakers time to close too.
     const Nanos timeout = std::max<Nanos>(std::chrono::seconds(1), 12 * heartbeat_);
     if (breaker_.has_settled(now) && now >= overloaded_since_ + timeout)
         breaker_.note_collapse(now);
@@ -113,8 +116,8 @@ void Channel::stream_failed(Nanos now) {
         follow_breaker(now);
     }
     // If several paths are up, send the frames as datagrams on all of them while TCP reconnects.
-    // send_spare_copies() is not enough, because it uses a single path other than TCP's. Once TCP
-    // has moved, that single path may be the one that has just failed.
+    // Spare copies are not enough, because they take just one path and avoid TCP's path. If TCP
+    // reconnects on another path, the copies may therefore take the path that has just failed.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -166,8 +169,8 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
         in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
     // Let the frame overtake the queue only if there is a backlog. is_held_up() detects a backlog
-    // once an acknowledgement is overdue, which takes over a heartbeat interval on a slow link. To
-    // react sooner on such a link, also check how many bytes are unacknowledged.
+    // once an acknowledgement is overdue. On a slow link, that takes longer than a heartbeat
+    // interval. To react sooner on such a link, also check how many bytes are unacknowledged.
     const bool has_slow_backlog =
         route(now) == Route::tcp_first && kept_bytes() > max_repaired_frame;
     if (!is_held_up(now) && !has_slow_backlog) {
@@ -315,14 +318,16 @@ void Channel::send_spare_copies(Nanos now) {
         packet.data = {bytes.data(), size};
         fill_header(packet);
         emit(packet, spare, now).copied_bytes = size;
-        // The peer delays its acknowledgement of a spare copy. If the path could be declared down
-        // (`down_at`) during that delay, schedule an empty packet, which will request a prompt
-        // acknowledgement (see Paths::doubtful_after). One outstanding request is enough.
+        // Keep a working spare path from being declared down. The path needs an acknowledgement by
+        // `down_at`, but the peer acknowledges spare copies late. If that could be too late,
+        // request a prompt acknowledgement, unless a request is already outstanding. An empty
+        // packet will carry the request (see Paths::doubtful_after).
         const bool needs_ack =
             confirmed_ >= awaited_ &&
             paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first);
-        // Also send an empty packet if the peer does not know that the route is tcp_first. It needs
-        // the route to recognise spare copies, which have no field for it (see Packet::position).
+        // Setting ack_at_ schedules an empty packet. An empty packet also announces this channel's
+        // route, which a spare copy cannot do (see Packet::position). The peer recognises spare
+        // copies only after tcp_first has been announced.
         if (needs_ack || announced_route_ != Route::tcp_first)
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -358,14 +363,14 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     if (has_route_field) packet.position = static_cast<Position>(announced_route_);
     fill_header(packet);
     const bool is_probe = now >= probe_at_;
-    // A response (a packet that carries an acknowledgement which the peer requested) need not be
-    // acknowledged itself. On an idle link, a heartbeat and its response thus take only two
-    // datagrams. A lost response is still detected: the peer misses its acknowledgement and sends a
-    // probe, and the exchange that follows reveals the loss.
+    // This packet is a *response* if the peer is waiting for the acknowledgement in its header. A
+    // response need not be acknowledged in turn, so a heartbeat exchange on an idle link takes only
+    // two datagrams. If the response is lost, the waiting peer sends a probe. The exchange that
+    // follows reveals the loss.
     const bool is_response = peer_waits_ && !is_hurried(now);
-    // Data in flight triggers a request for an acknowledgement only if data was sent since the last
-    // request. Otherwise plain acknowledgements would carry requests too, and the two sides would
-    // acknowledge each other's acknowledgements forever.
+    // Request an acknowledgement for data only if new data was sent since the last request. Without
+    // this check, every packet would carry a request while data is in flight, even a plain
+    // acknowledgement. The two sides would then acknowledge each other's acknowledgements forever.
     const bool asks_for_data = awaited_ < last_data_ &&
                                (in_flight_segments_ > 0 || (!packet.data.empty() && !is_response));
     const bool needs_ack = is_probe || asks_for_data ||

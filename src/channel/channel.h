@@ -57,8 +57,9 @@ public:
     void report_no_progress(Nanos now);
 
     // ---- the outgoing TCP link ----
-    /// Queues a marker and all unacknowledged frames on a new connection. The caller must first
-    /// empty the link's queue, and pass its frames, without markers, as `unsent`.
+    /// Reports that a new TCP connection is open. Queues a marker on it, and then all
+    /// unacknowledged frames. The caller must first remove everything from the link's send queue.
+    /// `unsent` holds the removed frames, except for markers.
     void connected(std::span<base::OutgoingFrame> unsent, Nanos now);
     /// Records which path the connection uses.
     void set_stream_path(std::size_t path) { paths_.set_stream_path(path); }
@@ -79,9 +80,10 @@ public:
 
     // ---- sending ----
     void send(base::OutgoingFrame frame, Nanos now);
-    /// If the queued frames would delay `frame` (such as a heartbeat), sends it at once as a
-    /// datagram that overtakes them. Returns false if it was not sent, or if UDP may be blocked.
-    /// The caller must then send the frame the usual way, so the peer may receive it twice.
+    /// Sends `frame` (such as a heartbeat) at once as a datagram, if the queued frames would
+    /// otherwise delay it. If the result is false, the caller must pass the frame to send(). False
+    /// means either that no datagram was sent, or that one was sent but UDP may be blocked. In the
+    /// second case, the peer may receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
     void transmit(Nanos now);
@@ -142,8 +144,8 @@ private:
         Nanos at{};
         Segment segment = {};   ///< of size 0 if the packet has no data
         bool is_trial = false;  ///< true for a full-size probe
-        /// The size that `segment` had before the packet was declared lost. If the packet arrives
-        /// after all, PacketSize learns from this field that the path can carry that size.
+        /// The size of a lost packet's data, saved here because detect_losses() clears `segment`.
+        /// If the packet arrives after all, PacketSize learns that the path can carry this size.
         std::size_t lost_bytes = 0;
         /// For a packet that took only one path: that path, and its Packet::sequence there.
         std::optional<std::size_t> only_path = std::nullopt;
@@ -213,9 +215,9 @@ private:
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// A copy of the last heartbeat that took the normal queue because there was no backlog (see
-    /// send_ahead()). If the queue then stalls or a long frame follows, the copy is sent once as a
-    /// datagram.
+    /// A copy of the last heartbeat that send_ahead() left to send() because there was no backlog.
+    /// A backlog can still form afterwards, if the queue stalls or a long frame follows. The copy
+    /// is then sent once as a datagram, to restart the peer's election timer.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     /// When the caller last sent a heartbeat, a vote or a similar frame (see carries_heartbeats()).
@@ -228,8 +230,9 @@ private:
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
     Nanos no_progress_at_ = base::long_ago;  ///< the last call of report_no_progress()
-    /// The start of the current series of report_no_progress() calls. The series restarts after a
-    /// pause between calls, or when a call finds the link down or a path with little loss.
+    /// Since when the network has seemed overloaded: all working paths are lossy, and the group
+    /// makes no progress. report_no_progress() restarts this period after a pause between its
+    /// calls, or if is_up() is false, or if a path has little loss.
     Nanos overloaded_since_ = base::long_ago;
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
@@ -238,10 +241,11 @@ private:
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// The value of sent_at_ when receive_frame() last reported to the breaker that UDP seems
-    /// blocked. It does not report again until another packet has been sent.
+    /// Limits receive_frame() to one report of blocked UDP to the breaker per packet sent. Holds
+    /// the value that sent_at_ had at the last report.
     Nanos outrun_ = base::long_ago;
-    std::uint64_t stall_probe_ = 0;      ///< the first probe's number since stalled_since_, or 0
+    /// The packet number of the first probe sent after stalled_since_, or 0 if none was sent.
+    std::uint64_t stall_probe_ = 0;
     Nanos silent_since_ = base::never;   ///< when the wait for an acknowledgement began
     Nanos stalled_since_ = base::never;  ///< since when frames have waited without progress
     Nanos probe_at_ = base::never;
@@ -257,7 +261,8 @@ private:
     Nanos ack_at_ = base::never;
     Nanos frame_at_ = base::long_ago;  ///< when the last frame arrived over TCP
     bool peer_waits_ = false;  ///< true if the peer has requested an acknowledgement not yet sent
-    /// True if datagrams were over largest_stream_lag bytes ahead when the last TCP frame arrived.
+    /// True if TCP lags behind the datagrams by more than largest_stream_lag bytes. Updated when a
+    /// TCP frame arrives.
     bool stream_lags_ = false;
     Route peer_route_ = Route::datagrams;
 };

@@ -14,17 +14,17 @@ constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 /// Under heavy loss, 1 + round_trip / round_trip_per_packet packets may be in flight. A fixed limit
 /// would starve a high-latency link that loses packets at random.
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
-/// With a heartbeat interval this long or longer, as in the `wan` profile, packet loss does not
-/// switch the channel to immediate acknowledgements (is_hurried()). A group with such long timeouts
-/// gains little from them, and its link may have little capacity to spare.
+/// is_hurried() is always false if the heartbeat interval is at least this long, as in the `wan`
+/// profile. A group with such long timeouts gains little from immediate acknowledgements. Its link
+/// may also lack the capacity for the extra packets.
 constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 
 }  // namespace
 
 bool Channel::is_lossy(Nanos now) const {
-    // While this returns true, frames are sent as datagrams on all paths, which costs bandwidth. So
-    // return false for a slow link that also has a lossless path: it is cheaper to move TCP to that
-    // path, or to resend only the lost frames on it.
+    // A link that counts as lossy sends its frames as datagrams on all paths, which costs
+    // bandwidth. A slow link with a lossless path has cheaper remedies, so it does not count as
+    // lossy. Such a link can move TCP to the lossless path, or resend only the lost frames there.
     return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
@@ -75,17 +75,17 @@ Nanos Channel::ack_delay_for(Route route) const {
     return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
-/// Returns whether an *urgent* frame, on which a lease or an election may depend, was sent no
-/// earlier than two leases before `at`. Frames passed to send_ahead() are urgent. So is any frame
-/// within two leases of an urgent one, because a busy leader sends entries in place of heartbeats.
+/// Returns whether a lease or an election may depend on this channel at time `at`. Each call of
+/// send_ahead() makes this true for two leases (six heartbeat intervals). A call of send() during
+/// that period restarts the period, because a busy leader sends entries in place of heartbeats.
 bool Channel::carries_heartbeats(Nanos at) const {
     return urgent_frame_at_ + 6 * heartbeat_ >= at;
 }
 
 /// Returns how long to wait for an acknowledgement before probing. The wait grows while the peer is
-/// silent (RFC 9002, section 6.2). The growth is capped at a fifth of the heartbeat interval, so
-/// that the end of a short outage is noticed before the leader's lease expires. In a long outage,
-/// the wait is 1/64 of the outage so far.
+/// silent (RFC 9002, section 6.2). In a short outage, the growth stops at a fifth of the heartbeat
+/// interval, so that a probe detects the recovery before the leader's lease expires. In a long
+/// outage, the growth resumes: the wait is 1/64 of the outage so far.
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;

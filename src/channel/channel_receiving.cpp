@@ -11,18 +11,19 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// The receiver ignores spare copies (datagram duplicates of TCP frames) while TCP lags more than
-/// this many bytes behind the data already delivered.
+/// Bounds the sender's TCP backlog. If TCP lags more than this many bytes behind the datagrams, the
+/// receiver ignores spare copies, so that the sender must wait for TCP (see receive_packet()).
 constexpr Position largest_stream_lag = 32 << 10;
-/// The most losses that one event, such as a lost burst, reports to the breaker. If TCP delivers a
-/// frame whose datagrams did not arrive, UDP may be blocked, which counts as this many losses.
+/// The most losses that the breaker counts for one event, such as a lost burst. The channel also
+/// reports this many losses if a frame arrived over TCP but its datagrams did not, because UDP may
+/// then be blocked.
 constexpr int max_losses_per_event = 8;
 /// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
 /// repeated losses (see backs_off_until_).
 constexpr Nanos loss_memory = std::chrono::seconds(5);
-/// The channel assumes persistent congestion (much as in RFC 9002, section 7.6) if a segment is
-/// lost persistent_losses times and has been undelivered for three timeouts plus this margin.
-/// Random loss rarely delays a segment that long.
+/// The thresholds for persistent congestion (much as in RFC 9002, section 7.6). One segment must
+/// have been lost persistent_losses times. That segment must also be older than three timeouts plus
+/// congestion_margin. Random loss rarely delays a segment that long.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr int persistent_losses = 3;
 /// If a LAN loses at least this fraction of its datagrams, adapt_to_loss() suspects a UDP rate
@@ -62,9 +63,9 @@ void Channel::schedule_stream_ack(bool is_due, Nanos now) {
     const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
     if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
     if (ack_at_ != base::never && !is_due) return;
-    // The peer probes if the acknowledgement is late. On an idle link, halve the delay to leave
-    // time for queueing in the network. Otherwise congestion would make a large group's hundreds of
-    // idle links probe at once, which would add to the congestion.
+    // On an idle link, acknowledge after half the usual delay. The acknowledgement is then on time
+    // even if congestion holds it up. A late acknowledgement makes the peer send a probe. A large
+    // group has hundreds of idle links, so their probes would worsen the congestion.
     const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
     ack_at_ = is_due || is_hurried(now) ? now : now + delay;
     deadline_ = std::min(deadline_, ack_at_);
@@ -122,9 +123,10 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (is_spare_copy(packet)) {
-            // The packet is a spare copy of a TCP frame, so acknowledge it as if that frame had
-            // arrived. The acknowledgement also tests TCP's path, because it is sent on every path.
-            // If the peer stops reporting arrivals on a path, that path is declared down.
+            // Acknowledge a spare copy as if the original frame had arrived over TCP. This also
+            // reveals whether TCP's path has failed. Acknowledgements are sent on every path, and
+            // the peer reports on which paths they arrive. A path on which they stop arriving is
+            // declared down.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -218,8 +220,8 @@ void Channel::settle_arrivals(const Packet& packet, Nanos now) {
     }
 }
 
-/// Returns whether `sent` took a single path, on which no later packet is known to have arrived.
-/// `sent` may still be queued there, even if later packets have arrived on other paths.
+/// Returns whether `sent` may still be queued in the network, even if later packets have arrived.
+/// That is possible if `sent` took only one path, and the later packets arrived on other paths.
 bool Channel::may_be_queued(const Sent& sent) const {
     if (!sent.only_path) return false;
     const Path& path = paths()[*sent.only_path];
@@ -236,10 +238,10 @@ void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;
-    // Try sending new frames over TCP, in case the network limits only UDP or the datagrams
-    // themselves overload it. If the loss is random instead, the attempt costs one stalled frame.
-    // So skip it if random loss is the likely cause: on a LAN with moderate loss, and
-    // on a slow link without queueing delay.
+    // Try sending new frames over TCP. That helps if the network limits only UDP, or if the
+    // datagrams cause an overload. Random loss hits TCP too, and the attempt then costs one stalled
+    // frame. So stay with datagrams if the loss looks random: on a LAN with moderate loss, or on a
+    // slow link without queueing delay.
     const bool looks_random =
         (is_hurried(now) && !paths_.all_lose(policed_loss)) ||
         (speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest()));
@@ -247,9 +249,10 @@ void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
         prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
 }
 
-/// Declares a packet lost if the peer has received a later one, and the packet was sent at least
-/// 9/8 of a round trip ago (RFC 9002, section 6.1.2). On a link that reorders packets, the packet
-/// may just be late, so it must be older than Path::timeout().
+/// Declares a packet lost if the peer has received a later packet and a waiting time has passed.
+/// The wait starts when the packet is sent, and normally lasts 9/8 of a round trip (RFC 9002,
+/// section 6.1.2). On a link that reorders packets, the wait is a little over Path::timeout(), so
+/// that late packets have time to arrive.
 void Channel::detect_losses(Nanos now) {
     const Path& path = paths_.fastest();
     const Nanos threshold = now < reorders_until_

@@ -44,9 +44,11 @@ public:
     bool is_congested(Nanos now) const { return now < congested_.until; }
 
 private:
-    /// A flag with hysteresis. It is set when update() has been passed true for 100 ms (CoDel's
-    /// interval, RFC 8289), or at once by activate(). It stays set for 10 s, because switching to
-    /// TCP may itself lower the round trip, and the channel must not switch straight back.
+    /// A flag with hysteresis. update() sets the flag once `holds` has been true for 100 ms
+    /// (CoDel's interval, RFC 8289). activate() sets the flag at once.
+    ///
+    /// The flag stays set for 10 s to prevent flapping. A link that is flagged as slow switches to
+    /// TCP. That switch may lower the round trip, which would make the link look fast again.
     struct Condition {
         Nanos since = base::never;
         Nanos until = base::long_ago;

@@ -40,7 +40,7 @@ struct PathReport {
 enum class Route : std::uint8_t {
     datagrams,  ///< as datagrams; the peer acknowledges promptly
     tcp_only,   ///< over TCP only; the peer does not acknowledge
-    tcp_first,  ///< over TCP, with repairs and spare copies; the peer delays acknowledgements
+    tcp_first,  ///< over TCP, with datagrams as a backup; the peer delays acknowledgements
 };
 
 struct Packet {

@@ -80,8 +80,9 @@ public:
               std::optional<std::size_t> only_path = std::nullopt);
     /// Returns the least lossy path that is up, has tokens and does not carry TCP, or nullopt.
     std::optional<std::size_t> beside_stream() const;
-    /// Records the arrival of a packet, which may be a copy, and applies its reports. Returns true
-    /// if a later packet had overtaken it on its own path.
+    /// Records the arrival of `packet` on its path, and applies its PathReports. Call it even if
+    /// the same packet has already arrived on another path. Returns true if the path has reordered
+    /// packets: a later packet arrived on the same path first.
     bool receive(const Packet& packet, Nanos now);
 
 private:
@@ -91,7 +92,9 @@ private:
         std::uint32_t clock_offset_us = 0;  ///< that packet's `sent_us` minus its arrival time
         double expected = 0;
         double missed = 0;
-        std::uint64_t missing = 0;  ///< bit N is set if `missed` counts the packet `sequence` - N
+        /// Bit N is set if packet `sequence` - N was counted as lost. If that packet arrives late,
+        /// receive() subtracts it from `missed`.
+        std::uint64_t missing = 0;
         Nanos decay_at = base::long_ago;
     };
 

@@ -8,8 +8,8 @@
 namespace quorate::channel {
 
 namespace {
-/// The minimum age of a connection before it moves back to a preferred (lower-numbered) path, and
-/// the longest DialHistory::lossy_hold_off. Limits redials on a flapping network.
+/// Limits redials on a flapping network. A connection must be this old before it moves back to a
+/// preferred (lower-numbered) path. This value also caps DialHistory::lossy_hold_off.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
 /// The initial DialHistory::lossy_hold_off. It is short because a move can fail by chance: if the
 /// SYN on the better path is lost, the link reconnects on the lossy path, and should retry soon.
@@ -65,8 +65,9 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     // A new connection resends a long frame from its start. Require progress between redials, or
     // frequent outages could keep that frame from ever completing.
     const bool has_progressed = history.redialled_at_position != channel.acknowledged();
-    // Rate-limit moves off a lossy path. If a firewall blocks TCP on the better path, the link ends
-    // up on the lossy one again, and would otherwise redial constantly.
+    // Leave a lossy path only once the connection is lossy_hold_off old. A firewall may block TCP
+    // on the better path, so that each redial ends up on the lossy path again. Without the wait,
+    // the link would then redial constantly.
     const bool is_lossy = state == PathState::up && connection.is_open &&
                           now >= connection.open_since + history.lossy_hold_off &&
                           is_much_worse(loss_of(channel, connection.path, history, now),
@@ -79,9 +80,10 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // Move off a path that is down, that is, whose datagrams do not arrive. Move at once if they
-    // arrived earlier. Otherwise wait until the connection is least_time_on_spare old: a firewall
-    // may be blocking only UDP on this path, and TCP might not work on `best_path`.
+    // Leave a path that is down, meaning that its datagrams do not arrive. If the path used to be
+    // up, it has failed, so leave at once. If the path was never up, a firewall may be blocking
+    // only UDP. TCP might then work here but not on `best_path`, so wait until the connection is
+    // least_time_on_spare old.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

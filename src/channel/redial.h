@@ -21,8 +21,9 @@ struct DialHistory {
     /// The minimum age of a connection before it moves off a lossy path.
     Nanos lossy_hold_off{};
     /// The TCP maximum segment size for later connections. Set when a connection stalls because the
-    /// path drops long packets. It is never cleared, because the channel might not detect the fault
-    /// again: detection needs long datagrams, and none are sent while TCP is stuck on a long frame.
+    /// path drops long packets. The limit is never cleared, because a second stall might go
+    /// undiagnosed. The channel recognises this fault only by losing long datagrams, and it sends
+    /// no long datagrams while TCP is stuck on a long frame.
     std::optional<std::size_t> segment_limit;
 };
 
@@ -39,9 +40,9 @@ struct ConnectionState {
     bool is_retransmitting = false;
 };
 
-/// Returns the path that a connection on `current` should use, or nullopt if none is up. That is
-/// the first path that is up, unless its loss rate is clearly higher than another's. Hysteresis
-/// keeps a connection from alternating between similar paths.
+/// Returns the best path for a connection that now uses path `current`, or nullopt if no path is
+/// up. Prefers the lowest-numbered path that is up, unless another path has clearly less loss.
+/// Hysteresis keeps a connection from alternating between similar paths.
 std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current,
                                        const DialHistory& history, Nanos now);
 

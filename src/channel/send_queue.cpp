@@ -69,8 +69,9 @@ Position SendQueue::take_marker() {
 }
 
 void SendQueue::rewind(std::span<base::OutgoingFrame> unsent) {
-    // Walk backwards from streamed_ to find each frame's position: the unacknowledged frames in
-    // `unsent` are contiguous and end there. Put back those that discard() has dropped.
+    // Restore to frames_ the unacknowledged frames of `unsent` that discard() has dropped. `unsent`
+    // does not record their positions. But the frames are contiguous and the last one ends at
+    // streamed_, so walk backwards from streamed_ to compute the positions.
     for (auto frame = unsent.rbegin(); frame != unsent.rend(); ++frame) {
         const std::size_t length = length_bytes + frame->size();
         if (streamed_ < acknowledged_ + length) break;

@@ -33,7 +33,9 @@ private:
     struct Sums {
         double sent = 0;
         double retransmitted = 0;
-        double evidence = 0;  ///< like `retransmitted`, but each update() adds a capped amount
+        /// Shows whether the loss is persistent. Counts retransmissions, but only a few per
+        /// update(), so that a single burst adds little.
+        double evidence = 0;
         Nanos expires_at = base::long_ago;
     };
 

@@ -113,9 +113,9 @@ struct ReplicaNote {
     /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if this replica's Replicated::common_version(), the lowest version among the replicas,
-    /// also counts the stopped replicas that may return (UserMachine::Control::absent). Quorate
-    /// sets this flag from release 0.3.0 on, so false identifies an older release.
+    /// True if this replica includes stopped replicas when it computes the lowest replica version
+    /// (Replicated::common_version()). UserMachine::Control::absent lists the stopped replicas that
+    /// may return. Releases from 0.3.0 on always set this flag, so false means an older release.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };
@@ -165,8 +165,8 @@ struct ControlMachine {
     std::uint64_t waived_from = 0;
     /// If nonzero, the sender's new digest of the replies to its own commands (ReplyClaim::digest).
     std::uint64_t claim = 0;
-    /// `claim` covers the commands since the snapshot with this id. It is ignored unless that is
-    /// the stored snapshot.
+    /// The id of the snapshot after which the commands covered by `claim` begin. The group ignores
+    /// `claim` if the stored snapshot has a different id.
     std::uint64_t claim_snapshot = 0;
     /// If set, the group stops waiting for replicas that will not start. The list of stopped
     /// replicas (UserMachine::Control::absent) is truncated to its `max_absent` lowest versions,

@@ -1,7 +1,9 @@
-// A *run* consists of ordered messages from one sender that have consecutive request numbers and
-// log indexes. A member deduplicates and delivers a run in one step. Runs exist only in memory, and
-// members may divide the same log into runs differently, so applying a run must have the same
-// effect as applying its entries one by one.
+// Batches ordered messages, so that a member can deduplicate and deliver them in one step. Such a
+// batch is called a *run*, which is unrelated to a durable member's run number. The messages of a
+// run have one sender, consecutive request numbers and consecutive log indexes.
+//
+// Runs exist only in memory, and members may divide the same log into runs differently. Applying a
+// run must therefore have the same effect as applying its entries one by one.
 //
 //   while (run.extend(entry->index, entry->data)) ++entry;
 //   if (machine.apply_run(run)) deliver(run);

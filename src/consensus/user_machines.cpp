@@ -209,9 +209,9 @@ void annotate(UserMachine& machine, const ControlMachine& command) {
     }
 }
 
-/// Updates Control::after_checkpoint for a new command from `sender`. That field holds the state
-/// machine versions that a replica needs to apply, and to compact, the commands since the latest
-/// checkpoint. This function never lowers either version.
+/// Records which state machine versions a new command from `sender` requires (see CommandVersions).
+/// Control::after_checkpoint holds the highest requirements of all commands since the latest
+/// checkpoint, so this function never lowers its values.
 void record_versions(UserMachine& machine, MemberId sender) {
     const UserMachine::Control& control = *machine.control;
     const ReplicaNote* const note = control.note_of(sender);
