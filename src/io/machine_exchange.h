@@ -33,10 +33,9 @@ struct MachineView {
     /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
     bool supports_versions = true;
     bool is_observer = false;
-    /// This member's commands up to this log index may date from before its last restart. It is 0
-    /// if the member has not restarted. The previous process may have reported those commands as
-    /// successful, so this process must not list them in LocalReplica::waived (the commands that
-    /// will never be reported as successful).
+    /// The log index up to which this member's commands may have been submitted before its last
+    /// restart, or 0 if it has not restarted. The previous process may have reported those commands
+    /// as successful, so this process must not waive them (see LocalReplica::waived).
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -86,8 +85,8 @@ struct LocalSnapshot {
     std::map<MemberId, ReplyDigest> reply_digests = {};
     /// Set if an earlier checkpoint found evidence that this replica's state is wrong.
     std::optional<Dispute> dispute = {};
-    /// True if every snapshot() so far has equalled the initial state. The machine may then be a
-    /// stub, which keeps no state and exists only to submit commands.
+    /// True if every snapshot() so far has returned the initial state. This suggests that the
+    /// machine is a stub, which keeps no state and exists only to submit commands.
     bool inert = false;
     /// True if a newer version of the state machine wrote the stored snapshot, and this
     /// replica's state may lack some of the snapshot's data.
@@ -145,9 +144,10 @@ struct LocalReplica {
     /// True if the replica has caught up with the group (Replicated::is_current()) at least once
     /// since its last fault or restore.
     bool ready = false;
-    /// The number of the period of unbroken contact with the group (MachineView::synced) in which
-    /// the replica caught up, or 0 if it is not caught up. The worker treats the replica as current
-    /// only during that period, so a loss of contact takes effect before the replica notices it.
+    /// The value of MachineView::synced when the replica caught up, or 0 if it is not caught up.
+    /// The worker treats the replica as current only while `synced` still has this value. A loss of
+    /// contact with the group changes `synced`, so the worker need not wait for the replica to
+    /// notice the loss.
     std::uint64_t current_in = 0;
     std::string problem = {};  ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;  ///< the number of problems so far

@@ -124,8 +124,8 @@ private:
     }
 
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest epoch among the blocks that discard_above() has discarded. A block with a still
-    /// higher epoch was published or received after the discard, so usable_version() accepts it.
+    /// The highest epoch of any block that discard_above() has discarded. usable_version() never
+    /// hides a block with a higher epoch, because the mirror held no such block at the discard.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

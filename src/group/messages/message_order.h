@@ -94,9 +94,10 @@ private:
         /// When to count the missing messages as lost. Postponed whenever a missing frame arrives.
         Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
-        // These fields describe the current series of consecutive frames whose message numbers are
-        // below `next`: its first message number, its next expected number, its length, and its
-        // start time. See is_persistently_behind().
+        // is_persistently_behind() tracks the current series of consecutive frames whose message
+        // numbers are below `next`. The series began at time `behind_since` with message number
+        // `behind_from`, and has `behind_frames` frames. A frame continues the series if it starts
+        // at message number `behind_next`.
         std::uint64_t behind_from = 0;
         std::uint64_t behind_next = 0;
         std::uint64_t behind_frames = 0;

@@ -247,8 +247,8 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
 }
 
 /// Records that `lost` messages from `from.sender` were lost. The loss must be reported after the
-/// sender's earlier frames, so if any are queued in `waiting_`, it is queued behind them as a
-/// placeholder element (`is_marker`).
+/// sender's earlier frames. So if `waiting_` holds frames of this sender, a placeholder for the
+/// loss (`is_marker`) is queued behind those frames.
 void Messages::add_loss_behind_waiting(const wire::Header& from, std::uint64_t lost) {
     const auto last = std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const Waiting& each) {
         return each.header.sender == from.sender;
@@ -313,9 +313,10 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // A new member that is replaying an old Leave entry has missed no messages, and must report
-    // none. An evicted member must report the ones that it missed. Neither is `joined`, so
-    // distinguish them by whether the entry lists this process as a receiver.
+    // If this member is not `joined`, there are two cases:
+    // - This member is new and is replaying an old Leave entry. It has missed no messages.
+    // - This member was evicted. It must report the messages that it missed.
+    // Only in the second case can the entry list this process as a receiver.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };

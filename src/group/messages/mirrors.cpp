@@ -22,16 +22,16 @@ std::size_t block_window(std::uint64_t bytes) {
         std::clamp<std::uint64_t>((64 << 10) / std::max<std::uint64_t>(bytes, 1), 2, 16));
 }
 
-/// A follower in a large group normally subscribes only to the leader (relies_on_leader()). If no
-/// recent block has arrived, it also subscribes to up to this many voters.
+/// The maximum number of voters that a follower in a large group subscribes to when it has no
+/// recent block. Normally such a follower subscribes only to the leader (relies_on_leader()).
 constexpr std::size_t backup_senders = 3;
 
 /// Returns whether this member should subscribe only to the leader's blocks, rather than to those
 /// of all voters. Followers in a large group do so, because the number of subscriptions would
 /// otherwise grow quadratically.
 ///
-/// Such a follower needs a query (MirrorRequest::query_term) to find out whether another member has
-/// a newer block, so all members must support that query.
+/// Returns false if any member is too old to respond to a query (MirrorRequest::query_term).
+/// Without a subscription, a query is the only way to learn that a member has a newer block.
 bool relies_on_leader(const Context& context, const GroupState& group) {
     return !group.leads() && group.roster().size() > context.options.crowd / 2 &&
            std::ranges::all_of(group.roster(), [](const MemberRecord& member) {
@@ -108,9 +108,10 @@ void Mirrors::on_turn() {
             mirror.subscribers.clear();
         }
         if (is_too_small(mirror) && context_.now() >= mirror.ask_voters_at) {
-            // The newest block was too large for this mirror, so the mirror cannot become current
-            // while that block exists. Forget the rejection and query the members again: the block
-            // is gone if every member that had it has restarted with a smaller mirror.
+            // Check periodically whether the oversized block (`mirror.rejected`) still exists. This
+            // mirror cannot become current while that block is the newest. But the block disappears
+            // if every member that had it restarts with a smaller mirror. So forget the block, and
+            // query the members again.
             mirror.rejected = {};
             mirror.was_complete = false;
             mirror.checking_since = base::never;
@@ -142,17 +143,17 @@ void Mirrors::stop() {
 void Mirrors::update_current(OpenMirror& mirror) {
     if (!mirror.is_complete && leader_) {
         const auto is_open = [&](const MemberRecord& member) { return must_check(mirror, member); };
-        // A block of the current term is newer than any from earlier terms, so a member that has
-        // one need not query the others.
+        // A block of the current term is newer than all blocks of earlier terms. A mirror that has
+        // such a block need not query the other members.
         const bool has_newest =
             newest_seen(mirror).token == token_ && mirror.channel->rejected_bytes.load() == 0;
         mirror.is_complete = has_newest || mirror.is_confirmed_by_leader ||
                              std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
-            // The newest block fits, so stop reporting an earlier oversized block from a peer in
-            // Mirror::problem(). A failed local publish() also sets `rejected_bytes`, and that
-            // error must stay. So clear the field only if it still holds the size of the peer's
-            // block.
+            // Mirror::problem() reports an error while `rejected_bytes` is nonzero. The newest
+            // block fits, so an error about a peer's oversized block is obsolete. An error from a
+            // failed local publish() must stay. So clear `rejected_bytes` only if it still holds
+            // the size of the peer's block.
             std::size_t received = std::exchange(mirror.rejected_size, 0);
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
@@ -172,10 +173,12 @@ bool Mirrors::is_too_small(const OpenMirror& mirror) const {
     return mirror.rejected.sequence != 0 && mirror.rejected == newest_seen(mirror);
 }
 
-/// Returns whether `mirror` is known to have the newest block, so that a leader can confirm that to
-/// its followers (MirrorBlock::is_newest). This is stricter than `is_complete`, which a timeout can
-/// also set: a voter that did not respond to this member may have a newer block that the followers
-/// can still fetch. Only the former leader's response may be missing.
+/// Returns whether the leader may assure its followers that `mirror` has the newest block
+/// (MirrorBlock::is_newest). That requires either a block of the current term, or a response from
+/// every voter that could have a newer block, except the former leader.
+///
+/// `is_complete` alone is not enough, because a timeout also sets it. A voter that did not respond
+/// to the leader in time may have a newer block, which the followers could still fetch.
 bool Mirrors::knows_newest(const OpenMirror& mirror) const {
     if (!mirror.is_complete || is_too_small(mirror)) return false;
     return newest_seen(mirror).token == token_ ||
@@ -246,9 +249,12 @@ base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
     // Requests carry the returned version, and peers send only blocks that are newer than it.
     //
-    // A tombstone records the version of a block that was too large for this mirror. Subtract one
-    // from that version, so that a peer offers the same block again, but no older one. Until
-    // on_turn() clears `mirror.rejected` for a retry, the max() below cancels the subtraction.
+    // If the newest block was too large for this mirror, only its version is stored (a tombstone).
+    // There are then two cases:
+    // - Normally `mirror.rejected` holds that version. Return it, so that peers do not offer the
+    //   block again.
+    // - on_turn() has cleared `mirror.rejected` for a retry. Return the version just below the
+    //   tombstone's, so that peers offer that block again, but no older block.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }
@@ -270,8 +276,8 @@ void Mirrors::handle(MemberId from, const wire::MirrorRequest& request) {
     OpenMirror* const mirror = find(request.name);
     if (!group_.has(from)) return;
     if (mirror != nullptr) serve(*mirror, from, request);
-    // Respond only once this member's term has reached `query_term`. Before that, it may still
-    // publish or receive blocks of an earlier term, which the response would omit.
+    // Respond only once this member's term has reached `query_term`. Until then, this member may
+    // still publish or receive blocks of an earlier term, which the response would omit.
     if (request.query_term == 0 || request.query_term > group_.term()) return;
     wire::MirrorBlock response;
     response.name = request.name;
@@ -300,10 +306,12 @@ void Mirrors::serve(OpenMirror& mirror, MemberId from, const wire::MirrorRequest
                            !sender_.is_held_up(from);
     if (timed_out && !unacknowledged.empty()) unacknowledged.pop_back();
     subscriber.has = timed_out || unacknowledged.empty() ? request.newest : unacknowledged.back();
-    // A follower avoids sending duplicates of the leader's blocks, which would halve a slow link's
-    // rate. So it skips a requester that already has a block of the current term, if:
-    // - the requester is the leader itself; or
-    // - the leader is still publishing (has_fresh_block()), and so presumably supplies it directly.
+    // A follower must not duplicate the leader's blocks, because duplicates would halve a slow
+    // link's rate. So a follower sends nothing if the requester already has a block of the current
+    // term and either:
+    // - the requester is the leader; or
+    // - the leader is still publishing (has_fresh_block()), so the requester presumably receives
+    //   the blocks directly from the leader.
     if (leader_ && !group_.leads() && request.query_term == 0 && request.newest.token == token_ &&
         (from == leader_ || has_fresh_block(context_, *mirror.channel)))
         return;

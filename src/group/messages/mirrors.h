@@ -61,8 +61,8 @@ private:
         /// True if the leader has confirmed, in this term, that no voter has a newer block than
         /// this mirror (MirrorBlock::is_newest). Only a follower in a large group sets it.
         bool is_confirmed_by_leader = false;
-        /// When this mirror starts to ask the members for their newest versions. It lies in the
-        /// future while query_delay() postpones the queries.
+        /// The time at which this mirror starts to query the members for their newest versions. The
+        /// time lies in the future while query_delay() postpones the queries.
         Nanos checking_since = base::never;
         Nanos query_at = base::long_ago;
         /// True once this mirror knows, for the current term, that no member has a newer block, or

@@ -27,9 +27,11 @@ void ResizeTracker::agreed(std::uint32_t size) {
 }
 
 /// Returns how many seats (voter slots, filled or not) the Raft configuration must have before an
-/// increase of the group's size can complete. That is the new size if `may_seat_all` is true and
-/// the roster already holds a majority of the new size, enough for a quorum of those seats.
-/// Otherwise it is the new size, capped at max_voters.
+/// increase of the group's size can complete. The result is normally the smaller of the new size
+/// and max_voters.
+///
+/// max_voters is ignored if `may_seat_all` is true and the roster already holds a majority of the
+/// new size. With fewer members, that many seats could not have a quorum.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;

@@ -1,9 +1,11 @@
 // Tracks the group size that this member uses, both during a resize and between incarnations
 // (docs/internals/members.md, Resizing). The current value is context.options.spec.size.
 //
-// A founding needs a majority of the size. So a member must not found with the old size once a
-// larger size may have taken effect, or two incarnations could be active at once. Owned by a single
-// GroupLoop.
+// Once a larger size may have taken effect, a member must not found an incarnation with the old
+// size. A founding needs a majority of the size, and a majority of the old size need not overlap a
+// majority of the larger size. Two incarnations could thus be active at once.
+//
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <optional>

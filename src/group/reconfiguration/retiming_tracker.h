@@ -1,7 +1,7 @@
 // Tracks this member's timing (heartbeat and timeouts), which the group can change at run time
-// (docs/internals/leases.md, Retiming). The current value is context.timing(). After such a
-// change, a member in an incarnation takes the timing from the state machine, and any other member
-// takes it from its peers' HelloReplies.
+// (docs/internals/leases.md, Retiming). The current value is context.timing(). A member in an
+// incarnation learns of a change from the state machine. A member that is in no incarnation learns
+// of a change from its peers' HelloReplies.
 //
 //   timings.follow(index);  // after a Retime is applied or a snapshot is installed
 //   timings.consider(from, reply, is_joining);  // outside an incarnation, for each valid reply

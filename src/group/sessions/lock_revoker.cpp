@@ -6,9 +6,10 @@
 namespace quorate::group {
 
 namespace {
-/// An arbitrary nonzero value for ChangeRegistry::visit, which marks a request as coming from an
-/// external client. The removal of a lock node poses as such a request, because a member's own
-/// requests need a request number, and only the component can assign one.
+/// The value of ChangeRegistry::visit in a request to remove a lock node. Any nonzero `visit` marks
+/// a request as coming from an external client. The revoker poses as such a client because external
+/// requests need no request number. A member's own requests do, and only the component can assign
+/// request numbers.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 

@@ -1,9 +1,9 @@
 // Releases the registry locks of a component that has exceeded MemberOptions::component_timeout.
 //
 // The revoker first marks all lock tokens up to a limit as revoked in the component's mailbox,
-// which makes Lock::held() false. Only then does it propose to remove the lock nodes. A revoked
-// token stays invalid after the component resumes, because its removal may still be in flight. The
-// session and its other nodes remain.
+// which makes Lock::held() false. Only then does the revoker propose to remove the lock nodes. A
+// revoked token stays invalid after the component resumes, because that proposal may still be in
+// flight. The component's session and the session's other nodes remain.
 //
 // It also revokes the existing locks when the group raises the epoch of its fencing tokens
 // (consensus::RaiseEpoch). Their holders must acquire them again, and so get the higher tokens.
@@ -25,8 +25,9 @@ public:
     using Propose = std::function<void(consensus::Command)>;
     LockRevoker(Context& context, const GroupState& group, io::Mailbox& mailbox, Propose propose);
 
-    /// Remembers the identities with which `change` creates a lock node, because the access list of
-    /// the node's parent may require them for the removal.
+    /// If `change` creates a lock node, remembers the access control identities that `change`
+    /// carries. To revoke the lock, the revoker must remove that node, and the parent node's access
+    /// list may allow the removal only to those identities.
     void note_identities(const io::SendTransaction& change);
     /// Call in every loop iteration. `hung` is whether the component is unresponsive now.
     void on_turn(bool hung);

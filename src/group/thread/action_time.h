@@ -80,10 +80,10 @@ private:
     MultiReaderValue<base::GroupTime> newest_;
     /// The latest result of read(), which read() repeats to hide a small backward step.
     mutable std::atomic<std::int64_t> shown_{0};
-    // read_for_component() stores its reading in two parts: the local time (Moment::elapsed) in
-    // `read_at_`, and the group time minus that local time in `read_offset_`. The offset hardly
-    // changes between calls, so the sum is a valid group time even if the two parts come from
-    // different, concurrent calls.
+    // The last reading of read_for_component(). `read_at_` is the local time (Moment::elapsed), and
+    // `read_offset_` is the group time minus that local time. With concurrent calls, the two fields
+    // may come from different calls. Their sum is still a valid group time, because the offset
+    // hardly changes between calls.
     mutable std::atomic<std::int64_t> read_offset_{0};
     mutable std::atomic<std::int64_t> read_at_{base::long_ago.count()};
 };

@@ -23,10 +23,10 @@ constexpr int most_sockets = 8192;
 /// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
 /// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-/// Before libzmq starts its thread, start_libzmq() checks the process's thread limit by starting
-/// and joining probe threads. A probe thread may still count towards the limit just after it exits,
-/// and so take the slot that libzmq needs. The check therefore starts this many extra probe
-/// threads.
+/// The headroom that start_libzmq() requires under the process's thread limit, beyond libzmq's own
+/// thread. start_libzmq() checks the limit by starting and joining one probe thread per required
+/// slot. A probe thread may still occupy its slot just after it exits. The headroom leaves libzmq a
+/// free slot in that case.
 constexpr std::size_t spare_threads = 1;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).

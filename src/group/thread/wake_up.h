@@ -135,8 +135,9 @@ public:
     WakeSet(const WakeSet&) = delete;
     WakeSet& operator=(const WakeSet&) = delete;
 
-    /// Adds `flag`. No other thread may be using the flag yet, and neither object may be used once
-    /// the other is destroyed. Returns false if the kernel refuses to watch another descriptor.
+    /// Adds `flag`, which no other thread may be using yet. The flag and the set then point to each
+    /// other, so once either is destroyed, the other must not be used. Returns false if the kernel
+    /// refuses to watch another descriptor.
     bool add(WakeFlag& flag);
     bool add(int fd);
     /// Returns a descriptor that is readable while a flag is raised or an added descriptor is
@@ -147,12 +148,12 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Lowers `proxy_` unless it is still needed. A flag whose own descriptor is closed wakes the
-    /// set by raising `proxy_`, so `proxy_` is needed while any such flag is raised.
+    /// Clears a stale wake-up. `proxy_` wakes the set on behalf of the flags whose descriptors are
+    /// closed. This function lowers `proxy_` if none of those flags is raised.
     ///
-    /// The waiting thread must call this before each wait. The call in WakeFlag::lower() is not
-    /// enough: a concurrent raise() can raise `proxy_` just after it, and every wait would then
-    /// return at once.
+    /// The waiting thread must call refresh() before each wait. WakeFlag::lower() also calls
+    /// refresh(), but a concurrent raise() can raise `proxy_` after lower() has returned. `proxy_`
+    /// would then stay raised, and every wait would return at once.
     void refresh();
 
 private:
@@ -169,9 +170,9 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     Sleeper sleeper_;
-    /// When a flag whose descriptor is closed is raised, it also raises this flag, to make the
-    /// set's epoll descriptor readable. `proxy_` has no descriptor until the set first closes
-    /// another flag's descriptor.
+    /// Wakes the set on behalf of the flags whose descriptors are closed. Raising such a flag also
+    /// raises `proxy_`, which makes the set's epoll descriptor readable. `proxy_` has no descriptor
+    /// until the set first closes another flag's descriptor.
     WakeFlag proxy_{Descriptors::none};
     mutable io::Mutex mutex_;                  ///< serializes changes to the flags' descriptors
     mutable std::atomic<bool> polled_{false};  ///< get() has been called

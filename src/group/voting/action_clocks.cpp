@@ -65,20 +65,20 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, asking the kernel whether the clock is synchronised might kill the
-    // process, so a member does not ask until its first timed action. The answer can then move the
-    // majority time (the median of the voters' clocks), which prefers synchronised clocks.
+    // Delay the request, instead of rejecting it, if this clock's deviation from the majority time
+    // may be temporary. That can happen under a seccomp filter, just after the first timed action.
     //
-    // Just after that first action, this clock's deviation from the majority time may therefore be
-    // temporary. Delay the request instead of rejecting it.
+    // The majority time prefers clocks that the kernel reports as synchronised. But a seccomp
+    // filter might kill a process that queries that status, so a filtered member postpones the
+    // query until its first timed action. The query's result can then move the majority time.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())
         return true;
     if (!is_comparison_pending()) return false;
     if (!good_enough_for(terms)) return waits_for_measurement(terms);
-    // Until the majority time (the median of the voters' clocks) is known, a wrong clock here or on
-    // the leader goes undetected. Wait for it, unless the action is due too soon.
+    // Wait until the majority time is known, unless the action is due too soon. Without the
+    // majority time, a wrong wall clock on this member or on the leader would go undetected.
     return !context_.wall_clock().deviation() &&
            request.at > read(terms.clock) + request.timeout + 2 * context_.timing().heartbeat;
 }

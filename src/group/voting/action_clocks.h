@@ -21,9 +21,9 @@ public:
         : context_(context), group_clock_(group_clock) {}
 
     Nanos read(ActionClock clock) const;
-    /// Returns the current time for deciding whether the action is due. This is normally the
-    /// reading of the action's clock. If that is this member's wall clock, and it is provably off
-    /// by more than the action's tolerance, returns the majority time instead.
+    /// Returns the current time for deciding whether the action is due: normally the reading of the
+    /// action's clock. Returns the majority time instead if the action uses this member's wall
+    /// clock, and the wall clock is provably off by more than the action's tolerance.
     Nanos read_for(const consensus::ActionTerms& terms) const;
     bool is_own_wall_clock(ActionClock clock) const;
     /// Returns true while this member uses a wall clock and waits for the first majority time from
@@ -52,15 +52,16 @@ public:
     /// Returns an error message that explains why good_enough_for() is false and how to fix it.
     std::string explain_unsuitable_clock(const consensus::ActionTerms& terms) const;
     /// Returns an interval that contains the current time on `clock`: normally the clock's reading
-    /// plus and minus its error bound. The interval is built from the majority time instead if that
-    /// has a smaller error, or proves the clock wrong. If no error bound is known, the interval is
-    /// infinite.
+    /// plus and minus its error bound. If the majority time has a smaller error or proves the clock
+    /// wrong, the interval is built from the majority time instead. If no error bound is known, the
+    /// interval is infinite.
     consensus::Stamp stamp(ActionClock clock) const;
-    /// Like stamp(), but on the group clock, widens the interval by the error that has accumulated
-    /// since the action was requested.
+    /// Returns stamp() for the action's clock. If the action uses the group clock, the interval is
+    /// widened by the error that has accumulated since the action was requested.
     consensus::Stamp stamp_for(const consensus::ActionTerms& terms) const;
-    /// Returns the terms to propose for the component's request. Set `may_be_relative` only if all
-    /// members understand ActionTerms::is_relative. Errors: clock_unsynchronised, too_late.
+    /// Returns the action's parameters to propose for the component's `request`. Set
+    /// `may_be_relative` only if all members understand ActionTerms::is_relative. Errors:
+    /// clock_unsynchronised, too_late.
     Result<consensus::ActionTerms> terms_for(const io::RequestAction& request,
                                              bool may_be_relative) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.

@@ -16,20 +16,22 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
     // Quorate 0.1.0 stored no list of settled actions, only the time of the last performed action
     // (`acted_before_`). Assume that every action scheduled up to that time is settled.
     //
-    // The group clock may have restarted at zero, so even a new action on it can be scheduled
-    // before `acted_before_`. On that clock, match only actions within their tolerance of that
-    // time.
+    // That assumption fails on the group clock, which may have restarted at zero: even a new action
+    // can then be scheduled before `acted_before_`. So an action on the group clock counts as
+    // settled only if it precedes `acted_before_` by at most `terms.tolerance`.
     return terms.at <= acted_before_ &&
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
 /// Returns true if the action may have run before the restart. Compares its scheduled time with
 /// `acted_before_`, the stored time of the last performed action:
-/// - Later: returns false.
-/// - Equal, or earlier by at most the action's tolerance: returns true.
-/// - Earlier still: normally returns false, because the action can be new if the clock was set
-///   back, and was_settled() finds the old actions in the stored list. Returns true if no list was
-///   stored, or if the action uses the monotonic clock, which cannot be set back.
+/// - An action scheduled after `acted_before_` has not run.
+/// - An action scheduled at `acted_before_`, or at most its tolerance earlier, may have run.
+/// - An even earlier action may be new, because the clock may have been set back. Returning false
+///   is safe, because was_settled() finds the old actions in the stored list of settled actions.
+///
+/// The last case returns true instead if no such list was stored, or if the action uses the
+/// monotonic clock, which cannot be set back.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
@@ -190,7 +192,8 @@ void ArmedActions::set_imminent(Armed& armed, bool is_imminent) {
 /// for the disk when it is due.
 void ArmedActions::find_imminent() {
     const Nanos write_ahead = settled_.write_ahead();
-    constexpr Nanos recheck_after = std::chrono::milliseconds(100);  // the clock may be stepped
+    // Check at least this often, because a step of the clock can make an action due sooner.
+    constexpr Nanos recheck_after = std::chrono::milliseconds(100);
     constexpr Nanos shortest_wait = std::chrono::milliseconds(1);
     next_check_ = base::never;
     for (auto& [poll, armed] : armed_) {

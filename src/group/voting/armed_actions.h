@@ -63,7 +63,8 @@ public:
     /// or if its alarm has already fired, in which case woke() reports it.
     void cancel(PollId poll);
     void disarm_all(const std::string& why);
-    /// Cancels all alarms and posts no events. This durable member's next run reports the outcomes.
+    /// Cancels all alarms and posts no events. This durable member reports the actions' outcomes
+    /// after its restart.
     void suspend_all();
     /// Call when the group time becomes known or its accumulated error changes. Arms the actions
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
@@ -110,8 +111,8 @@ private:
         /// True if the alarm is not set yet, because the group time or the majority time is
         /// unknown.
         bool waits_for_time = false;
-        /// True if the action is almost due, and so is already listed among the actions that must
-        /// not be armed again after a restart (see find_imminent()).
+        /// True if the action is almost due. persist() then stores the action as settled, so that a
+        /// restart does not arm it again (see find_imminent()).
         bool is_imminent = false;
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;

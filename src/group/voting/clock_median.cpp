@@ -29,7 +29,8 @@ base::ClockMedian clock_of_rank(std::span<wire::WallSample> samples, std::size_t
 }
 
 /// Returns the median of `counted`, a subset of `samples`. The result's `scatter` (the clocks'
-/// typical distance from the median) is computed from all `samples`.
+/// typical distance from the median) is computed from all `samples`. See find_median() for
+/// `missing` and `previous`.
 base::ClockMedian median_of_part(std::span<wire::WallSample> counted,
                                  std::span<wire::WallSample> samples, std::size_t missing,
                                  const std::optional<base::ClockMedian>& previous) {

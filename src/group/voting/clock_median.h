@@ -12,12 +12,14 @@ namespace quorate::group {
 
 /// Returns the median of the clocks in `samples`. Reorders `samples`, which must not be empty.
 ///
-/// Only trusted samples (from clocks believed to be synchronised) count. All samples count if none
-/// is trusted, or if a majority agrees on a time that clearly differs from the trusted median.
+/// The median normally covers only the trusted samples (from clocks believed to be synchronised).
+/// It covers all samples in two cases: no sample is trusted, or a majority agrees on a time that
+/// clearly differs from the median of the trusted samples.
 ///
-/// With an even number of samples, or with `missing` voters that have sent none, two clocks bracket
-/// the median, and the result is their midpoint. If the two are far apart and one is close to the
-/// `previous` median, the other has presumably been stepped, so the result is the close one.
+/// There is no single middle clock if the number of samples is even, or if some voters have sent no
+/// sample (`missing` counts them). Two clocks then bracket the median, and the result is normally
+/// their midpoint. But if the two are far apart and one is close to the `previous` median, the
+/// result is that clock. The other clock has presumably been stepped.
 base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
                               const std::optional<base::ClockMedian>& previous);
 

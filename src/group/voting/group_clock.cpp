@@ -14,9 +14,9 @@ constexpr Nanos max_accumulated_error = base::never / 8;
 /// The limit on the time in a ClockReport. Without it, a forged report could advance the clock so
 /// far that followers would reject the leader's timestamps.
 constexpr Nanos max_reported_time = base::never / 8;
-/// A follower adopts the leader's clock only if it is at most this far behind the follower's own
-/// estimate. Readers of the group time see such a small correction as a pause, not as a backward
-/// step.
+/// The furthest that a follower sets its group time back to match the leader's clock. Readers of
+/// the group time see such a small correction as a pause, not as a backward step. If the leader's
+/// clock is further behind, the follower keeps its own estimate.
 constexpr Nanos max_setback = GroupTime::longest_standstill / 2;
 
 }  // namespace
@@ -43,8 +43,8 @@ void GroupClock::drop_bound() {
 /// GroupClock::lost in the clock's accumulated error (`time_.strayed`), so this function makes such
 /// a change. All earlier actions then become invalid, and the followers measure the clock again.
 ///
-/// The new value is random. With a fixed increment, two successive leaders that never heard from
-/// each other could pick the same value, and followers would miss the second jump.
+/// The new accumulated error is random. With a fixed increment, two successive leaders that never
+/// heard from each other could pick the same value, and followers would miss the second jump.
 void GroupClock::break_continuity(const Moment& now) {
     base::Random random(static_cast<std::uint64_t>(now.raw.count()) ^ time_.incarnation.low ^
                         (time_.term << 40));
@@ -173,9 +173,10 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::catch_up(const wire::ClockReport& report, const Moment& now) {
     notice_sleep(now);
     if (!leads_ || report.time > max_reported_time) return;
-    // Jump forward to a follower's reported time if this leader's clock is too far behind it,
-    // because the follower ignores a leader that lags by more than max_setback. The threshold here
-    // is half of max_setback: the report has aged in transit, so it understates the lag.
+    // A follower ignores a leader's clock that lags by more than max_setback, so such a leader must
+    // jump forward to the follower's time. The follower's clock kept running while the report was
+    // in transit, so the lag looks smaller here than on the follower. To allow for that, jump as
+    // soon as the lag exceeds half of max_setback.
     if (report.time - report.error - max_setback / 2 <= time_.read(now.raw)) return;
     time_.offset = report.time - now.raw;
     break_continuity(now);

@@ -9,9 +9,9 @@
 //   leader sends an Append at group time `told`      follower receives it at raw time t4
 //
 // A frame always arrives after it was sent. So the offset (group time minus the follower's clock)
-// lies between told - t4 and heard - t1, even if the network delays are asymmetric. The follower
-// intersects each new interval with its previous interval, after widening the previous interval by
-// the maximum clock drift.
+// lies in the interval `[told - t4, heard - t1]`, even if the network delays are asymmetric. The
+// follower widens its previous interval by the maximum clock drift, and intersects the result with
+// the new interval.
 //
 //   clock.lead(now, term);                        // leader, once elected
 //   clock.hear(from, reply_raw, now);             // leader, for each AppendReply received
@@ -24,10 +24,11 @@
 // earlier may be off by that amount. After a system suspend, a follower has no error bound until
 // the next exchange.
 //
-// The group time does not go back as long as any running member has an estimate of it. Voters
-// report their estimates to a candidate, which continues from the best one if it has none itself.
-// If a leader's clock is behind nevertheless, a follower keeps its own estimate and reports it
-// until the leader has jumped forward.
+// The group time does not go back as long as any running member has an estimate of it:
+// - Voters report their estimates to a candidate. A new leader without an estimate of its own
+//   continues from the best reported estimate.
+// - If the leader's clock is still behind a follower's estimate, the follower keeps its estimate.
+//   The follower reports that estimate to the leader until the leader's clock has jumped forward.
 #pragma once
 
 #include <optional>
@@ -45,9 +46,10 @@ using base::Nanos;
 
 class GroupClock {
 public:
-    /// The accumulated error (GroupTime::strayed) changes by at least this amount when a leader
-    /// cannot continue the previous group time within a known bound. The amount exceeds the
-    /// tolerance of any action.
+    /// A change of the accumulated error (GroupTime::strayed) by at least this amount means that
+    /// the group time has jumped. A leader makes such a change when it cannot continue the previous
+    /// group time within a known bound. The amount exceeds any action's tolerance, so actions that
+    /// were scheduled on the group clock before the jump are missed.
     static constexpr Nanos lost = std::chrono::hours(2);
 
     explicit GroupClock(std::int64_t drift_ppm) : drift_ppm_(drift_ppm) {}
@@ -75,8 +77,8 @@ public:
     void forget(MemberId follower) { answers_.erase(follower); }
     /// Returns the timestamps for an Append that is about to be sent to `follower`.
     wire::Tick tick_for(MemberId follower, const Moment& now);
-    /// On the leader, advances the group clock to the time in another member's `report`, if the
-    /// clock is clearly behind that time. Does nothing on a follower.
+    /// On the leader, advances the group clock to the time in another member's `report`. Ignores a
+    /// lag that is within the report's error bound plus a small margin. Does nothing on a follower.
     void catch_up(const wire::ClockReport& report, const Moment& now);
 
     // ---- follower ----

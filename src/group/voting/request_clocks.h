@@ -30,13 +30,14 @@ public:
         current_ = known;
     }
 
-    /// Call when `poll` opens. If its action lacks the group clock's accumulated error
-    /// (GroupTime::strayed), guesses that value for as_requested(). Only requesters that run
-    /// Quorate 0.1.0 omit it.
+    /// Guesses which accumulated error (GroupTime::strayed) the requester of `poll`'s action saw,
+    /// and stores the guess for as_requested(). Call when `poll` opens. Only a requester that runs
+    /// Quorate 0.1.0 omits the value and so needs a guess.
     ///
-    /// The guess is normally the current value. But if the clock was set back within the last
-    /// second, the requester may still have used the old clock. If the action's time is also in the
-    /// future on the old clock, the guess is the old clock's value.
+    /// The guess is normally the current value. It is the value from before the clock's last jump
+    /// if the requester probably used the old clock, that is, if both of these hold:
+    /// - The clock was set back within the last second.
+    /// - By the old clock, the action's scheduled time is still in the future.
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine,
                 const Moment& now) {
         if (!poll.action || poll.action->clock != ActionClock::group) return;

@@ -24,10 +24,14 @@ public:
     explicit SettledActions(Context& context) : context_(context) {}
 
     bool is_durable() const { return context_.run != 0; }
-    /// Returns how long before its scheduled time an action must be marked as settled. The interval
-    /// must be short: if the member crashes between the marking and the scheduled time, the action
-    /// is neither performed nor reported. The interval covers two disk syncs at the 99th
-    /// percentile: one to store the mark, and one for an earlier write that may be in progress.
+    /// Returns how long before its scheduled time an action must be marked as settled.
+    ///
+    /// The mark should be on disk when the action is due. So the interval covers two disk syncs at
+    /// the 99th percentile: one for a write that may be in progress, and one for the mark.
+    ///
+    /// A longer interval would add risk, because a restart does not arm a settled action. If the
+    /// member crashes between the marking and the scheduled time, the action is neither performed
+    /// nor reported.
     Nanos write_ahead() const {
         const DurationHistogram& syncs = context_.measurements.values().disk_syncs;
         const auto& bounds = DurationHistogram::bounds_ns;

@@ -17,8 +17,9 @@ void Timekeeper::on_raft_step() {
     } else {
         last_term_ = group_.raft->log().last_term();
         // Stop being the source of the group time. A partitioned leader may take 2 * election_max
-        // to step down, so a new leader may have defined the group time for that long already.
-        // rest() widens this member's error bound by the possible clock drift over that period.
+        // to step down. During that period, the group may already have followed a new leader's
+        // clock, which drifts away from this member's clock. rest() adds that possible drift to
+        // this member's error bound.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
         followers_.clear();
     }
@@ -106,8 +107,8 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     // This frame may have made this member step down as leader. Update clock_'s role first, because
     // GroupClock::learn() ignores the new leader's timestamps while clock_.leads() is true.
     on_raft_step();
-    // The sender's id may be forged. Record replies only from members of the Raft configuration, so
-    // that the clock's table of replies stays bounded.
+    // Record replies only from members of the Raft configuration. The clock stores one reply per
+    // sender id, so frames with forged ids could otherwise use unbounded memory.
     const bool follows = group_.leads() && group_.raft->configuration().contains(from);
     if (answer && follows) {
         clock_.hear(from, frame.raw, context_.time);

@@ -60,9 +60,12 @@ private:
     base::RecyclingMap<MemberId, Follower> followers_;
     /// True if a wire::Tick has arrived, so that the next AppendReply must carry timestamps.
     bool owes_reply_ = false;
-    /// The term of the last log entry. GroupClock::consider() distrusts a voter's clock estimate
-    /// from an earlier term. Not updated while this member leads, because the entry that Raft
-    /// appends on winning an election would make every estimate look outdated.
+    /// The term of the last log entry, frozen while this member leads. GroupClock::consider()
+    /// distrusts a voter's clock estimate from an earlier term.
+    ///
+    /// The log's actual last term would not work for the vote that wins an election. Raft processes
+    /// that vote first, and appends an entry of the new term. The estimate that came with the vote
+    /// would then always look outdated.
     raft::Term last_term_ = 0;
 };
 

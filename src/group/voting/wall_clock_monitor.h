@@ -39,7 +39,7 @@ public:
     std::optional<base::ClockMedian> median() const;
 
     // ---- follower ----
-    /// Adopts the median of a tick that the group clock has just processed.
+    /// Adopts the median that the leader sent in `tick`. Pass `tick` to GroupClock::learn() first.
     void learn(const wire::Tick& tick);
 
 private:
@@ -62,10 +62,11 @@ private:
     Nanos led_since_{};
     bool is_synchronised_ = false;  ///< the kernel's wall clock status; false while unknown
     Nanos queried_kernel_at_ = base::long_ago;
-    /// The group clock's accumulated error (GroupTime::strayed) when this leader last computed the
-    /// median, or 0 if the last attempt failed. If the accumulated error has changed since, the
-    /// group clock may have shifted. The median is an offset from that clock, so it is then stale,
-    /// and median() returns nullopt.
+    /// Lets median() detect a stale median. The median is an offset from the group clock, so it
+    /// becomes stale when that clock shifts. Every such shift changes GroupTime::strayed.
+    ///
+    /// This field holds GroupTime::strayed as of the last update_median(), or 0 if that call
+    /// computed no median. median() returns nullopt if the current value differs.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;
