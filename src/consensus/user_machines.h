@@ -43,9 +43,10 @@ struct CommandVersions {
     /// The highest version among the replicas that submitted these commands. A replica of a lower
     /// version may not understand them, so its snapshot must not replace them.
     std::uint32_t submitter = 0;
-    /// The version that a replica needs to apply these commands. When a command is stored, it may
-    /// use any feature that all replicas support, so it requires the lowest replica version at that
-    /// time. This field is the highest such requirement among the commands.
+    /// The version that a replica needs to apply all of these commands. A command may use any
+    /// feature that all replicas supported when the command was stored. So each command requires
+    /// the lowest version that any replica had at that time. This field is the maximum of those
+    /// requirements.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
@@ -66,9 +67,9 @@ struct UserMachine {
         /// received the snapshot otherwise. Not part of the replicated state.
         std::uint64_t stored_at = 0;
 
-        // Members of protocol level 4 lack the fields below, and drop them from their Raft
-        // snapshots, so the values can differ between members. They may influence what a member
-        // proposes, but never how a log entry changes the fields above.
+        // The fields below can differ between members, because members of protocol level 4 lack
+        // these fields and omit them from Raft snapshots. So these fields may influence what a
+        // member proposes, but never how a log entry changes the fields above.
         std::vector<ReplicaNote> notes = {};  ///< sorted by replica
         /// The sorted indexes of the stored commands that their submitters will never report as
         /// successful (ControlMachine::waived).

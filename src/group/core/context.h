@@ -88,10 +88,9 @@ struct Context {
         /// wait for its first measurement, but only until this deadline. The deadline is
         /// base::never while no leader is known, and long_ago if there is nothing to wait for.
         Nanos pending_until = base::never;
-        /// When this member first requested or saw a timed action (one that the members perform
-        /// together at a scheduled time). Only timed actions need adjtimex(), and a seccomp filter
-        /// might kill the process for calling it. So under such a filter, the worker thread does
-        /// not call adjtimex() before this time.
+        /// When this member first requested or saw a timed action. Under a seccomp filter, the
+        /// worker avoids adjtimex() until then: the filter might kill the process for that call,
+        /// and only timed actions need the call.
         Nanos first_action_at = base::never;
 
         void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }

@@ -45,11 +45,11 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long to postpone a user state machine's compaction if a member disappears before the
-    /// results of its commands were checked against the other replicas. If the replicas have
-    /// diverged, that member may have acknowledged a command whose effect is missing from their
-    /// snapshots. Keeping the commands lets it replay them if it returns
-    /// (machines/compaction_pin.h).
+    /// How long to postpone a user state machine's compaction for a member that has disappeared
+    /// (machines/compaction_pin.h). Applies if the results of the member's commands were not yet
+    /// checked against the other replicas. Those replicas may have diverged, so their snapshots may
+    /// lack the effect of an acknowledged command. Until the compaction, the member can return and
+    /// replay the commands.
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

@@ -22,9 +22,10 @@ public:
     /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
     /// enough for this member to lead and to hold the lease.
     ///
-    /// `synced` (io::MachineView::synced) identifies this member's current period of unbroken
-    /// contact with the group, or is 0 until a sync with the leader completes in that period. The
-    /// lease requires that each of those replicas has caught up within the same period.
+    /// For the lease, each replica must have caught up since this member last lost contact with the
+    /// group. To check that, the periods of unbroken contact are numbered. `synced`
+    /// (io::MachineView::synced) is the current period's number, or 0 if this member has not yet
+    /// synced with the leader in this period.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;
@@ -58,8 +59,9 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    // Whether all replicas with `required_for_lease` have caught up at some time since their last
-    // fault or restore (ready), and whether all of them are caught up now (current).
+    // Both flags describe the replicas that have `required_for_lease` set:
+    // - ready: each replica has caught up at least once since its last fault or restore;
+    // - current: each replica is caught up now.
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
     /// True if the component is hung or has resigned, or if `replicas_ready_` is false.

@@ -154,9 +154,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
             return std::holds_alternative<consensus::OpenPoll>(each);
         }));
     };
-    // Reject the command if it would open too many polls, or if it needs a timestamp and the queue
-    // of such commands (`unstamped_`) is full. The queue's limit is 2 * open_polls, because a
-    // follower may send the cancellation of each timed action twice.
+    // Reject the command if it would open too many polls. Also reject it if it must wait for a
+    // timestamp and `unstamped_` is full. That queue has room for two commands per poll, because a
+    // follower on a congested link sends each cancellation twice (Forwarder::send_copy_ahead()).
     if ((asks && polls_.is_full(queued_polls())) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,

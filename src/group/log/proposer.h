@@ -88,8 +88,9 @@ public:
     /// Completes `request` successfully if `requester` is this member and the request is pending.
     void settled(MemberId requester, RequestId request, PollId poll = {});
     void failed(MemberId requester, RequestId request, const Error& error);
-    /// Completes an ordered message or registry change. `done.request` is the number under which
-    /// the command was proposed. `is_repeated` is true if an earlier entry had that number.
+    /// Completes an ordered message or registry change. `done.request` is the request number in the
+    /// log entry, which for a retry is the original request's number. Pass true for `is_repeated`
+    /// if an earlier entry had the same request number.
     void applied(RequestDone done, bool is_repeated = false);
     void too_old(RequestId serial);
     /// Called for the first applied entry of `term`. Fails the requests that were proposed in

@@ -36,10 +36,11 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       applied_index_(group.raft->handed_out()) {}
 
 void RaftDriver::process_output() {
-    // Free the entries that compaction has removed from the log, but only if the member is idle or
-    // several compactions have piled up. A busy member frees them at the rate at which it applies
-    // new entries, so that malloc reuses the memory. If all were freed at once, malloc would return
-    // the memory to the system, and later allocations would cause page faults.
+    // Compacted entries are freed gradually. If all were freed at once, malloc would return the
+    // memory to the system, and later allocations would cause page faults. So carry_out() frees old
+    // entries at the rate at which it applies new ones, and malloc reuses the memory. That rate is
+    // too low if the member is idle or several compactions have piled up, so free extra entries
+    // here.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
     if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {

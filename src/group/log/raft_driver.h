@@ -62,9 +62,9 @@ private:
         raft::Index last_persisting = 0;
         raft::Term term = 0;
         std::vector<raft::Outgoing> after;
-        /// The number of Raft::persisted() calls that are due when the write completes: one for the
-        /// raft::Output that added this record, and one for each later Output that was merged into
-        /// it because it had nothing to write or send.
+        /// How many times to call Raft::persisted() when the write completes: once for each
+        /// raft::Output that this record represents. An Output with nothing to write or send gets
+        /// no record of its own, and increments this count in the newest record instead.
         std::size_t outputs = 1;
     };
     raft::Raft& raft_;
@@ -154,8 +154,9 @@ public:
     bool is_before_start() const { return applied_term_ < first_term_; }
 
 private:
-    /// An entry that is applied alone is charged this many times its size against `may_apply_`. An
-    /// entry in a consensus::OrderedRun is cheaper to apply, and is charged only its size.
+    /// How much more it costs to apply an entry alone than in a batch (consensus::OrderedRun). A
+    /// batched entry uses up its size of the byte budget `may_apply_`. Any other entry uses up its
+    /// size times this factor.
     static constexpr std::size_t cost_outside_runs = 4;
 
     void carry_out(raft::Output& output);

@@ -57,10 +57,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // Revive a peer that was declared dead because it moved and another member replied at its old
-    // address. As proof of life, require a HelloReply that reports a new endpoint and answers a
-    // Hello sent after `dead_at`. This check must precede `gate_`, which drops the replies of dead
-    // peers.
+    // A peer that has moved is wrongly declared dead if another member replies at its old address.
+    // Revive such a peer once it proves to be alive: its HelloReply must report a new endpoint, and
+    // answer a Hello sent after `dead_at`. This check must precede `gate_`, which drops the replies
+    // of dead peers.
     const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
     if (reply != nullptr && peers_.is_dead(header.sender) &&
         discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
@@ -326,11 +326,12 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
-/// Returns whether Appends to `follower` should be sent ahead of the unreplicated application
-/// messages that are queued for it. Such an Append can also overtake earlier Appends, which forces
-/// Raft to resend entries. To keep that cheap, returns true only while few bytes of entries are
-/// unacknowledged. Returns false while this leader is leaving, because its Leave entry must arrive
-/// after its application messages.
+/// Returns whether `append` should overtake the unreplicated application messages that are queued
+/// for `follower`. All of these conditions must hold:
+/// - The backlog of such messages is large.
+/// - This leader is not leaving. Its Leave entry must arrive after its application messages.
+/// - Few bytes of entries are unacknowledged. `append` may overtake earlier Appends too, and Raft
+///   must then resend those entries.
 bool GroupLoop::Impl::overtakes_bulk(MemberId follower, const raft::Append& append) {
     constexpr std::size_t short_pipeline = 128 << 10;
     return sender_.weigh_against_bulk(follower, append) && !context_.leaving &&

@@ -329,8 +329,9 @@ void GroupLoop::Impl::look_for_group() {
         founding_.restart_wait();
         context_.set_join_problem({});
     }
-    // joining_.on_turn() may have given this member a new id. Peers number their application
-    // messages to a new id from 0, so reset the sequence numbers in `messages_`.
+    // joining_.on_turn() may have given this member a new id. Peers then treat it as a new
+    // receiver, and start the sequence numbers of their application messages at 0. Reset
+    // `messages_` to match.
     if (context_.self != former) messages_.reset();
     if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
 }
@@ -391,11 +392,11 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Stop this member if all peers have been rejecting its key or token. Be more patient with a
-    // member that has already joined, because its key may not have reached all peers yet:
-    // - In a durable group, never stop it.
-    // - In a volatile group, stop it only once it has no quorum and its wait for a leader has timed
-    //   out.
+    // Stop this member if all peers have been rejecting its key or token. If this member has
+    // already joined, its key may simply not have reached all peers yet. Therefore:
+    // - A joined member of a durable group never stops for this reason.
+    // - A joined member of a volatile group stops only once it has no quorum and its wait for a
+    //   leader has timed out.
     const bool is_alone =
         inside_ ? !context_.options.spec.durable && !watch_.has_quorum() && watch_.why_overdue()
                 : group_.members_met.size() <= 1;
@@ -422,11 +423,13 @@ void GroupLoop::Impl::rejoin_if_needed() {
             ask_for_proof(group_.leader());
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
-        // This restarted member hears no leader, possibly because peers treat its data directory as
-        // a copy and drop its frames. Their HelloReplies would report that, so send Hellos to the
-        // whole roster. The seeds are not enough: the only seed may be the process on the original
-        // directory. Its replies carry this member's own id, so this member ignores them unless it
-        // is the sole voter (take_frame_with_own_id()).
+        // This restarted member hears no leader. Peers may be dropping its frames because they
+        // consider its data directory a copy. To find out, send a Hello to every roster member: a
+        // HelloReply carries any such objection.
+        //
+        // Contacting only the seeds is not enough. The only seed may be the process on the original
+        // directory, which has this member's id. This member ignores replies with its own id,
+        // unless it is the sole voter (take_frame_with_own_id()).
         watch_.greet_members();
     }
 }

@@ -239,11 +239,15 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // If this member stored no application data, its new id keeps the last 32 bits of the former id
-    // (derive_id()). This signals to peers that the former id acknowledged no write. Two kinds of
-    // member cannot be sure of that, and so take an unrelated id:
-    // - a member on a copied data directory, because the original may have stored data since;
-    // - a witness, because it acknowledges writes without storing their data.
+    // Before peers replace the abandoned incarnation, they must know whether it may have committed
+    // application data (may_have_committed_data()). So a member that acknowledged no write signals
+    // that fact: its new id keeps the last 32 bits of its former id (derive_id()).
+    //
+    // Normally, a member that stored no application data has acknowledged no write. There are two
+    // exceptions, which take an unrelated id:
+    // - A witness acknowledges writes without storing their data.
+    // - A member on a copied data directory shares its id with the original member. The original
+    //   may have acknowledged writes since the copy was made.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;
@@ -316,8 +320,8 @@ void GroupLoop::Impl::continue_leaving() {
             leaving_.require_entry();
         if (leaving_.on_turn()) finish();
     } else if (drain_.is_slow()) {
-        // This member is leaving, but is still waiting for a slow peer to receive its messages. If
-        // it is the leader, release the lease now, so that the wait does not delay the next leader.
+        // This member cannot finish leaving until a slow peer has received its messages. Release
+        // any leader lease now, so that this wait does not delay the next leader.
         publisher_.withdraw_lease();
         leadership_.resign(leaving_.next_deadline() - now());
     }

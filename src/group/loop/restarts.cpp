@@ -20,9 +20,9 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether the start history `copy` is consistent with the start `original` and continues
-/// with a later start. If the process `original` is still running, that later start cannot be a
-/// restart, so it must have used a copy of the data directory.
+/// Returns whether the history `copy` may contain the start `original` and ends with a later start.
+/// The caller knows that the process identified by `original` is still running. So the later start
+/// cannot be a restart, and must have used a copy of the data directory.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
@@ -30,9 +30,10 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
 /// Decides which of two processes with the same member id keeps running. Returns true if this
 /// process, the group's sole voter, wins against the sender of `reply`.
 ///
-/// The other process may make the same comparison, and both may use stale replies. A process's rank
-/// never falls, so a stale reply can only underrate the opponent. Both processes may therefore
-/// think that they have won, but never that they have both lost.
+/// The other process may make the same comparison, and the two must never both stop. That holds
+/// even if the replies are stale. A process only gets stronger in this comparison, for example by
+/// being admitted, so a stale reply can only underrate its sender. At worst, both processes keep
+/// running until a newer reply arrives.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -52,20 +53,21 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Accept the frame unless its run number predates the sender's latest known restart. A
-        // member without a data directory skips this check for most frames, because its run_of()
-        // returns 0. But application messages and Farewells (leave messages) must never be
-        // attributed to the wrong process, so such a member checks those too, using
-        // addressed_run_of().
+        // Accept the frame unless its run number predates the sender's latest known restart. If
+        // this member has no data directory, run_of() returns 0, which lets any frame pass. But
+        // application messages and Farewells (leave messages) must never be attributed to the wrong
+        // process. For those frames use addressed_run_of(), which works without a data directory.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // The frame has an outdated run number, so its sender has normally exited. But a member
-        // without a data directory accepts higher run numbers unverified, and may have accepted a
-        // clone's. Such a member switches back to the sender if frames still arrive
-        // 4 * peer_timeout later, and the log names the sender as the latest process with its id.
+        // The frame has an outdated run number, which normally means that its sender has exited.
+        // But if this member has no data directory, it accepts higher run numbers unverified. It
+        // may thus have accepted a clone in place of the sender. Switch back to the sender if:
+        // - the higher run number was accepted more than 4 * peer_timeout ago, so this frame shows
+        //   that the sender is still running; and
+        // - the log names the sender as the latest process with this id.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
             peer->run_known_at < now() - 4 * context_.timing().peer_timeout &&
@@ -87,9 +89,10 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
 void GroupLoop::Impl::notice_start(MemberId id, base::Start start) {
     if (id == context_.self || start.run == 0) return;
     const base::Start known = peers_.start_of(id);
-    // Two starts with the same run number but different tokens use copies of one data directory.
-    // Replace the recorded start by the other one only if this member is durable (`run > 0`). A
-    // volatile member does not verify starts with RestartGuard, and would alternate between both.
+    // If `start` and `known` have the same run number but different tokens, two processes are using
+    // copies of one data directory. Switch to `start` only if this member is durable (`run > 0`). A
+    // volatile member does not verify starts with RestartGuard, so it would keep switching between
+    // the two processes.
     const bool has_other_token = start.run == known.run && start.token != 0 && context_.run > 0;
     if (start.run > known.run || has_other_token) accept_start(id, start);
 }
@@ -103,44 +106,46 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     sender_.forget(id);
 }
 
-/// Handles a HelloReply from a process whose frames this member drops, because it has accepted
-/// another process with the same id. Usually the reply is a delayed one from before a restart. But
-/// the sender may still be running, which means that a data directory has been copied.
+/// Handles a HelloReply from a process that is not the accepted start for its member id. This
+/// member normally drops such a process's frames. Usually the reply was delayed, and predates a
+/// restart. But if the sender is still running, a data directory has been copied.
 ///
 /// If the sender holds the leader lease while this member has no leader, this member has accepted
-/// the wrong process. It switches to the sender or, if their histories have diverged, calls
-/// give_way_to().
+/// the wrong process. This member then switches to the sender. If the sender's history has diverged
+/// from this member's log, it calls give_way_to() instead.
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     // Outside an incarnation, this member has no log to show which of a peer's two processes is
-    // valid, so it may have accepted the wrong one. Switch to the sender if the group has admitted
-    // it and it is still running. It is running if it has answered a Hello that was sent after this
-    // member accepted the other process.
+    // valid, so it may have accepted the wrong one. Switch to the sender if the sender is admitted
+    // and still running. As proof that the sender is running, the reply must answer a Hello sent
+    // after this member accepted the other process.
     if (!inside_ && reply.provenance.admitted && peer != nullptr &&
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // Check is_led() too, because has_quorum() can be true while this member hears no leader. For
-    // example, this member drops the frames of a leader that was restored from a backup. The other
-    // voters still answer its pre-votes, and those answers keep has_quorum() true.
+    // Check is_led() too, because has_quorum() can be true while this member hears no leader.
+    // Suppose that the leader was restored from a backup, so this member drops the leader's frames.
+    // The other voters still answer this member's pre-votes, which keeps has_quorum() true.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // `is_recent` rules out a delayed reply from a process that has exited. The reply must answer a
-    // Hello sent after `run_known_at`, when this member accepted another process with the sender's
-    // id. If the sender left the roster long ago, that time is unknown. Then require only a start
-    // token, so that the code below can check the sender against the log.
+    // `is_recent` rules out a delayed reply from a process that has exited. At `run_known_at`, this
+    // member accepted another process with the sender's id. A reply to a later Hello proves that
+    // the sender was still running after that time.
+    //
+    // `run_known_at` is unknown if the sender left the roster long ago. In that case rely on the
+    // check below, which compares the sender's starts with the log and needs a start token.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
         const base::Lineage lineage{from.run, reply.provenance.tokens};
         if (from.token != 0 && !reply.provenance.admitted) return;
-        // This member's log records the sender's last start. If the sender's own list of starts
-        // (`lineage`) lacks that start, their histories have diverged. Assume the same if the
-        // sender has no start token to check. Otherwise accept the sender, and leave it to Raft to
-        // detect conflicting entries.
+        // This member's log records the last start under the sender's id. If the sender's own list
+        // of starts (`lineage`) lacks that start, the sender's history has diverged from this log.
+        // A sender without a start token cannot be checked, so treat it as diverged too. Accept any
+        // other sender, and leave it to Raft to detect conflicting entries.
         if (from.token == 0 || lineage.excludes(group_.machine->last_start(from.sender)))
             return give_way_to(from.sender);
         return accept_start(from.sender, from.start());
@@ -155,10 +160,11 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     watch_.greet_members();
 }
 
-/// Returns whether the header names a higher run number (start count) for this member than its own,
-/// which would mean that this member's data directory is an old copy. Only senders in the roster or
-/// in the Raft configuration are believed. The roster alone would be too narrow: an old copy may
-/// list a voter as evicted that has since become the leader.
+/// Returns whether the sender knows a higher run number for this member than `context_.run`. This
+/// member's data directory would then be an old copy.
+///
+/// Believes only senders in the roster or in the Raft configuration. The roster alone is not
+/// enough: a voter may be missing from an old copy's roster, and yet have become the leader since.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
@@ -170,9 +176,10 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     if (from.token == 0 || context_.start().token == 0) {
         // The sender or this member has no start token, so only run numbers can be compared.
         if (!is_outdated_copy(from)) return true;
-        // The peer knows a higher run number for this member's id, so stop. Permanently mark the
-        // directory as a copy only if the group has not admitted this process. If it has, this
-        // directory may be the original, and the higher number a clone's.
+        // The peer knows a higher run number for this member's id, so this process must stop. If
+        // the group has admitted this process, the higher number may come from a clone, and this
+        // directory may be the original. So permanently mark the directory as a copy only if this
+        // process was not admitted.
         context_.admitted ? refuse(copied_directory, from.sender)
                           : retire_copied_directory(from.sender);
         return false;
@@ -207,9 +214,10 @@ bool GroupLoop::Impl::is_sole_durable_voter() const {
                            [this](MemberId id) { return id == context_.self; });
 }
 
-/// Handles a frame from another process that has this member's id, and decides which of the two
-/// keeps running if one is the group's sole voter. A sole voter and its clone could each elect
-/// itself, and no other voter exists to reject one, so the two compare their starts directly.
+/// Handles a frame from another process that has this member's id. Normally the other voters reject
+/// a clone. But if this member is the sole voter, each of the two processes could elect itself. In
+/// that case the two compare their starts directly, to decide which one keeps running.
+///
 /// Ignores this process's own frames, which arrive if its seeds include its own endpoint.
 void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
                                              const wire::Frame& frame) {
@@ -221,11 +229,12 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Reply that the sender may be a clone. If this member is the sole voter, the objection is
-        // only `suspected`: each of the two processes can commit its own Join entry, so being
-        // admitted proves nothing. Otherwise admission needs other voters, and the objection is
-        // `confirmed`. In outranks(), the sender yields to a `confirmed` objection from an admitted
-        // process.
+        // Reply with an objection, which warns the sender that it may be a clone. The objection's
+        // strength depends on what this process's admission to the group would prove:
+        // - `suspected` if this member is the sole voter. Each of the two processes can commit its
+        //   own Join entry, so admission proves nothing.
+        // - `confirmed` otherwise, because admission needs other voters. If this process is
+        //   admitted, the sender then loses in outranks().
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -239,8 +248,9 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     const wire::Provenance& theirs = reply->provenance;
     const std::string problem =
         "a copy of this data directory is in use at " + reply->self.endpoint;
-    // The other process outranks this one, but may still fail. Until it has been admitted and
-    // reports a lease, only stay out of elections, and do not mark this directory as a copy.
+    // The other process outranks this one, but may still fail. So keep this data directory usable
+    // until the other process has been admitted and reports a lease. Meanwhile this process stays
+    // out of elections.
     if (!reply->standing.lease || !theirs.admitted) {
         if (!reply->standing.leader_endpoint.empty())
             peers_.greet(reply->standing.leader_endpoint, now());
@@ -297,9 +307,9 @@ bool GroupLoop::Impl::is_overruled() {
     }
     const Peer* leader = conflict_.leader ? peers_.find(conflict_.leader) : nullptr;
     if (leader != nullptr) ask_for_proof(conflict_.leader);
-    // Despite the conflict, this member gives up its log only if the leader holds a lease. But the
-    // leader may need this member's support to get that lease. Report this possible deadlock to the
-    // operator.
+    // Warn the operator of a possible deadlock. The leader's log conflicts with this member's log.
+    // This member gives up its log only once the leader holds a lease, but the leader may need this
+    // member's support to get that lease.
     if (leader != nullptr && context_.run > 0 && !context_.admitted)
         context_.set_join_problem(
             "the data directory has committed entries that the leader lacks, because a member was "

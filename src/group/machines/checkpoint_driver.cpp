@@ -155,8 +155,9 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
         // The submitter has not waived this command, so assume that it has reported the command to
         // its user as successful.
         //
-        // A submitter at protocol level 4 cannot send waivers, so compare snapshots instead. If its
-        // checksum equals that of `own`, then `own` contains every effect that it has reported.
+        // A submitter at protocol level 4 cannot send waivers, so compare snapshots instead. If the
+        // submitter's snapshot has the same checksum as `own`, then `own` contains the effect of
+        // every command that the submitter has reported as successful.
         const MemberRecord* const sender = group_.find(command.sender);
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(command.sender);
@@ -244,18 +245,21 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     // stored commands count.
     //
     // But the last checkpoint may have been abandoned on purpose, to defer compaction
-    // (CompactionPin). Another checkpoint would end the same way, so count only the commands since
-    // then. Compaction cannot be deferred beyond `max_bytes` of stored commands, so at that size
-    // start a checkpoint at once.
+    // (CompactionPin). An immediate retry would be abandoned too, so count only the commands after
+    // that checkpoint. The deferral ends when the stored commands exceed `max_bytes`, so a
+    // checkpoint is then due at once.
     std::uint64_t new_bytes = machine.commands.size();
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {
         if (machine.commands.size() > CompactionPin::max_bytes) return true;
         new_bytes = machine.commands.end() - checkpoint.offset;
     }
-    // After an abandoned checkpoint, wait at least ten times as long as its snapshot took, so that
-    // failing checkpoints use at most a tenth of the component's time. Skip the wait if the replica
-    // has since made its first retry of the commands for which apply() threw (`replayed_after`).
+    // After an abandoned checkpoint, wait at least ten times as long as its snapshot took. Failing
+    // checkpoints then use at most a tenth of the component's time.
+    //
+    // The exception is a checkpoint that made this replica retry, for the first time, the commands
+    // for which apply() threw (`replayed_after`). The retry may let the next checkpoint succeed, so
+    // do not wait.
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
         checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
@@ -269,8 +273,8 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
         machine.commands.size() < machine.command_limit() / 2) {
         return false;
     }
-    // A replica whose version is too old to apply the stored commands can advance only by restoring
-    // a snapshot that includes them.
+    // Start a checkpoint if any replica's version is too old to apply the stored commands. That
+    // replica can advance only by restoring a snapshot that includes those commands.
     const auto is_too_old = [&](const auto& note) {
         return note.version < control.required_version();
     };

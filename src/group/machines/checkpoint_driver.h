@@ -48,8 +48,8 @@ public:
     /// If the command removes a machine, records `request` for on_removal().
     void before_command(RequestId request, std::string_view data,
                         std::span<const io::LocalReplica> replicas);
-    /// Call it when `request` has been applied. If the request removed a machine, marks the
-    /// requesting replica as removed.
+    /// Call it when `request` has been applied. If this member's replica sent the request to remove
+    /// its machine, sets that replica's ReplicaSignals::removed.
     void on_removal(RequestId request);
     /// Returns whether a checkpoint has advanced since the last on_turn().
     bool has_work() const {
@@ -60,17 +60,18 @@ private:
     using Step = consensus::ControlMachine::Step;
     /// What this member has observed and proposed for one machine.
     struct Progress {
-        /// The checkpoint's progress as last observed: its id, its phase, the uploaded bytes and,
-        /// while it collects reports, whether it has this member's. Timeouts count from the last
-        /// change of this value (`stage_since`).
+        /// The checkpoint's progress as last observed: (id, phase, uploaded bytes, reported).
+        /// `reported` is true if the checkpoint is collecting reports and has this member's report.
+        /// Timeouts count from `stage_since`, the time when `stage` last changed.
         std::tuple<std::uint64_t, consensus::Checkpoint::Phase, std::uint64_t, bool> stage;
         Nanos stage_since = base::never;
         /// The last step that was proposed, its checkpoint and the Raft term.
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
         std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
-        /// Identifies the last local replica that ran while the machine existed, and that machine's
-        /// `created_at`. If the machine is removed, that replica must not create it again.
+        /// These two fields keep a replica from recreating a machine that was removed. `replica`
+        /// identifies the last local replica that ran while the machine existed. `created_at`
+        /// distinguishes that machine from a later one of the same name.
         std::shared_ptr<const io::ReplicaSignals> replica;
         std::uint64_t created_at = 0;
         /// The last replica that has requested a removal, its request, and the request's deadline.

@@ -49,17 +49,19 @@ std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitt
     return count;
 }
 
-/// Returns whether the replica of `member` is verified, and has offered a snapshot for the latest
-/// checkpoint or may still offer one. A replica is verified unless its note reports that snapshot()
-/// did not reproduce the restored bytes (io::RoundTrip).
+/// Returns whether the replica of `member` can supply a trustworthy snapshot for the latest
+/// checkpoint. The replica must have offered a snapshot, or still be able to offer one. Returns
+/// false if the replica has reported that snapshot() did not reproduce the restored bytes
+/// (ReplicaNote::unverified, io::RoundTrip).
 bool is_verified_replica(const consensus::UserMachine& machine, MemberId member) {
     const consensus::UserMachine::Control& control = *machine.control;
     const consensus::ReplicaNote* const note = control.note_of(member);
     if (note != nullptr && note->unverified) return false;
     if (const auto* const report = control.checkpoint.report_of(member))
         return report->has_snapshot;
-    // `member` has not sent its checkpoint report yet. Stop waiting for it if the stored commands
-    // are near their limit. Otherwise a hung replica would make the group reject commands.
+    // `member` has not sent its checkpoint report yet, and its replica may be hung. Waiting for the
+    // report delays compaction, and the group rejects new commands once the stored commands reach
+    // their limit. So stop waiting when that limit is near.
     if (is_urgent(machine)) return false;
     return note == nullptr || note->current || note->restoring || note->cursor;
 }
@@ -98,10 +100,11 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (other.checksum == own.report.checksum) ++agreeing;
     }
     // No report of this checkpoint contradicts `own`. But another replica (`claimant`) may have
-    // contradicted this one at an earlier checkpoint. Keep returning that earlier dispute until:
-    // - the claimant offers a snapshot again, which the loop above has then checked; or
-    // - at least as many replicas agree with `own` as reported at the earlier checkpoint. One of
-    //   them is then presumably the claimant, restarted under a new id.
+    // contradicted this replica at an earlier checkpoint. That dispute stands until the claimant
+    // has been compared again. Either of these conditions shows that it has:
+    // - The claimant has offered a snapshot, so the loop above has checked its report.
+    // - `agreeing` has reached the total number of reports at the earlier checkpoint. One of the
+    //   agreeing replicas is then presumably the claimant, restarted under a new id.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -110,9 +113,9 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control) {
     if (own.report.version != 0 || own.report.all_replies == 0) return {};
-    // A claim is a digest of the replies that a submitter has received. A claim that differs from
-    // this replica's replies does not prove its snapshot `own` wrong, because replies may depend on
-    // the host even if the states are equal. So check the claims only if there is further evidence:
+    // A claim is a digest of the replies that a submitter has received. Replies may depend on the
+    // host even if the states are equal. So a claim that differs from this replica's replies does
+    // not prove that `own` is wrong. Check the claims only if there is further evidence:
     // - a second replica has the same replies as this one, so replies seem not to depend on the
     //   host;
     // - another replica's state differs from `own`; or
@@ -153,9 +156,10 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
         const auto claim =
             std::ranges::find(control.claims, submitter, &consensus::ReplyClaim::submitter);
         const std::uint64_t claimed = claim == control.claims.end() ? 0 : claim->digest;
-        // If the submitter's claim differs from this replica's replies, either the states differ or
-        // the replies depend on the host. find_unmet_claim() needs the reports of at least two
-        // replicas to distinguish these cases. With fewer, count the submitter as unconfirmed.
+        // A claim that differs from this replica's replies has two possible causes: the states
+        // differ, or the replies depend on the host. find_unmet_claim() distinguishes the causes by
+        // comparing the replicas' reports with each other. With fewer than two reports there is
+        // nothing to compare, so count the submitter as unconfirmed.
         const bool is_undecided =
             control.checkpoint.reports.size() < 2 && digest.contradicts(claimed);
         const std::size_t unclaimed = digest.lead_over(claimed);
@@ -190,10 +194,10 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     // or to free space once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica that refuses to apply the stored commands needs a new snapshot, not the stored
-        // one. The version check below normally detects that. But a replica on Quorate 0.2.0
-        // (`awaits_absent` is false) can pass the check and still refuse, so look for its error
-        // message.
+        // A replica that is too old to apply the stored commands needs a new snapshot, not the
+        // stored one. Normally such a replica has a version below required_version(). But a replica
+        // on Quorate 0.2.0 (`awaits_absent` is false) may refuse the commands even though its
+        // version is high enough. Recognize that replica by its error message.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

@@ -37,19 +37,20 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::Us
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
                                         const consensus::Checkpoint& checkpoint);
 
-/// Returns a member that received different replies to its commands from those that this replica
-/// computed, or an empty id if there is none. Each member writes a digest of the replies that it
-/// received to the log; this is its *claim* (consensus::ReplyClaim).
+/// Returns a member whose *claim* differs from the replies that this replica computed, or an empty
+/// id if there is none. A claim (consensus::ReplyClaim) is a digest of the replies that a member
+/// received for its own commands. Each member writes its claim to the log.
 ///
 /// Skips a member whose checkpoint report shows the difference too, because find_dispute() covers
 /// that case. The checkpoint must have finished collecting reports.
 MemberId find_unmet_claim(const io::LocalSnapshot& own,
                           const consensus::UserMachine::Control& control);
 
-/// Returns the members, sorted, for which this replica cannot verify that they received the same
-/// replies as it computed. Such a member has submitted commands, but sent no report for this
-/// checkpoint. Its digest of the replies in the log (consensus::ReplyClaim) is also missing,
-/// incomplete or inconclusive. The checkpoint must have finished collecting reports.
+/// Returns the submitters, sorted, whose replies cannot be checked against this replica's replies.
+/// That is the case if both sources of evidence fail:
+/// - the submitter has sent no report for this checkpoint; and
+/// - its claim in the log (consensus::ReplyClaim) is missing, incomplete or inconclusive.
+/// The checkpoint must have finished collecting reports.
 std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
                                                   const consensus::UserMachine& machine);
 

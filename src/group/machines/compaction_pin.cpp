@@ -10,9 +10,10 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether `member` is alive, and only its replica has stalled and missed a checkpoint.
-/// Compaction need not wait for such a member: its worker thread still writes a digest of its
-/// replies to the log (consensus::ReplyClaim), which the other replicas can check.
+/// Returns whether `member`, whose replica has missed a checkpoint, is merely stalled: the replica
+/// makes no progress, but the member's worker still runs. Compaction need not wait for such a
+/// member. The worker still writes a digest of the member's replies to the log
+/// (consensus::ReplyClaim), and the other replicas can check that digest.
 ///
 /// Returns false if the member has ever restarted, because the digest would not cover its commands
 /// from before the restart.

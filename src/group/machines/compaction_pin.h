@@ -1,8 +1,10 @@
-// Defers a state machine's compaction if a member disappears before the replies to its commands
-// were compared with the replies that the other replicas computed. The member may have reported a
-// command as successful whose effect the other replicas' snapshots lack. So the group keeps the
-// commands, and the member can apply them again when it returns (docs/internals/replicas.md,
-// Unconfirmed commands).
+// Defers a state machine's compaction, so that the effect of an acknowledged command is not lost
+// (docs/internals/replicas.md, Unconfirmed commands).
+//
+// A member may report a command as successful, and then disappear before its reply was compared
+// with the other replicas' replies. Those replicas may have applied the command differently, so
+// their snapshots may lack its effect. The group therefore keeps the commands, and the member can
+// apply them again when it returns.
 //
 // This deferral is called a *pin*. A pin only keeps this member from uploading its snapshot, so it
 // needs no replicated state.

@@ -281,10 +281,10 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // A checkpoint has just invalidated this replica's state. For an unverified replica (one whose
-    // snapshot() does not reproduce the bytes that it restored) that is routine, because its
-    // checksum rarely matches. Restore the state right away, within this dispatch(), so that the
-    // user never sees is_current() return false.
+    // A replica is *unverified* if its snapshot() does not reproduce the restored bytes. Its
+    // checksum rarely matches that of the chosen snapshot, so checkpoints routinely invalidate its
+    // state. If that has just happened, restore the state within this dispatch(), so that the user
+    // does not see is_current() return false.
     if (was_valid && !status_.valid && status_.is_unverified()) {
         advance(budget);
     } else if (machine_ != nullptr) {
@@ -446,10 +446,12 @@ void MachineReplica::update_status(const UserMachine& stored) {
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }
 
-/// Passes this member's *claim*, the digest of the replies to its commands (consensus::ReplyClaim),
-/// to the worker thread, which writes it to the log. The other replicas compare their replies with
-/// it, so that a replica with older code does not compact commands that it has misapplied. A
-/// machine that declares a version needs no claim, because is_outdated() detects older code.
+/// Passes this member's *claim* to the worker, which writes the claim to the log. The claim is a
+/// digest of the replies to this member's commands (consensus::ReplyClaim).
+///
+/// A replica with older code may misapply those commands. Its replies then differ from the claim,
+/// which warns that replica not to compact the commands. A machine that declares a version needs no
+/// claim, because is_outdated() detects older code.
 void MachineReplica::publish_claim() {
     if (!has_submitted_ || status_.version != 0) return;
     if (signals().claim_snapshot != digests_.snapshot()) {

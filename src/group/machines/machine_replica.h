@@ -55,7 +55,10 @@ public:
     void stop();
     /// Reports `error` and stops the replica before it has started.
     void reject(Error error);
-    /// Returns the status to publish to the worker after this replica has been destroyed.
+    /// Takes over from `previous`, this member's destroyed replica of the same machine. Call it
+    /// before inspect_view(). Copies two facts about the commands that this member has submitted:
+    /// - the index of the last command that `previous` handled;
+    /// - which commands must never be reported as successful.
     io::LocalReplica closed_status() const;
     /// Takes over from `previous`, this member's destroyed replica of the same machine. Copies its
     /// record of this member's commands: the index of the last one that it handled, and the list of
@@ -175,9 +178,9 @@ private:
     /// replica's state lacks the effect of a command that another member reported as successful.
     bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied one of this member's own commands, and was the first on
-    /// this member to do so. Commands that an earlier replica or process may have applied do not
-    /// count.
+    /// True once this replica has applied a new command that this member submitted. Until then,
+    /// publish_claim() publishes nothing. A command is not new if an earlier replica or process of
+    /// this member may have applied it.
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
@@ -198,9 +201,9 @@ private:
     /// - the snapshot equals a state that this replica has had; or
     /// - this replica compares checksums at every checkpoint, which reveals any difference.
     bool has_common_origin_ = false;
-    /// The checkpoint id and checksum of the last snapshot that this replica took before
-    /// `has_common_origin_` became true. adopt_first_snapshot() uses them to recognize the group's
-    /// first stored snapshot as this replica's own. Set only if `compares_snapshots_` is false.
+    /// Lets adopt_first_snapshot() recognize the group's first stored snapshot as this replica's
+    /// own. Holds the checkpoint id and checksum of this replica's latest snapshot. Updated only
+    /// while `has_common_origin_` and `compares_snapshots_` are both false.
     std::pair<std::uint64_t, std::uint64_t> first_snapshot_;
     std::uint64_t snapshots_taken_ = 0;  ///< in this incarnation
     /// To repair a fault, the replica *replays*: it restores the stored snapshot and applies the
@@ -225,9 +228,9 @@ private:
     std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
     std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
     bool can_run_ = true;             ///< false while this replica cannot run in the group
-    /// The value of MachineView::synced at which the replica caught up, or 0 if it is not current.
-    /// That value changes when the member loses contact with the group, so is_current() compares
-    /// the two to detect the loss at once.
+    /// The value that MachineView::synced had when this replica caught up, or 0 if the replica is
+    /// not current. MachineView::synced changes when the member loses contact with the group. So
+    /// is_current() detects that loss at once, by comparing this field with the latest `synced`.
     std::atomic<std::uint64_t> current_in_{0};
     std::atomic<bool> accepts_commands_{true};
     std::atomic<std::uint32_t> common_version_{0};
