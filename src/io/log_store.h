@@ -31,8 +31,8 @@ struct Written {
 /// The reason that a data directory must never be used again.
 struct Refusal {
     std::string reason;
-    bool is_copy =
-        false;  ///< True if it is outdated or cloned, and false if `quorate recover` superseded it.
+    /// True if the directory is outdated or cloned, and false if its incarnation has lost a split.
+    bool is_copy = false;
 };
 
 /// What is still known of a damaged or copied directory. A leader's log must include all of it

@@ -20,8 +20,8 @@ Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOp
 /// is read-only, and describes the salvaged data in `stored.remains`.
 ///
 /// Returns the error `problem` instead if a repair would be unsafe:
-/// - `quorate recover` has rebuilt the group from another member's directory. This directory may
-///   then hold entries that the rebuilt group lacks.
+/// - The directory's incarnation has lost a split, or `quorate recover` has replaced it. The
+///   directory may then hold entries that the surviving incarnation lacks.
 /// - Neither the manifest nor a snapshot is readable. The member then does not know its group's
 ///   incarnation (lifetime), and could accept the leader of an unrelated incarnation.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);

@@ -156,6 +156,31 @@ TEST(Fleets, TheSurvivorOfASplitGetsHigherTokensAndADurableLoserStops) {
     }
 }
 
+TEST(Fleets, RestartsDoNotReviveTheDurableLoserOfASplit) {
+    for (const bool auto_repair : {false, true}) {
+        FleetGroup fleet(3);
+        fleet.spec.durable = true;
+        fleet.adjust = [=](CoordinatorOptions& options) { options.auto_repair = auto_repair; };
+        fleet.start_all();
+        ASSERT_TRUE(fleet.create(0, "/ours"));
+        fleet.cluster.run_for(5s);
+        for (const std::size_t i : {3, 4}) fleet.start(i);
+        fleet.partition_at(3);
+        ASSERT_TRUE(fleet.await([&] { return fleet.leaders() == 2; }));
+        ASSERT_TRUE(fleet.create(3, "/theirs"));
+        fleet.cluster.heal();
+        fleet.cluster.run_for(10s);
+
+        fleet.partition_at(3);
+        int refusals = 0;
+        for (const std::size_t i : {3, 4})
+            fleet.start(i).on_refused([&](const Refused&) { ++refusals; });
+        EXPECT_FALSE(fleet.cluster.run_until([&] { return fleet.leaders() > 1; }, 10s));
+        EXPECT_EQ(refusals, 2);
+        EXPECT_TRUE(fleet.create(0, "/next"));
+    }
+}
+
 TEST(Fleets, SurvivorsOfTheNightKeepTheStateInAnyOrderOfStarts) {
     for (const Duration gap : {0ms, 100ms, 1000ms}) {
         for (const auto end : {&Cluster::power_off, &Cluster::crash}) {

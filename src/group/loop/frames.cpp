@@ -243,13 +243,14 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (const auto why = inside_->rivals.meet(from, *peer)) {
         if (inside_->rivals.has_stored_data(*peer)) {
             const std::string reason = *why +
-                                       ". This member's data directory is unchanged: run `quorate "
-                                       "repair` on it to join that incarnation";
-            // If the peer's incarnation was created by `quorate recover` to replace this one,
-            // record in the data directory that this member must not start again. Otherwise the
-            // members of the old incarnation could restart in isolation and elect a leader.
-            if (theirs.recovered && theirs.epoch > group_.machine->founding().epoch)
-                store_refusal({reason});
+                                       ". This member's data is intact: run `quorate repair` on "
+                                       "its data directory to join that incarnation";
+            // Store the refusal. The members exit one at a time, so a supervisor that restarts them
+            // would otherwise preserve this incarnation's quorum and its leader.
+            //
+            // Store it only if the rival would prevail even if both incarnations had leaders. That
+            // is true for only one of the two, so they cannot both be refused permanently.
+            if (inside_->rivals.yields_to(theirs)) store_refusal({reason});
             return refuse(reason, from.sender);
         }
         give_up(*why);

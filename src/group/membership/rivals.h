@@ -1,7 +1,7 @@
 // Decides which incarnation ends when this member meets a rival: another incarnation of its group
 // (docs/internals/protocol.md, Split). The survivor's fencing tokens must exceed the loser's.
 //
-// Each incarnation has its own instance.
+// A member creates a new Rivals object for each incarnation that it enters.
 #pragma once
 
 #include <optional>
@@ -44,6 +44,8 @@ public:
     /// Returns whether leaving the incarnation would discard committed data in the data directory.
     /// Such a member must stop instead of joining the rival.
     bool has_stored_data(const Peer& rival) const;
+    /// Returns whether the rival that `theirs` describes prevails() over this incarnation.
+    bool yields_to(const wire::Standing& theirs) const;
 
     /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
     /// Does nothing if that epoch is below this incarnation's. Also does nothing if this
@@ -55,7 +57,6 @@ public:
     std::optional<consensus::RaiseEpoch> raise_epoch();
 
 private:
-    bool yields_to(const wire::Standing& theirs) const;
     bool has_coexisted_with(const wire::Standing& theirs);
     void report_split(IncarnationId rival);
 

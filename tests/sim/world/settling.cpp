@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/startup.h"
 #include "tests/sim/rules/rule_broken.h"
 
 namespace quorate::sim {
@@ -62,6 +63,20 @@ std::optional<std::string> Settling::what_is_missing() {
     return workload_.what_is_missing();
 }
 
+/// Runs `quorate repair`, as the manual requires, if the data directory records a lost split. Any
+/// other refused member is only restarted, so the members must end a split without the operator.
+void Settling::repair_if_split_is_lost(Node node) {
+    const Profile& profile = world_.profile();
+    if (!profile.is_durable(node) || profile.across_incarnations()) return;
+    // Wait for a sole leader. A repair must not hide that both incarnations or neither have ended.
+    if (std::ranges::count_if(world_.processes(), &Process::holds_lease) != 1) return;
+    const MemberId owner = world_.disk_image(node).owner;
+    const auto loaded = storage::load_at_startup(world_.folder(node), owner, profile.member);
+    if (!loaded || !loaded->stored.refusal || loaded->stored.refusal->is_copy) return;
+    world_.trace("n" + std::to_string(node) + " is repaired");
+    world_.replace_disk(node, {{}, base::Random(owner.low).id<MemberId>(), true});
+}
+
 /// One that was about to leave is started again; whether there was one.
 bool Settling::start_the_missing() {
     const Profile& profile = world_.profile();
@@ -74,6 +89,7 @@ bool Settling::start_the_missing() {
             const bool wanted = node >= profile.deployed() || deployed < world_.size();
             if (world_.process(node) != nullptr || !wanted || !world_.is_deployed(node)) continue;
             if (skips_witnesses && profile.role_of(node) == Role::witness) continue;
+            if (refused_.erase(node) > 0) repair_if_split_is_lost(node);
             world_.start(node);
             return true;
         }
@@ -220,6 +236,7 @@ bool may_have_missed_it(const Event& event) {
 }  // namespace
 
 void Settling::watch(Process& process, const Event& event) {
+    if (std::holds_alternative<Refused>(event)) refused_.insert(process.node);
     if (!acted_) return;
     // Some of what is under way when the faults end comes between two looks, 50 ms apart.
     if (may_have_missed_it(event)) acted_ = false;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ public:
     void watch(Process& process, const Event& event);
 
 private:
+    void repair_if_split_is_lost(Node node);
     bool start_the_missing();
     std::optional<std::string> not_settled();
     std::optional<std::string> what_is_missing();
@@ -35,6 +37,7 @@ private:
     World& world_;
     Workload& workload_;
     Nanos clocks_set_at_ = base::never;  ///< the time of the first set_clocks()
+    std::set<Node> refused_;
     bool acted_ = false;
     Life actor_ = 0;
     RequestId message_ = 0;
