@@ -45,12 +45,16 @@ void Raft::on_append(Moment now, MemberId from, const Append& append) {
     reply_to_leader(now, from, answer);
 }
 
-/// The newest word holds, whatever overtook what; but no longer than a leader may be silent, as its
-/// time may be made up.
+/// Adopts the successor rank and voter counts of `append`, unless a later Append has overtaken it.
+/// A send time may be forged, so one that is implausibly far ahead is kept only for election_max.
 void Raft::hear_of_group(Moment now, const Append& append) {
     const std::pair said(append.term, append.sent);
     const bool holds = now.monotonic < following_.told_at + options_.election_max;
-    if (said < following_.told && holds) return;
+    // Heartbeats overtake entries, which may wait for seconds behind TCP's retransmissions.
+    constexpr auto longest_backlog = std::chrono::seconds(10);
+    const bool is_plausible = append.term == following_.told.first &&
+                              following_.told.second - append.sent < longest_backlog;
+    if (said < following_.told && (holds || is_plausible)) return;
     following_.told = said;
     following_.told_at = now.monotonic;
     following_.successor_rank = append.successor_rank;

@@ -206,6 +206,10 @@ TEST(Seeds, AVolatileMajorityResetsIfAVoterHangsDuringAPromotion) {
     expect_packet_seeds_pass({135000312});
 }
 
+TEST(Seeds, DelayedAppendsDoNotOverstateTheTolerableFailures) {
+    expect_packet_seeds_pass({136001589});
+}
+
 TEST(Seeds, ASharedPolicerRecoversFromCongestionCollapse) {
     expect_packet_seeds_pass({123000714});
 }

@@ -259,6 +259,20 @@ TEST(Succession, WhatTheLeaderSaidLastHolds) {
     EXPECT_EQ(solo.now.monotonic, died) << "it is the first to try";
 }
 
+TEST(Succession, IgnoresTheVoterCountsOfAnAppendThatWasOvertakenLongAgo) {
+    Solo solo;
+    Append delayed = append_of(1, 0, 0);
+    delayed.backing.may_fail = 1;
+    delayed.sent = solo.now.elapsed;
+    Append heartbeat = delayed;
+    heartbeat.backing.may_fail = 0;
+    heartbeat.sent += 1s;
+    solo.hear(2, heartbeat);
+    solo.wait(300ms);
+    solo.hear(2, delayed);
+    EXPECT_EQ(solo.raft.backing().may_fail, 0u);
+}
+
 TEST(Succession, ATimeThatIsMadeUpIsBelievedForAMoment) {
     Solo solo;
     Append first = append_of(1, 0, 0);
