@@ -130,13 +130,23 @@ std::optional<std::vector<AssignedAddress>> assigned_addresses() {
     }
 }
 
-void bind_source(int socket, const AssignedAddress& own, const SocketAddress& to) {
-    if (to.family() != own.address.family()) return;
-    const auto source = own_address_towards(to);
-    if (!source || same_host(*source, own.address) || !own.covers(*source)) return;
+std::optional<SocketAddress> choose_source(std::span<const AssignedAddress> advertised,
+                                           const SocketAddress& to) {
+    const auto by_default = advertised.empty() ? std::nullopt : own_address_towards(to);
+    if (!by_default) return std::nullopt;
+    const auto own = std::ranges::find_if(advertised, [&](const AssignedAddress& each) {
+        return each.address.family() == to.family() && each.covers(*by_default);
+    });
+    if (own == advertised.end() || same_host(own->address, *by_default)) return std::nullopt;
+    // The host may have lost the address, and could then send no datagram from it.
+    const Fd trial([&] { return ::socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0); });
+    return bind_source(trial.get(), own->address) ? std::optional(own->address) : std::nullopt;
+}
+
+bool bind_source(int socket, const SocketAddress& source) {
     const int on = 1;  // let connect() choose the port, as it does for an unbound socket
     setsockopt(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
-    (void)bind(socket, own.address.get(), own.address.length);
+    return bind(socket, source.get(), source.length) == 0;
 }
 
 }  // namespace quorate::net

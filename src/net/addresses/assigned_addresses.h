@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "net/addresses/address.h"
@@ -30,9 +31,13 @@ struct AssignedAddress {
 /// cannot be queried, or if an address change interrupts the query. Allocates.
 std::optional<std::vector<AssignedAddress>> assigned_addresses();
 
-/// Binds `socket` to `own` if the kernel would otherwise connect to `to` from another address in
-/// `own`'s subnet. That other address may move to another host at a failover, which would break the
-/// connection. Has no effect while the host does not have `own`.
-void bind_source(int socket, const AssignedAddress& own, const SocketAddress& to);
+/// Returns the `advertised` address from which to send to `to`, if the kernel would choose another
+/// address in the same subnet. The peer's firewall may reject that other address, or it may move to
+/// another host at a failover. Returns nullopt to leave the choice to the kernel.
+std::optional<SocketAddress> choose_source(std::span<const AssignedAddress> advertised,
+                                           const SocketAddress& to);
+
+/// Binds `socket` to `source` before connect(). Returns false if that fails.
+bool bind_source(int socket, const SocketAddress& source);
 
 }  // namespace quorate::net

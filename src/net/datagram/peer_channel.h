@@ -58,9 +58,7 @@ public:
     void detach();
     bool is_attached() const { return stream_ != nullptr; }
     void set_address(std::size_t path, const SocketAddress& to) { addresses_.at(path) = to; }
-    /// Sets the source address of the datagrams on `path`. Pass the local address of the path's
-    /// last TCP connection, which the peer's firewall is known to admit. By default, the kernel
-    /// chooses.
+    /// Sets the source address of the datagrams on `path`. If it is empty, the kernel chooses one.
     void set_source(std::size_t path, const SocketAddress& source) { sources_.at(path) = source; }
     /// Queues an offer with a fresh key, if the link is open.
     void renew_offer();

@@ -37,7 +37,7 @@ std::size_t length_of(const io::OutgoingFrame& frame) {
 
 bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism,
                           base::Nanos now, base::Nanos timeout,
-                          const std::optional<AssignedAddress>& source, std::uint8_t dscp,
+                          const std::optional<SocketAddress>& source, std::uint8_t dscp,
                           std::optional<std::size_t> segment_limit) {
     hang_up();
     Fd socket([&] { return ::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
@@ -47,7 +47,7 @@ bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechani
         const auto bytes = static_cast<int>(*segment_limit);
         setsockopt(socket.get(), IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof bytes);
     }
-    if (source) bind_source(socket.get(), *source, to);
+    if (source) bind_source(socket.get(), *source);
     take_over(std::move(socket), std::move(mechanism), now, timeout);
     // poll() reports the outcome, whether the connection succeeds or fails.
     (void)connect(socket_.get(), to.get(), to.length);

@@ -67,7 +67,7 @@ public:
     /// `segment_limit` lowers TCP's maximum segment size. Returns false if no socket could be
     /// created.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
-              base::Nanos timeout = longest_dial, const std::optional<AssignedAddress>& source = {},
+              base::Nanos timeout = longest_dial, const std::optional<SocketAddress>& source = {},
               std::uint8_t dscp = 0, std::optional<std::size_t> segment_limit = {});
     /// Works like dial(), but uses an existing socket, such as a reverse connection
     /// (reverse_connection.h).

@@ -24,7 +24,7 @@ bool connected_to_itself(int fd) {
 }  // namespace
 
 void Prober::probe(const std::string& endpoint, base::Nanos now,
-                   std::span<const std::string> further) {
+                   std::span<const std::string> further, std::vector<AssignedAddress> sources) {
     const auto where = base::parse_endpoint(endpoint);
     if (!where || where->port == 0 || probes_.size() >= max_probes) {
         answered_.push_back({endpoint, Answer::unknown});
@@ -33,6 +33,7 @@ void Prober::probe(const std::string& endpoint, base::Nanos now,
     Probe probe;
     probe.endpoint = endpoint;
     probe.where = *where;
+    probe.sources = std::move(sources);
     for (const std::string& each : further) probe.further.push_back(*base::parse_endpoint(each));
     probe.deadline = now + patience;
     dial(probe);
@@ -59,6 +60,9 @@ void Prober::dial(Probe& probe, const SocketAddress& address) const {
     Fd tried(
         [&] { return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (tried && dscp_ != 0) set_dscp(tried.get(), dscp_);
+    // A firewall may refuse any other source address, and the peer would then seem dead.
+    if (const auto source = tried ? choose_source(probe.sources, address) : std::nullopt)
+        bind_source(tried.get(), *source);
     const bool done = tried && connect(tried.get(), address.get(), address.length) == 0;
     if (!done && tried && (errno == EINPROGRESS || errno == EINTR)) {
         probe.dials.push_back(std::move(tried));

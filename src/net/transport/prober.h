@@ -17,6 +17,7 @@
 #include "base/time.h"
 #include "io/transport.h"
 #include "net/addresses/address.h"
+#include "net/addresses/assigned_addresses.h"
 #include "net/addresses/resolver.h"
 
 namespace quorate::net {
@@ -26,9 +27,10 @@ public:
     /// `resolver` must outlive the prober.
     explicit Prober(Resolver& resolver, std::uint8_t dscp = 0) : resolver_(resolver), dscp_(dscp) {}
 
-    /// The answer is `refused` only if the peer's `further` endpoints refuse too.
-    void probe(const std::string& endpoint, base::Nanos now,
-               std::span<const std::string> further = {});
+    /// The answer is `refused` only if the peer's `further` endpoints refuse too. `sources` are
+    /// this member's advertised addresses (see choose_source()).
+    void probe(const std::string& endpoint, base::Nanos now, std::span<const std::string> further,
+               std::vector<AssignedAddress> sources);
     /// Adds what to wait for.
     void add_to(std::vector<pollfd>& fds) const;
     /// When collect() has something to say at the latest (CLOCK_MONOTONIC); base::never: not at
@@ -46,6 +48,7 @@ private:
         std::string endpoint;
         HostPort where;
         std::vector<HostPort> further;
+        std::vector<AssignedAddress> sources;
         base::Nanos deadline{};
         std::vector<Fd> dials;  ///< that are under way; none while the name is being resolved
         bool refused = false;   ///< by one address at least

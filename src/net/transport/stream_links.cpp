@@ -274,8 +274,9 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     if (mechanism == nullptr) return;  // there is no key to try now
     link.dialled_at = now;
     link.wants_dial = link.path_was_up = link.is_reverse = false;
-    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now,
-                          dial_timeout_for(link), source_, limits_.dscp, link.segment_limit)) {
+    const SocketAddress& to = link.addresses[link.at];
+    if (!link.stream.dial(to, std::move(mechanism), now, dial_timeout_for(link),
+                          choose_source(sources_, to), limits_.dscp, link.segment_limit)) {
         link.dial_at = now + longest_pause;
     }
 }
@@ -493,11 +494,15 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
 /// counters, so that choose_path() can move the connection off a lossy path.
 void StreamLinks::check_connections(base::Nanos now) {
     dead_check_at_ = now + dead_check_interval;
-    for_each([now](Link& link) {
+    for_each([this, now](Link& link) {
         if (!link.stream.is_open()) return;
         if (link.peer != nullptr && !link.further.empty() && !link.is_reverse) {
             link.stream_loss.update(link.peer->channel(), link.path_of(link.at),
                                     count_segments(link.stream.socket()), now);
+            // A path may be down because a route has changed since its source address was chosen.
+            const auto paths = link.peer->channel().paths();
+            if (std::ranges::count(paths, PathState::down, &channel::Path::state) > 0)
+                share_addresses(link);
         }
         if (!is_dead_connection(link.stream.socket())) return;
         if (link.peer != nullptr) link.peer->channel().stream_failed(now);

@@ -88,8 +88,10 @@ public:
     bool has_news() const { return !news_.empty(); }
     void take_events(std::vector<io::TransportEvent>& out);
 
-    /// Sets the source address that later connections prefer (bind_source()).
-    void dial_from(const std::optional<AssignedAddress>& source) { source_ = source; }
+    /// Sets the advertised addresses, which later connections and their datagrams prefer as their
+    /// source (choose_source()).
+    void set_sources(std::vector<AssignedAddress> sources) { sources_ = std::move(sources); }
+    const std::vector<AssignedAddress>& sources() const { return sources_; }
 
     // ---- reverse connections (reverse_connection.h) ----
     /// Opens a second connection to `endpoint` and sends `offer` over it. Does nothing unless the
@@ -186,7 +188,7 @@ private:
     // Defined in stream_links_paths.cpp:
     void attach_channel(Link& link);
     static void detach_channel(Link& link);
-    static void share_addresses(const Link& link);
+    void share_addresses(const Link& link) const;
     void follow_further_endpoints(Link& link, base::Nanos now);
     void choose_path(Link& link, base::Nanos now);
     // Defined in stream_links_keys.cpp:
@@ -199,7 +201,7 @@ private:
     Resolver& resolver_;
     PeerChannels* channels_ = nullptr;
     std::array<io::MeasuredPath, channel::max_paths> reported_;  ///< the result of paths()
-    std::optional<AssignedAddress> source_;
+    std::vector<AssignedAddress> sources_;
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
     std::shared_ptr<const AuthorizedKeys> keys_;

@@ -45,10 +45,16 @@ void StreamLinks::detach_channel(Link& link) {
 
 /// Sets the channel's destination address for each path. If an endpoint resolves to several
 /// addresses, picks the one that the TCP connection uses, or else the first.
-void StreamLinks::share_addresses(const Link& link) {
+/// Also sets the source address of each path that the TCP connection does not use.
+void StreamLinks::share_addresses(const Link& link) const {
     if (link.peer == nullptr) return;
-    for (std::size_t i = link.addresses.size(); i-- > 0;)
-        link.peer->set_address(link.path_of(i), link.addresses[i]);
+    for (std::size_t i = link.addresses.size(); i-- > 0;) {
+        const std::size_t path = link.path_of(i);
+        if (path == link.path_of(link.at)) continue;
+        const SocketAddress& to = link.addresses[i];
+        link.peer->set_address(path, to);
+        link.peer->set_source(path, choose_source(sources_, to).value_or(SocketAddress{}));
+    }
     link.peer->set_address(link.path_of(link.at), link.addresses[link.at]);
 }
 

@@ -27,15 +27,17 @@ constexpr std::size_t max_datagrams_per_turn = 64;
 /// would be a member in name alone.
 constexpr std::size_t first_descriptors = 32;
 
-/// Returns nullopt unless `endpoint` has, in digits, an address of this host other than the
-/// loopback.
-std::optional<AssignedAddress> find_assigned(const std::string& endpoint) {
-    const auto where = base::parse_endpoint(endpoint);
-    const auto address = where ? numeric_address(*where) : std::nullopt;
-    if (!address || is_loopback(where->host)) return std::nullopt;
-    const FloatingAddresses present = present_floating_addresses();
-    const AssignedAddress* const found = present.assigned(*address);
-    return found == nullptr ? std::nullopt : std::optional(*found);
+/// Returns the addresses of this host that `endpoints` name. Skips host names and the loopback.
+std::vector<AssignedAddress> find_assigned(const std::vector<std::string>& endpoints) {
+    std::vector<AssignedAddress> assigned;
+    for (const std::string& endpoint : endpoints) {
+        const auto where = base::parse_endpoint(endpoint);
+        const auto address = where ? numeric_address(*where) : std::nullopt;
+        if (!address || is_loopback(where->host)) continue;
+        const FloatingAddresses present = present_floating_addresses();
+        if (const AssignedAddress* found = present.assigned(*address)) assigned.push_back(*found);
+    }
+    return assigned;
 }
 
 }  // namespace
@@ -156,7 +158,8 @@ void TcpTransport::Impl::follow_address() {
     if (!change) return;
     advertised_ = own_->get();
     if (channels_) channels_->move_to(advertised_);
-    links_.dial_from(change->source);
+    links_.set_sources(change->source ? std::vector{*change->source}
+                                      : std::vector<AssignedAddress>());
     for (const SocketAddress& each : change->abandoned) links_.redial_connections_from(each, now);
 }
 
@@ -215,7 +218,9 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
         choose_advertised(impl->inbox_.bound_endpoint(), options.advertise, options.surroundings);
     if (!advertised) return advertised.error();
     impl->advertised_ = std::move(*advertised);
-    impl->links_.dial_from(find_assigned(impl->advertised_));
+    std::vector<std::string> endpoints = options.also_advertise;
+    endpoints.insert(endpoints.begin(), impl->advertised_);
+    impl->links_.set_sources(find_assigned(endpoints));
     if (options.channels) {
         if (auto opened = impl->open_channels(options); !opened) return opened.error();
     }
@@ -271,7 +276,7 @@ void TcpTransport::close_others(const std::function<bool(const std::string&)>& k
 void TcpTransport::probe(const std::string& endpoint) {
     std::span<const std::string> further;
     if (impl_->channels_) further = impl_->channels_->further_endpoints_of(endpoint);
-    impl_->prober_.probe(endpoint, io::read_monotonic(), further);
+    impl_->prober_.probe(endpoint, io::read_monotonic(), further, impl_->links_.sources());
 }
 
 void TcpTransport::monitor(const std::string& endpoint) {

@@ -186,6 +186,25 @@ TEST_F(PlantNetworks, LosesNoMessageWhenTheLeaderLosesCarrier) {
     expect_undisturbed();
 }
 
+TEST_F(PlantNetworks, SendsFromTheAdvertisedAddressOnEveryLan) {
+    create({.lans = 2});
+    // Give host 0 a first address on each LAN that the kernel prefers, and that the switch drops.
+    for (const std::string lan : {"0", "1"}) {
+        lans().run(0, "ip address flush dev eth" + lan);
+        lans().run(0, "ip address add 10.97." + lan + ".99/24 dev eth" + lan);
+        lans().run(0, "ip address add 10.97." + lan + ".1/24 dev eth" + lan);
+    }
+    const std::string not_advertised = "ip saddr { 10.97.0.99, 10.97.1.99 }";
+    lans().drop({not_advertised});
+    start_healthy();
+    count(1, "tcp_on_spare", "ip saddr 10.97.1.1 tcp dport 5600");
+    lans().drop({not_advertised, Lans::whole_lan(0)});
+    await_commits();
+    Plant::await("host 0 to dial on the second LAN",
+                 [&] { return counted(1, "tcp_on_spare") > 0; });
+    expect_undisturbed();
+}
+
 TEST_F(PlantNetworks, UsesTcpUntilUdpIsAllowed) {
     create({});
     lans().drop({Lans::all_udp});
