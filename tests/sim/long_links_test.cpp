@@ -36,5 +36,28 @@ TEST(LongLinks, AGroupFormsWithinTenRoundTripsAndOneElectionTimeout) {
     }
 }
 
+void expect_forming_over_packets(const Timing& timing, Nanos round_trip, Node size) {
+    Profile profile = ColdStart::group_of(size);
+    profile.spec.timing = timing;
+    profile.lans = 1;
+    profile.weather.delay_min = profile.weather.delay_max = round_trip / 2;
+    for (const bool has_beacon : {false, true}) {
+        profile.beacon = has_beacon;
+        EXPECT_TRUE(ColdStart(profile, size).forms_within(10 * round_trip + timing.election_max))
+            << size << " members, round trip " << round_trip / 1us << " us, beacon " << has_beacon;
+    }
+}
+
+// Here each connection costs three round trips. Without the beacon, the members know only one seed.
+TEST(LongLinks, AGroupFormsInTimeOverTcpWithEveryTiming) {
+    for (const Timing& timing : {Timing::rt(), Timing::lan(), Timing::wan(), Timing::riaps()}) {
+        for (const int divisor : {50, 20, 10, 5}) {
+            for (const Node size : {3, 7, 16})
+                expect_forming_over_packets(timing, timing.election_min / divisor, size);
+        }
+    }
+    expect_forming_over_packets(Timing::wan(), 200ms, 25);
+}
+
 }  // namespace
 }  // namespace quorate::sim

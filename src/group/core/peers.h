@@ -82,6 +82,9 @@ struct HelloTarget {
     /// True if the endpoint is known only from beacon announcements. It gets no periodic Hellos,
     /// and each announcement causes at most one connection attempt.
     bool hinted = false;
+    /// True if the peer sent the first Hello, and so probably uses this member as its seed. Cleared
+    /// when PeerDiscovery::share_founders() has sent the peer the other members' endpoints.
+    bool needs_founders = false;
     struct Sent {
         std::uint64_t nonce = 0;
         Nanos at{};

@@ -384,7 +384,9 @@ void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) 
     // Send a Hello back immediately, so that two new peers discover each other in one exchange.
     const HelloTarget* known = peers_.find_greeting(hello.self.endpoint);
     if (known == nullptr) {
-        peers_.greet(hello.self.endpoint, context_.now()).owner = from.sender;
+        HelloTarget& added = peers_.greet(hello.self.endpoint, context_.now());
+        added.owner = from.sender;
+        added.needs_founders = true;
     } else if (!known->answered || known->owner != from.sender) {
         // Skip the Hello if one is already in flight. In a large group, allow longer for its reply.
         const Nanos timeout = known->owner == from.sender ? greeting_beat(context_, peers_)
@@ -467,6 +469,8 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     std::erase_if(greeting->hellos,
                   [&](const HelloTarget::Sent& sent) { return sent.at < asked_at; });
     greeting->owner = from.sender;
+    const bool connected_slowly =
+        !was_answered && context_.now() - greeting->added_at > context_.timing().election_min / 10;
     // A reply proves ownership of an endpoint only if the Hello went to the sender's advertised
     // endpoint.
     const bool there = reply.self.endpoint == endpoint;
@@ -495,7 +499,25 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
         for (const wire::Contact& contact : reply.contacts)
             peers_.heard_indirectly(contact.id, context_.now());
     }
+    // If connections open quickly, periodic Hellos spread the endpoints within an election timeout.
+    if (connected_slowly) share_founders();
     return &peer;
+}
+
+/// If all members of a new group have replied, sends their endpoints to the peers that use this
+/// member as a seed. Periodic Hellos would spread the endpoints too, but in several steps. On a
+/// high-latency link, each step costs several round trips, because it opens new connections.
+/// Does nothing in a group that uses hubs, whose members must not all connect to each other.
+void PeerDiscovery::share_founders() {
+    if (group_.raft || context_.is_leaderless() || uses_hubs(context_) ||
+        visible_outsiders(context_, peers_).size() + 1 != context_.options.spec.size)
+        return;
+    for (auto& [endpoint, greeting] : peers_.greetings()) {
+        if (!std::exchange(greeting.needs_founders, false)) continue;
+        wire::Hello hello = hello_for(greeting);
+        hello.contacts = contacts_for({});
+        sender_.send({}, endpoint, std::move(hello));
+    }
 }
 
 /// Decides which of two members with conflicting specs yields, that is, leaves. This member never

@@ -1,5 +1,5 @@
 // Peer discovery: Hello and HelloReply, the exchange of contacts, and the beacon
-// (docs/internals/members.md, Introductions).
+// (docs/internals/members.md, Peer discovery).
 //
 //   discovery.on_turn();
 //   discovery.greeted(from, hello);                  // replies immediately
@@ -87,6 +87,7 @@ private:
     std::vector<wire::Contact> hubs_and_leader();
     void learn_contacts(const std::vector<wire::Contact>& contacts);
     HelloTarget* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
+    void share_founders();
     void back_off(MemberId id, const std::string& endpoint);
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
     Nanos leaderless_beat() const;
