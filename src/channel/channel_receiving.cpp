@@ -14,9 +14,9 @@ constexpr Position bytes_per_ack = 256 << 10;
 /// Bounds the sender's TCP backlog. If TCP lags more than this many bytes behind the datagrams, the
 /// receiver ignores spare copies, so that the sender must wait for TCP (see receive_packet()).
 constexpr Position largest_stream_lag = 32 << 10;
-/// The most losses that the breaker counts for one event, such as a lost burst. The channel also
-/// reports this many losses if a frame arrived over TCP but its datagrams did not, because UDP may
-/// then be blocked.
+/// The most losses that one event, such as a lost burst, reports to the circuit breaker, which
+/// moves all frames to TCP after heavy loss (breaker.h). A frame that arrives over TCP while its
+/// datagrams do not is such an event, because it suggests that UDP is blocked.
 constexpr int max_losses_per_event = 8;
 /// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
 /// repeated losses (see backs_off_until_).

@@ -1,5 +1,5 @@
 /* Founding and abandoning the incarnations of a volatile group (docs/internals/protocol.md, Lost
- * quorum and Inheritance).
+ * quorum and State carry-over).
  *
  * Raft is abstracted: any connected quorum can commit the model's single write and admit members.
  * refound_after may expire at any step. Hosts disconnect and reconnect in any order, and connected

@@ -227,7 +227,9 @@ private:
     // ---- what the user sees ----
     std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
     std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
-    bool can_run_ = true;             ///< false while this replica cannot run in the group
+    /// False once the replica is closed, or the backend has reported that this member cannot run
+    /// state machines.
+    bool can_run_ = true;
     /// The value that MachineView::synced had when this replica caught up, or 0 if the replica is
     /// not current. MachineView::synced changes when the member loses contact with the group. So
     /// is_current() detects that loss at once, by comparing this field with the latest `synced`.

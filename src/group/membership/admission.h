@@ -1,5 +1,5 @@
 // The leader's side of membership: admits newcomers, evicts failed members and assigns the voters'
-// seats (docs/internals/members.md, Joining and Detection).
+// seats (docs/internals/members.md, Joining and Failure detection).
 //
 //   admission.asked(from, request);
 //   admission.on_heartbeat();   // every heartbeat, and after a membership change

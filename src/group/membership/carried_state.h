@@ -1,5 +1,5 @@
 // Carries a volatile group's registry over to its next incarnation (docs/internals/protocol.md,
-// Inheritance). User state machines are treated as part of the registry.
+// State carry-over). User state machines are treated as part of the registry.
 //
 // A full member without a quorum offers its registry, and is then called an "heir". The heir with
 // the most up-to-date log founds the next incarnation, and puts the registry in the initial

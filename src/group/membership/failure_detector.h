@@ -1,8 +1,8 @@
-// The failure detector (docs/internals/members.md, Detection). If a peer's connection closes or
-// the peer falls silent, it is only suspected. A peer is declared dead on evidence: a Farewell
-// message, a refused connection (with trust_refusals), or a reply from another member at the peer's
-// endpoint. The last two kinds of evidence can be wrong, which may cost an election but never
-// violates safety.
+// The failure detector (docs/internals/members.md, Failure detection). If a peer's connection
+// closes or the peer falls silent, it is only suspected. A peer is declared dead on evidence: a
+// Farewell message, a refused connection (with trust_refusals), or a reply from another member at
+// the peer's endpoint. The last two kinds of evidence can be wrong, which may cost an election but
+// never violates safety.
 //
 //   failure_detector.suspect(id);   // a connection closed, or the peer is silent
 //   failure_detector.on_turn();     // probes until the peer is heard or declared dead
