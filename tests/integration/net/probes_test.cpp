@@ -98,7 +98,7 @@ InChild probe_the_only_port() {
     Resolver resolver;
     Prober prober(resolver);
     std::vector<io::TransportEvent> answers;
-    prober.probe(endpoint_at(40000), base::Nanos(0));
+    prober.probe(endpoint_at(40000), base::Nanos(0), {}, {});
     while (answers.empty()) prober.collect(base::Nanos(1), answers);
     const auto answer = std::get<io::ProbeAnswered>(answers[0]).answer;
     if (answer != Answer::refused) return InChild::not_refused;
@@ -117,6 +117,19 @@ TEST(Probes, AConnectionToItselfIsARefusal) {
     const auto outcome = static_cast<InChild>(WEXITSTATUS(status));
     if (outcome == InChild::no_network_of_its_own) GTEST_SKIP() << "no right to make a network";
     EXPECT_EQ(outcome, InChild::as_expected);
+}
+
+TEST(ProbeSource, IsTheAdvertisedAddress) {
+    const Fd listener = plain_listener();
+    Resolver resolver;
+    Prober prober(resolver);
+    const AssignedAddress advertised{.address = numeric_address({"127.0.0.9", 0}).value(),
+                                     .prefix_length = 8};
+    prober.probe(endpoint_at(local_address(listener.get())->port()), {}, {}, {advertised});
+    pollfd incoming{listener.get(), POLLIN, 0};
+    ASSERT_EQ(poll(&incoming, 1, 20'000), 1);
+    const Fd accepted([&] { return accept(listener.get(), nullptr, nullptr); });
+    EXPECT_EQ(remote_address(accepted.get()).value().host(), "127.0.0.9");
 }
 
 }  // namespace
