@@ -302,5 +302,19 @@ TEST(Fleets, AnOldReplicaWorksAfterBeingAbsentDuringAnUpdate) {
     }
 }
 
+TEST(Fleets, EachStoppedOldReplicaHasTenSecondsToReturn) {
+    FleetGroup fleet(3);
+    fleet.start_all();
+    std::array<std::optional<VersionedCounter>, 3> counters;
+    for (const std::size_t i : {0, 1, 2}) counters[i].emplace(fleet.group(i), i == 0 ? 2 : 1);
+    fleet.cluster.run_for(2s);
+    for (const std::size_t i : {2, 1}) {
+        counters[i].reset();
+        fleet.cluster.run_for(9s);
+        EXPECT_EQ(counters[0]->replica.common_version(), 1U);
+    }
+    EXPECT_TRUE(fleet.await([&] { return counters[0]->replica.common_version() == 2; }));
+}
+
 }  // namespace
 }  // namespace quorate::testing

@@ -206,6 +206,10 @@ TEST(Seeds, AVolatileMajorityResetsIfAVoterHangsDuringAPromotion) {
     expect_packet_seeds_pass({135000312});
 }
 
+TEST(Seeds, AnOlderReplicaCanRestartSoonAfterTheGroupHasShrunk) {
+    expect_packet_seeds_pass({141001669});
+}
+
 TEST(Seeds, DelayedAppendsDoNotOverstateTheTolerableFailures) {
     expect_packet_seeds_pass({136001589});
 }

@@ -210,7 +210,12 @@ void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracke
     if (control.oldest_absent() >= tracked.note.version) return;
     const std::uint32_t missing = group_.machine->places() - group_.machine->deployed();
     if (control.unseen == 0 && control.absent.size() <= missing) return;
-    tracked.expects_too_many_since = std::min(since, context_.now());
+    // Restart the timer if another older replica has stopped or a member has joined. That member
+    // needs the whole `time_to_announce` too, not only what remains of another member's wait.
+    const std::int64_t older =
+        std::ranges::lower_bound(control.absent, tracked.note.version) - control.absent.begin();
+    const bool has_grown = older - missing > std::exchange(tracked.surplus, older - missing);
+    tracked.expects_too_many_since = has_grown ? context_.now() : std::min(since, context_.now());
     if (context_.now() < tracked.expects_too_many_since + time_to_announce ||
         !take_attempt(tracked.note_due))
         return;

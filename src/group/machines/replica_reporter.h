@@ -61,6 +61,9 @@ private:
         /// - a member has yet to announce its replica (Control::unseen); or
         /// - more replicas have stopped (Control::absent) than members are missing from the roster.
         Nanos expects_too_many_since = base::never;
+        /// While that timer runs: the stopped replicas of older versions, minus the missing
+        /// members.
+        std::int64_t surplus = 0;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;
         Nanos diverged_until = base::long_ago;
