@@ -316,5 +316,23 @@ TEST(Fleets, EachStoppedOldReplicaHasTenSecondsToReturn) {
     EXPECT_TRUE(fleet.await([&] { return counters[0]->replica.common_version() == 2; }));
 }
 
+TEST(Fleets, TimeWithoutALeaderDoesNotShortenTheWaitForAnOldReplica) {
+    FleetGroup fleet(2);
+    fleet.start_all();
+    VersionedCounter updated(fleet.group(0), 2);
+    std::optional<VersionedCounter> old(std::in_place, fleet.group(1), 1);
+    fleet.cluster.run_for(2s);
+    old.reset();
+    fleet.cluster.run_for(1s);
+    fleet.partition_at(1);
+    fleet.cluster.run_for(15s);
+    fleet.cluster.heal();
+    fleet.cluster.run_for(5s);
+    EXPECT_EQ(updated.replica.common_version(), 1U);
+    ASSERT_TRUE(fleet.group(0).await(updated.replica.submit("add")));
+    old.emplace(fleet.group(1), 1);
+    EXPECT_TRUE(fleet.await([&] { return old->replica.is_current() && old->count == 1; }));
+}
+
 }  // namespace
 }  // namespace quorate::testing

@@ -39,7 +39,11 @@ std::string printable_problem(std::string_view text) {
 }  // namespace
 
 void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
-    if (!context_.joined || !group_.leader()) return;
+    if (!context_.joined || !group_.leader()) {
+        // No replica can announce itself without a leader, so limit_absent() must wait again.
+        for (auto& [name, tracked] : tracked_) tracked.expects_too_many_since = base::never;
+        return;
+    }
     for (const io::LocalReplica& replica : replicas) {
         Tracked& tracked = tracked_[replica.name];
         if (tracked.signals != replica.signals) {
@@ -210,8 +214,8 @@ void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracke
     if (control.oldest_absent() >= tracked.note.version) return;
     const std::uint32_t missing = group_.machine->places() - group_.machine->deployed();
     if (control.unseen == 0 && control.absent.size() <= missing) return;
-    // Restart the timer if another older replica has stopped or a member has joined. That member
-    // needs the whole `time_to_announce` too, not only what remains of another member's wait.
+    // Restart the timer if another older replica has stopped or a member has joined. Otherwise the
+    // newly awaited replica would get only what remains of an earlier replica's `time_to_announce`.
     const std::int64_t older =
         std::ranges::lower_bound(control.absent, tracked.note.version) - control.absent.begin();
     const bool has_grown = older - missing > std::exchange(tracked.surplus, older - missing);
