@@ -178,6 +178,9 @@ void Referee::told(Process& process, const Split& event) {
 }
 
 void Referee::told(Process& process, const EventsLost&) {
+    // posted() sees only the first event that a full mailbox drops. The member may have taken a new
+    // id since then, and this event also reports the messages that were dropped under that id.
+    losses_.excuse(process.loop->id());
     watch(process).may_miss = true;
 }
 
