@@ -10,24 +10,26 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// How long the leader stops postponing commit notices after they have stalled a proposer.
+/// After two stalls within this period, the leader sends every notice at once for at least the same
+/// period.
 ///
-/// Some proposers wait for a follower to apply each entry before they propose the next. A postponed
-/// notice stalls such a proposer. The leader counts a stall if the next proposal arrives max_delay
-/// or more after a commit. Two stalls less than pause_after_run apart start the pause.
+/// A *stall* is a gap of max_delay or more between a commit and the next proposal while notices are
+/// postponed. It suggests that the proposer was waiting for a follower to apply the entry, and so
+/// was delayed by the postponed notice.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
-/// While commit notices are postponed, an Append with entries carries a new commit index only if
-/// the leader last reported one at least this long ago. A follower thus applies entries in batches.
+/// Lets followers apply entries in batches. While notices are postponed, Appends with entries
+/// repeat the old commit index until this long after the last notice.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
 /// Limits the batch that a follower applies at once, because a large batch delays the follower's
 /// next acknowledgement. Once this many committed entries await a notice, the next Append with
 /// entries carries the notice, even if notice_interval has not passed.
 constexpr Index entries_per_notice = 100;
 
-/// Returns how soon a proposal must follow a commit to count as *prompt*. `entries` is the number
-/// of entries committed since the previous proposal. A prompt proposal suggests that the proposer
-/// waits only for the leader to commit, not for a follower to apply. Postponing the followers'
-/// commit notice does not slow down such a proposer.
+/// Returns the longest gap between a commit and the next proposal for which that proposal counts as
+/// *prompt*. So short a gap suggests that the proposer does not wait for followers to apply its
+/// entries, in which case postponing notices does not delay it.
+///
+/// `entries` is the number of entries committed since the previous proposal.
 Nanos prompt_within(Index entries) {
     return std::chrono::microseconds(200 + 10 * std::min<Index>(entries, 30));
 }

@@ -10,8 +10,8 @@ namespace quorate::recipes {
 /// Returns `path` with each symbolic link replaced by its target, even if the target does not
 /// exist. Returns `path` unchanged if it is relative or its links form a cycle.
 ///
-/// Call it before creating a node. A link is only a property of its parent node, so a node can be
-/// created at the link's own path. That node would hide the link, because nodes take precedence.
+/// Call it before creating a node, because the registry itself does not follow links. For example,
+/// if /a is a link to /b, creating /a directly would hide the link instead of creating /b.
 std::string path_to_create(const Registry& registry, const std::string& path);
 
 }  // namespace quorate::recipes

@@ -63,14 +63,13 @@ private:
     std::vector<Recorded>* records_ = nullptr;
 };
 
-/// Makes each sequential Create in `parts` fail if its sequence number could exceed
-/// max_sequence_number. `pending` is the number of nodes that may be created in `tree` before this
-/// transaction is applied.
+/// Enforces max_sequence_number. If a sequential Create in `parts` could exceed that limit, makes
+/// its path invalid, so that the Create fails when it is applied. `pending` bounds the number of
+/// nodes that earlier, still unapplied log entries may add to `tree`.
 ///
-/// The leader calls this before it appends the transaction to the log. The limit cannot be checked
-/// at apply time: earlier Quorate versions do not enforce it, so replicas would diverge. Every
-/// version does reject an invalid path, so this function makes the Create's path invalid. The
-/// Transaction class recognizes that path, and reports that the sequence numbers have run out.
+/// The leader calls this before it appends the transaction to the log. A check at apply time would
+/// make replicas diverge, because older Quorate versions do not know the limit. An invalid path, in
+/// contrast, fails in every version.
 void refuse_exhausted_sequences(std::span<Part> parts, const Tree& tree, std::uint64_t pending);
 
 /// Removes the childless node at `path`, and records the change number `at` in its parent.

@@ -36,9 +36,8 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState lo
 
 Result<> Journal::begin() {
     key_ = next_key();
-    // Count this process start, and record a random nonzero token that identifies it. Skip the
-    // token if this start already has one. That happens when an automatic repair replaces the log
-    // and calls begin() again in the same process.
+    // Give this process its run number and a random nonzero start token. After an automatic repair,
+    // begin() runs a second time with the same run number, and keeps the existing token.
     base::Lineage& lineage = log_state_.manifest.lineage;
     if (++log_state_.end.run > lineage.run)
         lineage.add({run(), static_cast<std::uint32_t>(key_.salt) | 1});
@@ -232,11 +231,11 @@ void Journal::close_entries() {
 }
 
 Result<> Journal::add(const Identity& identity) {
-    // A new member id must not become durable without the hard state and the snapshot that follow
-    // it in the log. Switching to a new segment syncs the log, so a switch between these blocks
-    // would sync the id too early. So switch now, unless this segment has room for four blocks: the
-    // id (2 words), the hard state (3 words), the reference to the snapshot (4 words) and an empty
-    // sync marker.
+    // A new member id must not be synced without the hard state and snapshot that follow it.
+    // Starting a segment syncs the log, so make sure that all these blocks fit in one segment.
+    //
+    // `needed` covers four blocks: the id (2 words), the hard state (3), the reference to the
+    // snapshot (4) and a sync marker (0).
     constexpr std::size_t needed = 4 * Block::header_bytes + (2 + 3 + 4) * word;
     if (written_ + waiting_.size() + needed > file_->size()) {
         if (auto begun = begin_segment_with(Block::Kind::mark, {}); !begun) return begun;

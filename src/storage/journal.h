@@ -78,10 +78,9 @@ public:
     /// Opens the log for appending, and records this start of the member. If LogState::is_frozen is
     /// set, neither begin() nor stop() writes anything.
     ///
-    /// Also replaces the newest segment, if any, with a synced copy. Recovery may have read blocks
-    /// of that segment that exist only in the page cache. Calling fsync on the original would not
-    /// suffice. An fsync of those blocks may have failed before the restart, and the kernel does
-    /// not write them again on a later fsync.
+    /// Also makes the recovered blocks durable, since some may exist only in the page cache. To do
+    /// so, it replaces the newest segment with a synced copy. Syncing the original is not enough:
+    /// if an fsync failed before the restart, the kernel will not retry writing those pages.
     Result<> begin();
 
     Result<> add(const raft::HardState& state);
@@ -95,7 +94,7 @@ public:
     Result<> add(const SavedState& state, bool received);
     /// Replaces the term history. Call it after a snapshot has replaced the log.
     void set_terms(raft::TermHistory terms) { log_state_.terms = std::move(terms); }
-    /// Both overloads store their argument in the manifest, and sync it.
+    /// Each overload durably stores its argument in the manifest.
     Result<> record(IncarnationId incarnation);
     Result<> record(const io::Refusal& refusal);
     Result<> write();

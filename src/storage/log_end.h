@@ -30,10 +30,11 @@ struct LogEnd {
     base::Nanos acted{};     ///< actions scheduled up to this time must not run again
     std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
-    /// The timed actions that this member has recorded as missed, performed or about to be
-    /// performed. A restart must not schedule them again. Each new segment repeats the other fields
-    /// of LogEnd in its first block. That block has a fixed size, so this list follows in a
-    /// separate `applied` block.
+    /// The timed actions that a restart must not schedule again: those recorded as missed,
+    /// performed or about to be performed.
+    ///
+    /// This list is not part of LogEnd's fixed-size encoding. A new segment stores it in a separate
+    /// `applied` block.
     std::optional<std::vector<PollId>> settled_actions = {};
 
     void note_act(base::Nanos at);

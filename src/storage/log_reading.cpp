@@ -302,8 +302,8 @@ void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
     log_state.last_block = before_identity_->last_block;
     log_state.end.self = before_identity_->self;
     log_state.end.hard_state = before_identity_->hard_state;
-    // The restored term may be lower than the current one. `replay_` accepts a lower term only in
-    // an empty hard state, so pass an empty hard state first.
+    // `replay_` rejects a decreasing term, and the restored term may be lower than the discarded
+    // one. Passing an empty hard state first resets the term to 0.
     (void)replay_->take(raft::HardState{});
     (void)replay_->take(log_state.end.hard_state);
 }

@@ -76,14 +76,14 @@ private:
     std::optional<Replay> replay_;
     Recovered found_;
     bool stopped_ = false;
-    /// Lets discard_torn_identity() undo an `identity` block (a new member id) at the end of the
-    /// log. Holds the log's state from just before that block. `before_identity_` is cleared when
-    /// any later block other than a hard state is read.
+    /// The log's state just before an `identity` block, which records a new member id.
     struct BeforeIdentity {
         std::uint64_t last_block = 0;
         MemberId self;
         raft::HardState hard_state;
     };
+    /// Set while the blocks read so far end in an `identity` block and zero or more hard states. If
+    /// the log ends there, discard_torn_identity() rolls back to this state.
     std::optional<BeforeIdentity> before_identity_;
 };
 

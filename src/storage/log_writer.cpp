@@ -26,11 +26,10 @@ Result<> LogWriter::start_empty_log() {
     if (writer_) drop_state();
     const Result<MemberId> owner = set_aside_();
     if (!owner) return owner.error();
-    // The empty log keeps the old log's run number (the count of this member's starts) and its list
-    // of recent starts. Request numbers contain the run number in their high bits, so resetting the
-    // run number could produce duplicate request numbers. Subtract 1 because Journal::begin()
-    // increments the run number.
+    // Carry the run number and the list of recent starts over to the new log. Request numbers
+    // contain the run number, so counting runs from 1 again could produce duplicates.
     LogState empty;
+    // Journal::begin() adds the 1 back.
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();
     journal_ = std::make_unique<Journal>(folder_, *owner, journal_->next_key().salt,

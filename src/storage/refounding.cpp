@@ -34,12 +34,11 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.all_vote = false;
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
-    // The group may have failed because its timeouts were too short to elect a leader. So restore
-    // the default timeouts if they were changed at run time and election_min is below its default.
-    // Keep the changed timeouts if the defaults would make the spec invalid, which happens when
-    // GroupSpec::refound_after is below the default election_max.
+    // The group may have failed because a run-time change made its timeouts too short to elect a
+    // leader. So if such a change left election_min below its default, restore the defaults.
     GroupSpec with_default = founding.spec;
     with_default.timing = {};
+    // The defaults are invalid if GroupSpec::refound_after is below the default election_max.
     if (founding.retimings > 0 && !find_problem(with_default) &&
         founding.spec.timing.election_min < Timing{}.election_min) {
         founding.spec.timing = {};

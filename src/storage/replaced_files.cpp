@@ -98,12 +98,10 @@ Result<std::string> places_aside(const Steps& steps) {
 }
 
 /// Moves the member's files into the subdirectory `aside`, which may already exist. Picks an unused
-/// name if `aside` is an empty string. Leaves the `joins` file, which forbids founding a group, in
-/// place.
+/// name if `aside` is an empty string. Does not move the `only_joins` marker file.
 ///
-/// Moves and syncs the metadata file and the files in `first` before all others. A crash may leave
-/// only part of the log behind. That partial log then has no metadata file, so a member refuses to
-/// load it.
+/// A crash midway must not leave a partial log that a member would load. A member refuses a log
+/// without a metadata file, so that file and those in `first` are moved and synced before the rest.
 Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -196,13 +194,13 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const auto names = folder.names();
     if (!names) return names.error();
 
-    // Delete the files that the previous repair left in `aside`, unless this call resumes that
-    // repair after an interruption. A repair moves the metadata file first and the manifest last.
-    // So a missing metadata file normally indicates an interrupted repair. But if both `path` and
-    // `aside` hold a manifest, the repair moved every file and began a new log. The metadata file
-    // was then lost after that repair.
+    // Delete the previous repair's files from `aside`, unless that repair was interrupted and this
+    // call resumes it.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
+    // An interrupted repair leaves `path` without a metadata file, because it moves that file
+    // first. It also leaves at most one manifest: if `path` and `aside` each have one, the repair
+    // finished and began a new log.
     const bool resumes = !is_among(metadata_name, *names) &&
                          (!is_among(manifest_name, *names) ||
                           !std::filesystem::exists(aside / manifest_name, refused));

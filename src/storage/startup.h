@@ -16,14 +16,14 @@ namespace quorate::storage {
 ///   automatically. `stored.refusal` holds the reason.
 Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOptions& member);
 
-/// Salvages what is readable in a damaged or copied directory, for an automatic repair. The result
-/// is read-only, and describes the salvaged data in `stored.remains`.
+/// Prepares the automatic repair of a damaged or copied directory. In the result, `stored.remains`
+/// describes the data that is still readable, and LogState::is_frozen forbids writes.
 ///
 /// Returns the error `problem` instead if a repair would be unsafe:
-/// - The directory's incarnation has lost a split, or `quorate recover` has replaced it. The
-///   directory may then hold entries that the surviving incarnation lacks.
-/// - Neither the manifest nor a snapshot is readable. The member then does not know its group's
-///   incarnation (lifetime), and could accept the leader of an unrelated incarnation.
+/// - The group continues in another incarnation, after a split or `quorate recover`. This directory
+///   may hold entries that the other incarnation lacks.
+/// - Neither the manifest nor a snapshot is readable. The member then does not know its
+///   incarnation, and could accept the leader of an unrelated one.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);
 
 }  // namespace quorate::storage

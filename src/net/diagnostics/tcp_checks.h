@@ -60,6 +60,7 @@ struct EndpointCheck {
     DeliveryStatus long_in = DeliveryStatus::untried;
     std::string skip_reason = {};  ///< why the inbound test was skipped; empty if it was not
 
+    /// True once the peer has answered the first query and this process has sent the second.
     bool long_asked = false;
     // The latest batch of queries: when it was sent, when it times out, how many long responses are
     // outstanding, and how many bytes of them have arrived.
@@ -72,10 +73,7 @@ struct EndpointCheck {
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 
-    /// Returns whether the peer is another `quorate doctor` process that has answered a query over
-    /// TCP. This process sends each peer two queries, and sends the second only after the peer has
-    /// answered the first. `long_asked` marks the second query, so it proves that the peer
-    /// answered.
+    /// Returns whether the peer is another `quorate doctor` process that has answered over TCP.
     bool is_connected_doctor() const { return peer.examination && long_asked && !itself; }
 };
 
@@ -107,9 +105,9 @@ public:
     const std::deque<EndpointCheck>& all() const { return checks_; }
     /// Returns the responses of the members that have reported their status.
     const std::map<MemberId, wire::Inspection>& statuses() const { return statuses_; }
-    /// Returns the number of peers that have connected to this host, or that have sent a ZMTP
-    /// greeting and have no inbound test pending. An endpoint that leads back to this process does
-    /// not count.
+    /// Returns the number of peers with which a TCP connection has worked in at least one
+    /// direction. A peer does not count while the first query to it is pending, because its
+    /// endpoint may turn out to lead back to this process.
     std::size_t met() const;
     /// Returns true if some endpoints were not checked because the limit was reached.
     bool skipped_endpoints() const { return skipped_endpoints_; }

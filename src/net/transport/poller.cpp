@@ -73,9 +73,8 @@ void Poller::follow(std::span<const pollfd> fds) {
 /// Creates the epoll set. If that fails, the Poller uses ppoll() for another `busy_waits` waits.
 void Poller::open_epoll() {
     epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
-    // Only a SCHED_OTHER thread uses a timerfd. Under PREEMPT_RT, a kernel thread handles a
-    // timerfd's expiry. Real-time threads can starve that kernel thread, so a real-time caller
-    // could wake up late.
+    // Do not use a timerfd on a real-time thread, because it could fire late. Under PREEMPT_RT, its
+    // expiry is handled by a kernel thread that real-time load can starve.
     if (sched_getscheduler(0) == SCHED_OTHER)
         timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
     const auto add = [this](int fd, std::uint32_t events, std::uint32_t index) {

@@ -5,8 +5,9 @@
 // does not change, and every descriptor is polled only for POLLIN. It uses plain ppoll() otherwise,
 // and if the epoll set cannot be created.
 //
-// Except on a real-time thread, timeouts use a timerfd in the epoll set, which stays armed between
-// waits. Passing a short timeout to each wait would reprogram the hardware timer twice per wait.
+// Passing a short timeout to each wait would reprogram the hardware timer twice per wait. Instead,
+// the epoll set contains a timerfd that stays armed between waits. Real-time threads do not use the
+// timerfd, because it could wake them late (see open_epoll()).
 //
 // Not thread-safe.
 #pragma once

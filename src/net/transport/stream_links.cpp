@@ -32,8 +32,8 @@ constexpr std::size_t rounds_a_long_dial = 64;
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// push() frees a channel's retransmission copies once they exceed both this many bytes and
-/// `limits_.link_bytes`. Frames that still wait in the link's TCP queue do not count.
+/// A channel keeps copies of the frames in flight, so that it can resend them. push() limits these
+/// copies to `limits_.link_bytes`, but always allows at least this many bytes.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
@@ -88,9 +88,9 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
     if (channel->kept_bytes() >
         link.stream.waiting_bytes() + std::max(limits_.link_bytes, least_kept_in_transit))
         channel->stop_keeping(channels_->now());
-    // With a very large `link_bytes`, the copies can outgrow the socket buffers before they are
-    // freed above. The peer must then be reading frames without acknowledging them. Treat the link
-    // as full, so that the copies stop growing.
+    // Bound the copies even if `link_bytes` is very large. If more bytes are unacknowledged than
+    // the socket buffers can hold, the peer is reading frames without acknowledging them. Treat the
+    // link as full.
     if (channel->kept_bytes() > most_in_transit + limits_.frame_bytes + link.stream.waiting_bytes())
         return false;
     channel->send(std::move(frame), channels_->now());
@@ -252,20 +252,17 @@ void StreamLinks::names_resolved() {
     }
 }
 
-/// Returns the timeout for the next dial. TCP retransmits a lost SYN only after a second, so giving
-/// up early and dialling again reconnects sooner after an outage. A *round* is one pass over the
-/// peer's addresses.
-/// - If the endpoint was connected before, the timeout is the time that its last connection took to
-///   open, but at least `redial_after`. Every `rounds_a_long_dial` rounds, it is `longest_dial`
-///   instead, in case the network has become slower.
-/// - For a new endpoint, the timeout is `longest_dial`. But if the peer is on several networks,
-///   three rounds in four use `redial_after`, so that a dead network does not delay the others.
+/// Returns the timeout for the next dial. A short timeout reconnects sooner after an outage,
+/// because TCP waits a second before it retransmits a lost SYN. A slow network needs a long
+/// timeout, however, so some rounds (passes over the peer's addresses) always use `longest_dial`.
 base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
+    // For a new peer on several networks, do not let a dead network delay dialling the others.
     if (known == opened_in_.end() && !link.further.empty() && link.rounds % 4 != 3)
         return limits_.redial_after;
     const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
     if (is_long) return OutgoingStream::longest_dial;
+    // Allow as much time as the last connection to this endpoint took to open.
     return std::clamp(known->second, limits_.redial_after, OutgoingStream::longest_dial);
 }
 
@@ -499,7 +496,8 @@ void StreamLinks::check_connections(base::Nanos now) {
         if (link.peer != nullptr && !link.further.empty() && !link.is_reverse) {
             link.stream_loss.update(link.peer->channel(), link.path_of(link.at),
                                     count_segments(link.stream.socket()), now);
-            // A path may be down because a route has changed since its source address was chosen.
+            // If a path is down, choose the source addresses again: a routing change may have made
+            // the old choice unusable.
             const auto paths = link.peer->channel().paths();
             if (std::ranges::count(paths, PathState::down, &channel::Path::state) > 0)
                 share_addresses(link);

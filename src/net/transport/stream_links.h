@@ -88,8 +88,8 @@ public:
     bool has_news() const { return !news_.empty(); }
     void take_events(std::vector<io::TransportEvent>& out);
 
-    /// Sets the advertised addresses, which later connections and their datagrams prefer as their
-    /// source (choose_source()).
+    /// Sets the preferred source addresses for new connections and their datagrams. `sources` are
+    /// the local addresses that this member advertises; see choose_source().
     void set_sources(std::vector<AssignedAddress> sources) { sources_ = std::move(sources); }
     const std::vector<AssignedAddress>& sources() const { return sources_; }
 
@@ -106,7 +106,8 @@ public:
     void take_way_back(ReverseConnection offered);
 
     // ---- channels and paths ----
-    /// Enables channels. Call it before the first frame. `channels` must outlive all later calls.
+    /// Enables channels. Call it before sending the first frame. `channels` must stay valid as long
+    /// as this object is in use.
     void use_channels(PeerChannels& channels) { channels_ = &channels; }
     /// Updates the addresses that each link may dial. Call it when PeerChannels::take_book_change()
     /// reports a change in a peer's further endpoints (its addresses on redundant networks).

@@ -129,7 +129,8 @@ private:
     std::int64_t window_ = 10;
     std::int64_t threshold_ = 1000;
     std::int64_t growth_ = 0;  ///< segments acknowledged towards the next increase of window_
-    /// The peak number of segments in flight since the connection last had none outstanding.
+    /// The peak number of segments in flight since the connection was last idle. It keeps window_
+    /// from growing while the sender uses too little of the window.
     std::int64_t used_ = 0;
     /// Segments acknowledged minus segments sent since loss recovery began. Proportional rate
     /// reduction uses it to size the window.

@@ -17,8 +17,8 @@ struct ServiceReports {
     Nanos since_poll{};  ///< the age of the daemon's last poll when install_time_service() runs
 };
 
-/// Makes `clock` report the error bound that the library would derive under the time daemon that
-/// `service` describes. The reported bound does not depend on the clock's actual error.
+/// Simulates the time daemon `service` for `clock`. The clock then computes its error bound from
+/// the simulated `maxerror`, regardless of its actual error.
 inline void install_time_service(SimClock& clock, const ServiceReports& service) {
     clock.set_time_service(true);
     clock.reported_bound = [&clock, service, polled_at = clock.elapsed() - service.since_poll,
