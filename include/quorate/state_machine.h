@@ -84,8 +84,8 @@ struct ReplicatedOptions {
     /// the size of that snapshot if that is more. 1 byte to 16 MiB.
     std::size_t snapshot_after_bytes = 1 << 20;
     /// A snapshot is also taken this long after the last one, if any command has been applied since.
-    /// The interval grows by its own length for each MiB of state. It bounds how long divergence
-    /// stays undetected. At most 24 h; 0 disables these snapshots.
+    /// The interval is multiplied by 1 + the snapshot's size in whole MiB. It bounds how long
+    /// divergence stays undetected. At most 24 h; 0 disables these snapshots.
     Duration snapshot_interval = std::chrono::seconds(5);
     /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
     /// snapshot() can return different bytes for equal states.

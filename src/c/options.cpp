@@ -11,7 +11,7 @@ using namespace quorate::c;
 
 namespace {
 
-/// Stores an integer in a field, unless the field's type cannot hold it.
+/// Stores an integer in a field. Throws if the value is out of range for that field.
 struct IntSetter {
     std::string_view name;
     int64_t value;

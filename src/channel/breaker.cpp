@@ -35,6 +35,9 @@ void Breaker::note_losses(int count, base::Nanos now) {
 void Breaker::note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now) {
     if (now - length > std::exchange(outage_ended_at_, now) + collapse_gap) outages_in_series_ = 0;
     if (length < least_counted_outage) return;
+    // Give more weight to an outage that outlasts the leader's lease, because it can start an
+    // election. All members then contact each other, and their probes and retransmissions can keep
+    // a shared network overloaded forever.
     const bool is_long = length >= std::max(lease, 6 * least_counted_outage);
     outages_in_series_ =
         std::min(outages_in_series_ + (is_long ? collapse_outages - 1 : 1), collapse_outages);

@@ -17,20 +17,15 @@ public:
     /// not enough.
     bool has_heavy_loss() const { return excess_losses_ >= 3; }
 
-    /// Reports that the peer has acknowledged a packet. Call it for each packet with data. While
-    /// new frames go over TCP, few packets have data, so call it for empty packets too.
+    /// Reports that the peer has acknowledged a packet. Report empty packets only while new frames
+    /// go over TCP, because data packets are then too rare to measure the loss rate.
     void note_delivery();
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.
     void note_losses(int count, base::Nanos now);
-    /// Reports that the peer responds again after an outage of `length`. Pass true for `is_lossy`
-    /// if all working paths have heavy loss. Several outages in quick succession on such a link
-    /// indicate congestion collapse, and trip the breaker.
-    ///
-    /// An outage counts as several if it lasts for the leader's `lease` and for at least 150 ms.
-    /// Such an outage can start an election, in which all members contact each other. On a shared
-    /// medium, their probes and retransmissions can keep the network overloaded forever.
-    /// note_losses() would miss that overload, because the loss rate stays below its threshold.
+    /// Reports the end of an outage that lasted for `length`. Several outages in quick succession
+    /// trip the breaker if `is_lossy` is true, meaning that all working paths have heavy loss. This
+    /// detects a congestion collapse whose loss rate is too low for note_losses().
     void note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now);
     /// Opens the breaker for long enough that the network's backlog drains and an election ends.
     void note_collapse(base::Nanos now);

@@ -20,10 +20,9 @@ constexpr std::size_t max_sent_packets = 512;
 constexpr std::size_t segments_per_batch = 2;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
-/// report_no_progress() falls back to TCP only if every path that is up loses at least this
-/// fraction of its packets. On an overloaded network, each link that falls back lowers the loss
-/// rate. Once the rate is below this value, no more links fall back, and the remaining loss
-/// persists. An election over TCP must succeed despite that loss, so keep this value low.
+/// The loss rate at which report_no_progress() suspects an overloaded network. Keep it low enough
+/// for an election over TCP to succeed. Links fall back to TCP only until the loss drops below this
+/// rate, so nearly this much loss can remain.
 constexpr double overload_loss = 0.1;
 
 }  // namespace
@@ -37,8 +36,8 @@ void Channel::set_heartbeat(Nanos heartbeat) {
 void Channel::set_packet_limit(std::size_t bytes, Nanos now) {
     const bool was_too_long = size_.loses_only_long_packets(now);
     size_.set_limit(bytes);
-    // Stop treating the link as lossy if only oversized packets were lost and the new limit
-    // prevents such packets. A lossy link sends even bursts as datagrams, although TCP is cheaper.
+    // If only oversized packets were lost and the new limit prevents them, the link is no longer
+    // lossy. Record that at once, so that bursts return to TCP, which uses less CPU time.
     if (was_too_long && !size_.has_black_hole(now)) lossy_until_ = base::long_ago;
 }
 
@@ -73,13 +72,11 @@ void Channel::monitor(Nanos now) {
 void Channel::report_no_progress(Nanos now) {
     const bool is_first = now > std::exchange(no_progress_at_, now) + 3 * heartbeat_;
     if (is_first || !is_up() || !paths_.all_lose(overload_loss)) overloaded_since_ = now;
-    // Fall back to TCP only after four election timeouts of loss without progress. The wait guards
-    // against random loss, under which an election soon succeeds over datagrams but might never
-    // succeed over TCP.
-    //
-    // If the breaker has closed only recently, also wait for has_settled(). The election may be
-    // failing because other links still use only TCP, so give their breakers time to close too.
+    // Wait four election timeouts before falling back to TCP, in case the loss is just random. With
+    // random loss, an election soon succeeds over datagrams, but might never succeed over TCP.
     const Nanos timeout = std::max<Nanos>(std::chrono::seconds(1), 12 * heartbeat_);
+    // Do not reopen a breaker that has only just closed. The election may be failing because other
+    // links still use only TCP, so give their breakers time to close too.
     if (breaker_.has_settled(now) && now >= overloaded_since_ + timeout)
         breaker_.note_collapse(now);
 }
@@ -108,16 +105,14 @@ void Channel::suspend(Nanos now) {
 void Channel::stream_failed(Nanos now) {
     // Count the failure only while datagrams work. Otherwise the network is down, not just TCP.
     if (!is_up() || age_of(silent_since_, now) >= keepalive_interval) return;
-    // If three connections in a row fail without delivering a frame, give up resending the frames.
-    // Tripping the breaker drops the channel's copies of them, so they are lost with the
-    // connection, as with plain TCP.
+    // After three connections in a row have failed without delivering a frame, fall back to plain
+    // TCP. The unacknowledged frames are then lost, instead of being resent on the next connection.
     if (++stream_failures_ > 2) {
         breaker_.trip(now);
         follow_breaker(now);
     }
-    // If several paths are up, send the frames as datagrams on all of them while TCP reconnects.
-    // Spare copies are not enough, because they take just one path and avoid TCP's path. If TCP
-    // reconnects on another path, the copies may therefore take the path that has just failed.
+    // While TCP reconnects, send the frames as datagrams on all paths. Spare copies are not enough,
+    // because they avoid TCP's path: if path A fails and TCP moves to B, they may take only A.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -182,7 +177,8 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     if (!paths_.has_tokens(&Path::reserve) && !paths_.has_tokens(&Path::bucket)) return false;
     send_segment({.size = frame.size(), .ahead = frame.whole()}, now);
     deadline_ = base::long_ago;
-    // If acknowledgements are overdue, UDP may be blocked, so the caller must send the frame too.
+    // If acknowledgements are overdue, UDP may be blocked. Return false in that case, so that the
+    // caller also passes the frame to send().
     return age_of(silent_since_, now) < stall_time(now);
 }
 
@@ -296,8 +292,8 @@ void Channel::send_segment(Segment segment, Nanos now) {
 /// leader's lease.
 void Channel::send_spare_copies(Nanos now) {
     Position position = std::max({std::exchange(copied_, queue_.end()), queue_.begin(), routed_});
-    // kept_bytes() is the total size of the queued frames, so limiting it also excludes any single
-    // frame that is too long for datagrams.
+    // Send no copies while a backlog, or a frame too long for datagrams, is unacknowledged. The
+    // test of kept_bytes() covers both cases.
     if (!is_up() || route(now) != Route::tcp_first || kept_bytes() > max_repaired_frame) return;
     const auto is_overloaded = [this](const Path& path) {
         return LinkSpeed::has_queue(path) &&
@@ -318,16 +314,15 @@ void Channel::send_spare_copies(Nanos now) {
         packet.data = {bytes.data(), size};
         fill_header(packet);
         emit(packet, spare, now).copied_bytes = size;
-        // Keep a working spare path from being declared down. The path needs an acknowledgement by
-        // `down_at`, but the peer acknowledges spare copies late. If that could be too late,
-        // request a prompt acknowledgement, unless a request is already outstanding. An empty
-        // packet will carry the request (see Paths::doubtful_after).
+        // The spare path may be declared down unless an acknowledgement arrives by `down_at`. The
+        // peer delays its acknowledgements of spare copies, so check whether that deadline could be
+        // missed.
         const bool needs_ack =
             confirmed_ >= awaited_ &&
             paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first);
-        // Setting ack_at_ schedules an empty packet. An empty packet also announces this channel's
-        // route, which a spare copy cannot do (see Packet::position). The peer recognises spare
-        // copies only after tcp_first has been announced.
+        // Schedule an empty packet if one is needed for something that a spare copy cannot do:
+        // - to request a prompt acknowledgement (see Paths::doubtful_after), or
+        // - to announce Route::tcp_first, without which the peer does not recognise spare copies.
         if (needs_ack || announced_route_ != Route::tcp_first)
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -338,10 +333,11 @@ void Channel::send_probe_or_ack(Nanos now) {
     std::array<char, max_packet_bytes> padding;
     const bool is_trial = now >= probe_at_ && breaker_.wants_trial(now);
     if (is_trial) {
-        // Pad the probe, to test whether full-size packets arrive. The padding is sent as data at
-        // position 0, so the peer drops it as a duplicate. If the peer has just reset its channel,
-        // it buffers the padding instead, but still delivers nothing: the 0xff bytes look like the
-        // start of a 65,535-byte frame, which is incomplete.
+        // Pad the probe, to test whether full-size packets arrive. The padding poses as data that
+        // the peer has already received (from position 0), so the peer drops it as a duplicate.
+        //
+        // A peer that has just reset its channel takes the padding for new data, but does not
+        // deliver it: the 0xff bytes look like the start of an incomplete 65,535-byte frame.
         padding.fill('\xff');
         packet.data = {padding.data(), static_cast<std::size_t>(std::min<Position>(
                                            size_.data_bytes(now), reported_delivered_))};
@@ -363,10 +359,9 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     if (has_route_field) packet.position = static_cast<Position>(announced_route_);
     fill_header(packet);
     const bool is_probe = now >= probe_at_;
-    // This packet is a *response* if the peer is waiting for the acknowledgement in its header. A
-    // response need not be acknowledged in turn, so a heartbeat exchange on an idle link takes only
-    // two datagrams. If the response is lost, the waiting peer sends a probe. The exchange that
-    // follows reveals the loss.
+    // A packet that answers the peer's request for an acknowledgement need not request one itself:
+    // if the packet is lost, the peer sends a probe, which leads to a retransmission. A heartbeat
+    // and its response thus take two datagrams instead of three.
     const bool is_response = peer_waits_ && !is_hurried(now);
     // Request an acknowledgement for data only if new data was sent since the last request. Without
     // this check, every packet would carry a request while data is in flight, even a plain

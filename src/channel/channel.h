@@ -85,13 +85,13 @@ public:
     /// means either that no datagram was sent, or that one was sent but UDP may be blocked. In the
     /// second case, the peer may receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
-    /// Sends the queued frames, and the repairs, acknowledgements and probes that are due.
+    /// Sends the queued frames, and any retransmissions, acknowledgements and probes that are due.
     void transmit(Nanos now);
     /// Returns when transmit() is due next, or base::never.
     Nanos deadline() const { return deadline_; }
 
     // ---- receiving ----
-    /// Returns false if the packet is invalid. Ignores copies and replays.
+    /// Handles a packet from the peer, ignoring duplicates. Returns false if the packet is invalid.
     bool receive_packet(std::string_view bytes, Nanos now);
     /// Handles a frame from TCP, and advances `position`, which the caller keeps per connection.
     void receive_frame(Position& position, Payload frame, Nanos now);
@@ -150,7 +150,7 @@ private:
         /// For a packet that took only one path: that path, and its Packet::sequence there.
         std::optional<std::size_t> only_path = std::nullopt;
         std::uint32_t sequence = 0;
-        std::size_t copied_bytes = 0;  ///< the size of a spare copy, which has no `segment`
+        std::size_t copied_bytes = 0;  ///< the data size if the packet is a spare copy, else 0
     };
 
     void choose_route(Nanos now);
@@ -209,15 +209,15 @@ private:
     bool is_suspended_ = true;
     bool is_redialling_ = false;
     bool keeps_frames_ = false;  ///< false while TCP alone is responsible for delivery
-    Position next_ = 0;          ///< the bytes from next_ to routed_ wait for a datagram
+    Position next_ = 0;          ///< the bytes in [next_, routed_) are yet to be sent as datagrams
     Position routed_ = 0;
     Position copied_ = 0;  ///< send_spare_copies() has handled the bytes before this position
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// A copy of the last heartbeat that send_ahead() left to send() because there was no backlog.
-    /// A backlog can still form afterwards, if the queue stalls or a long frame follows. The copy
-    /// is then sent once as a datagram, to restart the peer's election timer.
+    /// A copy of the last heartbeat that was queued in order with the other frames. If the queue
+    /// then stalls, or a long frame follows, this copy is sent once as a datagram to restart the
+    /// peer's election timer.
     Segment queued_heartbeat_;
     Nanos heartbeat_at_ = base::long_ago;
     /// When the caller last sent a heartbeat, a vote or a similar frame (see carries_heartbeats()).
@@ -230,19 +230,18 @@ private:
     Nanos reorders_until_ = base::long_ago;
     Nanos outage_ended_at_ = base::long_ago;
     Nanos no_progress_at_ = base::long_ago;  ///< the last call of report_no_progress()
-    /// Since when the network has seemed overloaded: all working paths are lossy, and the group
-    /// makes no progress. report_no_progress() restarts this period after a pause between its
-    /// calls, or if is_up() is false, or if a path has little loss.
+    /// The start of the suspected overload. Since this time, report_no_progress() has been called
+    /// regularly, and each call has found that all working paths are lossy.
     Nanos overloaded_since_ = base::long_ago;
-    Position reported_delivered_ = 0;  ///< the highest Packet::delivered since start()
+    Position reported_delivered_ = 0;  ///< the highest Packet::delivered received since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
 
     std::uint64_t sent_ = 0;       ///< the last packet number; start() never resets it
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// Limits receive_frame() to one report of blocked UDP to the breaker per packet sent. Holds
-    /// the value that sent_at_ had at the last report.
+    /// The value of sent_at_ when receive_frame() last reported losses to the breaker. It prevents
+    /// a second report until another packet has been sent.
     Nanos outrun_ = base::long_ago;
     /// The packet number of the first probe sent after stalled_since_, or 0 if none was sent.
     std::uint64_t stall_probe_ = 0;

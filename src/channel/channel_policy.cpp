@@ -11,20 +11,20 @@ namespace {
 /// The limit on datagram bytes in flight on a slow link (Route::tcp_first). It is lower than
 /// most_in_flight, because a burst of retransmitted datagrams would fill that link's queue.
 constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
-/// Under heavy loss, 1 + round_trip / round_trip_per_packet packets may be in flight. A fixed limit
-/// would starve a high-latency link that loses packets at random.
+/// Under heavy loss, the congestion window is one packet, plus one for each 15 ms of round-trip
+/// time. A fixed window would starve a high-latency link that loses packets at random.
 constexpr Nanos round_trip_per_packet = std::chrono::milliseconds(15);
-/// is_hurried() is always false if the heartbeat interval is at least this long, as in the `wan`
-/// profile. A group with such long timeouts gains little from immediate acknowledgements. Its link
-/// may also lack the capacity for the extra packets.
+/// A heartbeat interval of at least this length, as in the `wan` profile, turns off the immediate
+/// acknowledgements of is_hurried(). They gain little when timeouts are so long, and a WAN may lack
+/// the bandwidth for them.
 constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 
 }  // namespace
 
 bool Channel::is_lossy(Nanos now) const {
-    // A link that counts as lossy sends its frames as datagrams on all paths, which costs
-    // bandwidth. A slow link with a lossless path has cheaper remedies, so it does not count as
-    // lossy. Such a link can move TCP to the lossless path, or resend only the lost frames there.
+    // A slow link does not count as lossy while one of its paths is lossless. Otherwise it would
+    // send its frames as datagrams on all paths. It takes less bandwidth to move TCP to the
+    // lossless path, or to resend only the lost frames there.
     return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
@@ -34,7 +34,7 @@ bool Channel::is_stream_impaired(Nanos now) const {
     return is_redialling_ || is_lossy(now) || size_.has_black_hole(now);
 }
 
-/// Returns whether even a short frame travels over TCP first.
+/// Returns whether all new frames go over TCP, including short ones that normally use datagrams.
 bool Channel::streams_new_frames(Nanos now) const {
     return route(now) != Route::datagrams ||
            (now < prefers_stream_until_ && !is_stream_impaired(now));
@@ -75,17 +75,15 @@ Nanos Channel::ack_delay_for(Route route) const {
     return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
-/// Returns whether a lease or an election may depend on this channel at time `at`. Each call of
-/// send_ahead() makes this true for two leases (six heartbeat intervals). A call of send() during
-/// that period restarts the period, because a busy leader sends entries in place of heartbeats.
+/// Returns whether the channel has carried a heartbeat or vote within two leases before `at`. If
+/// so, a lease or an election may depend on the channel. While this is true, any frame counts as a
+/// heartbeat, because a busy leader sends log entries in place of heartbeats.
 bool Channel::carries_heartbeats(Nanos at) const {
     return urgent_frame_at_ + 6 * heartbeat_ >= at;
 }
 
 /// Returns how long to wait for an acknowledgement before probing. The wait grows while the peer is
-/// silent (RFC 9002, section 6.2). In a short outage, the growth stops at a fifth of the heartbeat
-/// interval, so that a probe detects the recovery before the leader's lease expires. In a long
-/// outage, the growth resumes: the wait is 1/64 of the outage so far.
+/// silent (RFC 9002, section 6.2).
 Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
@@ -108,6 +106,8 @@ Nanos Channel::probe_interval(Nanos now) const {
     // busy, and more probes would not help.
     Nanos back_off = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
     if (now < backs_off_until_) back_off = std::max({silence, 2 * timeout, heartbeat_ / 10});
+    // Cap the back-off, so that a probe detects the end of a short outage before the leader's lease
+    // expires. In a long outage, `silence / 64` exceeds the cap and slows the probes further.
     return std::max({timeout, std::min(back_off, heartbeat_ / 5), silence / 64});
 }
 

@@ -14,22 +14,21 @@ constexpr Position bytes_per_ack = 256 << 10;
 /// Bounds the sender's TCP backlog. If TCP lags more than this many bytes behind the datagrams, the
 /// receiver ignores spare copies, so that the sender must wait for TCP (see receive_packet()).
 constexpr Position largest_stream_lag = 32 << 10;
-/// The most losses that one event, such as a lost burst, reports to the circuit breaker, which
-/// moves all frames to TCP after heavy loss (breaker.h). A frame that arrives over TCP while its
-/// datagrams do not is such an event, because it suggests that UDP is blocked.
+/// One event, such as the loss of a whole burst, counts as at most this many losses in the circuit
+/// breaker (breaker.h). A single event thus cannot move a healthy link to TCP.
 constexpr int max_losses_per_event = 8;
 /// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
 /// repeated losses (see backs_off_until_).
 constexpr Nanos loss_memory = std::chrono::seconds(5);
-/// The thresholds for persistent congestion (much as in RFC 9002, section 7.6). One segment must
-/// have been lost persistent_losses times. That segment must also be older than three timeouts plus
-/// congestion_margin. Random loss rarely delays a segment that long.
+/// The channel backs off if a segment has been lost persistent_losses times and is older than three
+/// timeouts plus congestion_margin. Random loss rarely delays a segment that long. RFC 9002,
+/// section 7.6, has a similar test for persistent congestion.
 constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
 constexpr int persistent_losses = 3;
 /// If a LAN loses at least this fraction of its datagrams, adapt_to_loss() suspects a UDP rate
 /// limiter and tries TCP. The value is high because TCP slows commits if the loss is just random.
 constexpr double policed_loss = 0.3;
-/// How long TCP carries the frames of a link whose datagrams are being lost.
+/// How long new frames go over TCP after a datagram loss that does not look random.
 constexpr Nanos stream_preference = std::chrono::seconds(60);
 constexpr Nanos reordering_memory = std::chrono::seconds(30);
 /// Repeated outages indicate congestion collapse only if every path loses at least this fraction.
@@ -63,9 +62,9 @@ void Channel::schedule_stream_ack(bool is_due, Nanos now) {
     const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
     if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
     if (ack_at_ != base::never && !is_due) return;
-    // On an idle link, acknowledge after half the usual delay. The acknowledgement is then on time
-    // even if congestion holds it up. A late acknowledgement makes the peer send a probe. A large
-    // group has hundreds of idle links, so their probes would worsen the congestion.
+    // On an idle link, halve the delay, so that even under congestion the acknowledgement arrives
+    // before the peer sends a probe. A large group has hundreds of idle links, and their probes
+    // would worsen the congestion.
     const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
     ack_at_ = is_due || is_hurried(now) ? now : now + delay;
     deadline_ = std::min(deadline_, ack_at_);
@@ -123,10 +122,9 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (is_spare_copy(packet)) {
-            // Acknowledge a spare copy as if the original frame had arrived over TCP. This also
-            // reveals whether TCP's path has failed. Acknowledgements are sent on every path, and
-            // the peer reports on which paths they arrive. A path on which they stop arriving is
-            // declared down.
+            // Acknowledge a spare copy as if the original frame had arrived over TCP. The
+            // acknowledgements go out on every path, so they double as a test of TCP's path: if the
+            // peer stops receiving them there, that path is declared down.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -152,6 +150,7 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     queue_.acknowledge(packet.delivered);
     settle_arrivals(packet, now);
     if (queue_.acknowledged() > before) {
+        // If TCP has delivered frames whose datagrams are still missing, UDP may be blocked.
         if (was_repeated_by_stream && in_flight_segments_ == segments_before && is_lossy(now))
             breaker_.note_losses(max_losses_per_event, now);
         next_ = std::max(next_, queue_.acknowledged());
@@ -238,13 +237,13 @@ void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;
-    // Try sending new frames over TCP. That helps if the network limits only UDP, or if the
-    // datagrams cause an overload. Random loss hits TCP too, and the attempt then costs one stalled
-    // frame. So stay with datagrams if the loss looks random: on a LAN with moderate loss, or on a
-    // slow link without queueing delay.
+    // The loss is probably random on a LAN with a moderate loss rate, or on a slow link without
+    // queueing delay.
     const bool looks_random =
         (is_hurried(now) && !paths_.all_lose(policed_loss)) ||
         (speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest()));
+    // Try TCP for new frames, in case the network limits only UDP or the datagrams overload it. Do
+    // not try if the loss is random: TCP would lose packets too, and a frame would stall.
     if (!looks_random && sent_at >= outage_ended_at_ && now >= may_prefer_stream_at_)
         prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
 }

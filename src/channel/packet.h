@@ -14,9 +14,9 @@ namespace quorate::channel {
 using Position = std::uint64_t;
 
 inline constexpr std::size_t max_paths = 4;
-/// The bytes that a datagram adds to its packet: a key id and an authentication tag.
+/// A datagram consists of a Packet plus this many bytes for a key id and an authentication tag.
 inline constexpr std::size_t datagram_overhead = 24;
-/// With datagram_overhead, a packet takes 1,200 bytes, which fit any IPv6 path.
+/// Limits a datagram, including datagram_overhead, to 1,200 bytes, which fit any IPv6 path's MTU.
 inline constexpr std::size_t max_packet_bytes = 1176;
 /// The size of a packet's first two fields, `number` and `path`. They serve as the encryption
 /// nonce, because a channel never uses the same pair twice.
