@@ -21,7 +21,8 @@ struct Request {
 
     /// Returns the field with the lower-case `name`, or an empty string if it is absent.
     std::string field(const std::string& name) const;
-    /// Returns true if the header field `name` lists `token` without a zero weight ("gzip;q=0").
+    /// Returns true if the comma-separated header field `name` contains `token`. A token with
+    /// weight zero, as in "gzip;q=0", counts as absent.
     bool lists(const std::string& name, std::string_view token) const;
 };
 
@@ -33,9 +34,10 @@ struct Response {
 };
 
 /// Returns the size of the request head (request line, headers and empty line) at the start of
-/// `input`, or npos if the head is incomplete. Lines may end in a bare LF. An illegal control
-/// character also ends the head. The server thus rejects a client of another protocol, such as TLS,
-/// without waiting for an empty line.
+/// `input`, or npos if the head is incomplete. Lines may end in a bare LF.
+///
+/// An illegal control character ends the head early, and parse_request() then rejects it. Otherwise
+/// a client of a binary protocol, such as TLS, would hang while the server waits for an empty line.
 ///
 /// To avoid rescanning as `input` grows, pass as `searched` the size that `input` had when the last
 /// call returned npos. Pass 0 for a new request.

@@ -125,7 +125,7 @@ private:
     const bool keep_alive_;
     std::string input_;         ///< received, and not yet parsed
     std::string output_;        ///< the unsent part of a response
-    std::size_t searched_ = 0;  ///< this much of `input_` contains no complete head
+    std::size_t searched_ = 0;  ///< bytes of `input_` already scanned by head_size()
     bool has_pipelined_ = false;
     bool is_closing_ = false;
     Clock::time_point idle_since_ = Clock::now();

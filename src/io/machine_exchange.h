@@ -33,9 +33,9 @@ struct MachineView {
     /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
     bool supports_versions = true;
     bool is_observer = false;
-    /// The log index up to which this member's commands may have been submitted before its last
-    /// restart, or 0 if it has not restarted. The previous process may have reported those commands
-    /// as successful, so this process must not waive them (see LocalReplica::waived).
+    /// The log index that separates this member's commands from before and after its last restart,
+    /// or 0 if it has not restarted. Commands up to this index must not be waived
+    /// (LocalReplica::waived), because the previous process may have reported them as successful.
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -65,8 +65,8 @@ enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
     longer,     ///< more bytes, as after a change of format
-    /// The size is equal but the bytes differ, or the output is the machine's initial state. Data
-    /// may be missing.
+    /// Data may be missing: snapshot() returned different bytes of the same size, or returned the
+    /// initial state as if restore() had done nothing.
     altered,
     shorter,  ///< fewer bytes: data is probably missing
 };
@@ -139,15 +139,15 @@ struct LocalReplica {
     std::uint32_t version = 0;
     bool required_for_lease = false;
     std::shared_ptr<ReplicaSignals> signals = {};  ///< never null; also identifies the replica
-    /// True while a call of restore() is pending or running, except for a retry after a failure.
+    /// True while restore() is pending or running, so that other replicas still expect this one's
+    /// checkpoint report. Stays false while a failed restore() is being retried.
     bool restoring = false;
     /// True if the replica has caught up with the group (Replicated::is_current()) at least once
     /// since its last fault or restore.
     bool ready = false;
-    /// The value of MachineView::synced when the replica caught up, or 0 if it is not caught up.
-    /// The worker treats the replica as current only while `synced` still has this value. A loss of
-    /// contact with the group changes `synced`, so the worker need not wait for the replica to
-    /// notice the loss.
+    /// The period of contact with the group (MachineView::synced) in which the replica caught up,
+    /// or 0 if it is not caught up. The worker treats the replica as current only during that
+    /// period, so a loss of contact takes effect even before the replica notices it.
     std::uint64_t current_in = 0;
     std::string problem = {};  ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;  ///< the number of problems so far
@@ -173,7 +173,7 @@ struct LocalReplica {
 // and the component replaces the tag with the reply.
 inline RequestDone tagged_outcome(RequestId request, std::uint64_t index, Payload machine,
                                   MemberId member) {
-    // An empty `machine` marks a request to remove a machine. It has no reply, so it needs no tag.
+    // `machine` is empty for a request to remove a machine. A removal has no reply, and so no tag.
     if (machine.size() == 0) return {request, {}, index, {}};
     return {request, {}, index, PollId{member.high, member.low}, std::move(machine)};
 }

@@ -123,9 +123,10 @@ private:
         return discarded ? base::BlockVersion{} : header.version;
     }
 
+    /// These three describe the blocks that discard_above() has discarded: those with an epoch in
+    /// (discarded_above_, discarded_up_to_] that were published no later than discarded_until_. The
+    /// two upper bounds keep newer blocks visible.
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
-    /// The highest epoch of any block that discard_above() has discarded. usable_version() never
-    /// hides a block with a higher epoch, because the mirror held no such block at the discard.
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
 };

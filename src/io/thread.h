@@ -89,9 +89,9 @@ private:
 
 /// The name of the thread that logs to standard error.
 ///
-/// This thread must never start another thread. SmallDefaultStack briefly lowers the process's
-/// default stack size, even while the log thread runs. A thread started during that time would get
-/// the small stack by accident.
+/// SmallDefaultStack lowers the process's default stack size only if no other thread could start a
+/// thread meanwhile. That check skips the thread with this name, so the log thread must never start
+/// a thread.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

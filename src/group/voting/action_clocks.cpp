@@ -65,12 +65,12 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Delay the request, instead of rejecting it, if this clock's deviation from the majority time
-    // may be temporary. That can happen under a seccomp filter, just after the first timed action.
+    // Under a seccomp filter, the majority time can shift just after the first timed action. If
+    // this clock deviates from it during that period, delay the request instead of rejecting it.
     //
-    // The majority time prefers clocks that the kernel reports as synchronised. But a seccomp
-    // filter might kill a process that queries that status, so a filtered member postpones the
-    // query until its first timed action. The query's result can then move the majority time.
+    // The shift occurs because the majority time prefers synchronised clocks, and a filtered member
+    // first queries whether its clock is synchronised at that action. It avoids the system call
+    // until then because the filter might kill the process for it.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())

@@ -23,16 +23,12 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
 
-/// Returns true if the action may have run before the restart. Compares its scheduled time with
-/// `acted_before_`, the stored time of the last performed action:
-/// - An action scheduled after `acted_before_` has not run.
-/// - An action scheduled at `acted_before_`, or at most its tolerance earlier, may have run.
-/// - An even earlier action may be new, because the clock may have been set back. Returning false
-///   is safe, because was_settled() finds the old actions in the stored list of settled actions.
-///
-/// The last case returns true instead if no such list was stored, or if the action uses the
-/// monotonic clock, which cannot be set back.
+/// Returns true if the action may have run before the restart, judging by its scheduled time. An
+/// action scheduled after `acted_before_`, the time of the last performed action, has not run.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
+    // If the clock can be set back, even a new action may be scheduled long before `acted_before_`.
+    // So look back only as far as the tolerance, provided that was_settled() can recognize the
+    // older actions from a stored list.
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
            (covers_earlier || acted_before_ <= terms.at + terms.tolerance);

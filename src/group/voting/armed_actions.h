@@ -49,10 +49,8 @@ public:
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
     /// against the majority time.
     void on_heartbeat();
-    /// Arms an action that the group has agreed on. First restores the requester's value of
-    /// ActionTerms::strayed (the group clock's accumulated error), which a leader that runs Quorate
-    /// 0.1.0 overwrites. That value reveals whether the group clock has restarted since the request
-    /// (see RequestClocks).
+    /// Arms an action that the group has agreed on. Unlike arm(), it first repairs
+    /// ActionTerms::strayed, which a leader of version 0.1.0 overwrites (see request_clocks.h).
     void agreed(const consensus::Action& action, const consensus::StateMachine& machine);
     void opened(const consensus::Poll& poll, const consensus::StateMachine& machine) {
         if (poll.action) context_.wall_clocks.note_action(context_.now());
@@ -63,8 +61,8 @@ public:
     /// or if its alarm has already fired, in which case woke() reports it.
     void cancel(PollId poll);
     void disarm_all(const std::string& why);
-    /// Cancels all alarms and posts no events. This durable member reports the actions' outcomes
-    /// after its restart.
+    /// Cancels all alarms without reporting the actions as missed. Call it when a durable member
+    /// stops, so that its next process can still perform the actions or report their outcomes.
     void suspend_all();
     /// Call when the group time becomes known or its accumulated error changes. Arms the actions
     /// that were waiting for the group time. Reports an action on the group clock as missed if a
@@ -97,7 +95,8 @@ public:
     void report_missed(const consensus::PollClosed& closed, const Payload& topic);
 
     // ---- durable members (settled_actions.h) ----
-    /// Writes the list of settled actions if it has changed. `machine` is the state at `applied`.
+    /// Writes the list of settled actions to `store` if the list has changed, and increments the
+    /// write counter `last_write`. `machine` is the replicated state at log index `applied`.
     void persist(io::LogStore& store, std::uint64_t& last_write,
                  const consensus::StateMachine& machine, raft::Index applied);
     /// Returns when persist() must be called next.

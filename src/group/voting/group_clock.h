@@ -46,21 +46,22 @@ using base::Nanos;
 
 class GroupClock {
 public:
-    /// A change of the accumulated error (GroupTime::strayed) by at least this amount means that
-    /// the group time has jumped. A leader makes such a change when it cannot continue the previous
-    /// group time within a known bound. The amount exceeds any action's tolerance, so actions that
-    /// were scheduled on the group clock before the jump are missed.
+    /// The threshold that signals a jump of the group time. A leader that cannot continue the
+    /// previous group time within a known bound changes GroupTime::strayed by at least this much.
+    /// No action's tolerance is this large, so all earlier actions on the group clock are missed.
     static constexpr Nanos lost = std::chrono::hours(2);
 
     explicit GroupClock(std::int64_t drift_ppm) : drift_ppm_(drift_ppm) {}
 
-    /// Enters an incarnation. The clock keeps running, but has no error bound until it is measured.
+    /// Call when this member joins `incarnation`. The clock keeps running, but its error bound is
+    /// unknown until the next measurement.
     void enter(IncarnationId incarnation, const Moment& now);
 
     // ---- candidate ----
-    /// Keeps a voter's estimate of the group time for lead(), if it is the best so far. `asked_at`
-    /// is when this member sent its vote request (Moment::elapsed), and `last_term` is the term of
-    /// its last log entry.
+    /// Collects a voter's estimate of the group time, from which this candidate can continue if
+    /// elected. Keeps the estimate with the smallest error bound, or the one furthest ahead if none
+    /// has a bound. `asked_at` is when the candidate requested the vote (Moment::elapsed), and
+    /// `last_term` is the term of the candidate's last log entry.
     void consider(const wire::ClockReport& report, Nanos asked_at, raft::Term last_term,
                   const Moment& now);
 
@@ -77,8 +78,9 @@ public:
     void forget(MemberId follower) { answers_.erase(follower); }
     /// Returns the timestamps for an Append that is about to be sent to `follower`.
     wire::Tick tick_for(MemberId follower, const Moment& now);
-    /// On the leader, advances the group clock to the time in another member's `report`. Ignores a
-    /// lag that is within the report's error bound plus a small margin. Does nothing on a follower.
+    /// Advances the leader's clock to the time in another member's `report`, if the leader is
+    /// behind by more than the report's error bound plus a small margin. Does nothing on a
+    /// follower.
     void catch_up(const wire::ClockReport& report, const Moment& now);
 
     // ---- follower ----

@@ -88,9 +88,9 @@ void OwnVotes::ask(const consensus::Poll& poll) {
                                                             : poll.action->clock;
     }
     context_.outbox.post(std::move(request));
-    // Vote no automatically if this member's clock is unsuitable for the action. Skip that while
-    // the clock's error is still being measured, because the result should arrive before the
-    // component votes, and may show that the clock is accurate enough.
+    // Vote no automatically if this member's clock is unsuitable for the action, unless a pending
+    // measurement may still show that it is accurate enough. That measurement should finish before
+    // the component votes.
     const bool may_be_good = !poll.action || clocks_.good_enough_for(*poll.action) ||
                              clocks_.waits_for_measurement(*poll.action);
     if (!may_be_good) refuse_for_the_clock(poll);

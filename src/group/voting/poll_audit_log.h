@@ -1,5 +1,5 @@
-// Writes the audit trail of polls and timed actions to the member's log, at level info of the
-// module `group`. It runs on the worker's thread, and formats nothing if that level is off.
+// Writes the audit trail of polls and timed actions to the diagnostic log (module `group`, level
+// info). Runs on the worker thread, and formats no messages if that log level is disabled.
 //
 //   PollAuditLog(context).opened(poll, machine);
 #pragma once

@@ -33,7 +33,8 @@ public:
     void counted(PollId poll, MemberId voter);
     void closed(const consensus::PollClosed& result);
     void left_roster(const consensus::MemberRecord& member);
-    /// Records and logs a vote of this member that was not counted, unless one is recorded already.
+    /// Records and logs that this member voted too late to be counted. Does nothing if the poll's
+    /// record already has a vote from this member.
     void voted_late(PollId poll, PollAnswer answer);
 
     /// Call before the snapshot `next` replaces the state machine. Completes the records of polls

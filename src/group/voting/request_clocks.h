@@ -6,9 +6,9 @@
 // error (GroupTime::strayed) as its requester saw it, and a restart changes that value. But a
 // leader of version 0.1.0 overwrites the action's value with its own, which hides the restart.
 //
-// Each member therefore takes the requester's value from the poll's result, or guesses it. It
-// corrects only the copy of the action that it schedules locally, because the replicated state must
-// stay identical to the leader's.
+// RequestClocks recovers the requester's value from the poll's result, or guesses the value if the
+// requester sent none. Only the locally scheduled copy of the action is corrected, because the
+// replicated state must stay identical to the leader's.
 #pragma once
 
 #include <map>

@@ -65,7 +65,7 @@ public:
         }
     }
     /// Posts all outcomes without waiting for the disk. Call it when this member stops or the group
-    /// must be reset, because written() may not be called again.
+    /// must be reset, because the outcomes could otherwise wait forever for written().
     void release_all() { written(unwritten); }
 
 private:

@@ -1,9 +1,10 @@
 // Connects a GroupClock and a WallClockMonitor to the group's loop: adds timestamps to Raft's
 // frames, reads them from incoming frames, and publishes the group time to other threads.
 //
-// MemberOptions::clock decides how many Appends and AppendReplies have timestamps: all with
-// `group`, about one per follower and heartbeat interval with `realtime` or `tai`, and none with
-// `monotonic`.
+// Which Appends and AppendReplies carry timestamps depends on MemberOptions::clock:
+// - `group`: all of them.
+// - `realtime` or `tai`: about one per follower in each heartbeat interval.
+// - `monotonic`: none.
 #pragma once
 
 #include <functional>
@@ -60,12 +61,11 @@ private:
     base::RecyclingMap<MemberId, Follower> followers_;
     /// True if a wire::Tick has arrived, so that the next AppendReply must carry timestamps.
     bool owes_reply_ = false;
-    /// The term of the last log entry, frozen while this member leads. GroupClock::consider()
-    /// distrusts a voter's clock estimate from an earlier term.
+    /// The term of the last log entry, not updated while this member leads. GroupClock::consider()
+    /// treats a voter's clock estimate from an earlier term as outdated.
     ///
-    /// The log's actual last term would not work for the vote that wins an election. Raft processes
-    /// that vote first, and appends an entry of the new term. The estimate that came with the vote
-    /// would then always look outdated.
+    /// The term is cached because Raft appends an entry of the new term as soon as the winning vote
+    /// arrives. Compared with that entry, the estimate in the vote would always be outdated.
     raft::Term last_term_ = 0;
 };
 

@@ -60,13 +60,13 @@ private:
     io::Mailbox& mailbox_;
     std::pair<MemberId, raft::Term> leader_;
     Nanos led_since_{};
-    bool is_synchronised_ = false;  ///< the kernel's wall clock status; false while unknown
+    /// True if the kernel reported the wall clock as synchronised when it was last queried.
+    bool is_synchronised_ = false;
     Nanos queried_kernel_at_ = base::long_ago;
-    /// Lets median() detect a stale median. The median is an offset from the group clock, so it
-    /// becomes stale when that clock shifts. Every such shift changes GroupTime::strayed.
-    ///
-    /// This field holds GroupTime::strayed as of the last update_median(), or 0 if that call
-    /// computed no median. median() returns nullopt if the current value differs.
+    /// The group clock's accumulated error (GroupTime::strayed) at the last update_median(), or 0
+    /// if that call computed no median. If the accumulated error has changed since, the group clock
+    /// has shifted. The median, an offset from that clock, is then stale, and median() returns
+    /// nullopt.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;

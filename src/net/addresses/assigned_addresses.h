@@ -31,9 +31,11 @@ struct AssignedAddress {
 /// cannot be queried, or if an address change interrupts the query. Allocates.
 std::optional<std::vector<AssignedAddress>> assigned_addresses();
 
-/// Returns the `advertised` address from which to send to `to`, if the kernel would choose another
-/// address in the same subnet. The peer's firewall may reject that other address, or it may move to
-/// another host at a failover. Returns nullopt to leave the choice to the kernel.
+/// Returns the source address for traffic to `to`, or nullopt to let the kernel choose.
+///
+/// If this host has several addresses in one subnet, the kernel may choose one that the member does
+/// not advertise. Such an address may be blocked by the peer's firewall, or move to another host at
+/// a failover. In that case, the result is the `advertised` address in the same subnet.
 std::optional<SocketAddress> choose_source(std::span<const AssignedAddress> advertised,
                                            const SocketAddress& to);
 

@@ -27,8 +27,8 @@ Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAd
 /// find_own_address(). Fails with bad_argument if `listen` is malformed, with not_permitted if file
 /// descriptors have run out, and with cannot_bind for any other error.
 ///
-/// Each connection inherits `dscp` from the listening socket during its TCP handshake. Handshakes
-/// can begin as soon as listen() is called, so this function sets `dscp` first.
+/// The socket is marked with `dscp` before it starts listening, so that even the first connection
+/// inherits the mark.
 Result<Fd> listen_on(const std::string& listen, std::uint8_t dscp = 0);
 Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given, std::uint8_t dscp = 0);
 

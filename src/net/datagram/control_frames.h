@@ -19,10 +19,9 @@ namespace quorate::net {
 using AddressBook = std::map<std::string, std::vector<std::string>>;
 inline constexpr std::size_t max_address_book = 1024;
 
-/// The control frame that sets up a channel (the ordered flow of frames between two members, over
-/// both TCP and UDP). The offer is sent over TCP. It tells the receiver two things:
-/// - The later frames on this TCP connection belong to the receiver's channel with the peer `from`.
-/// - The receiver must use `key` for the datagrams that it sends to that peer.
+/// The control frame that sets up a channel. When member A sends an offer to member B over TCP:
+/// - A's later frames on that connection belong to the channel between A and B.
+/// - B must use `key` for the datagrams that it sends to A.
 struct ChannelOffer {
     std::string from = {};  ///< the sender's main endpoint (`advertise`)
     /// The endpoint that the sender dialled. Empty if the offer only announces the endpoints in

@@ -40,7 +40,7 @@ struct DatagramKey {
     DatagramKey& operator=(const DatagramKey&) = default;
     ~DatagramKey();
 
-    /// Writes the datagram for `packet` into `buffer`, and returns it.
+    /// Wraps `packet` in a datagram, encrypted if `secret` is set. Returns a view into `buffer`.
     std::string_view seal(std::string_view packet,
                           std::span<char, max_datagram_bytes> buffer) const;
     /// Decrypts in place. Returns the packet, or nullopt if the datagram is forged or truncated.

@@ -25,8 +25,8 @@ public:
         std::shared_ptr<const Fd> socket;
         std::uint8_t index = 0;
     };
-    /// Returns a UDP socket that no other group is using, and opens one if needed. It has the same
-    /// address and port as the TCP socket `listener`. Fails with cannot_bind.
+    /// Returns a UDP socket for one group, bound to the address and port of the TCP socket
+    /// `listener`. Reuses an unused socket if there is one. Fails with cannot_bind.
     Result<Slot> take_slot(int listener);
 
 private:
@@ -68,8 +68,8 @@ private:
         std::array<iovec, batch> vectors = {};
         std::array<mmsghdr, batch> headers = {};
     };
-    /// Sends the queued datagram `at` through overflow_, because the main socket's buffer is full.
-    /// Returns false on failure.
+    /// Sends the queued datagram with index `at` through a spare socket (`overflow_`). Call it when
+    /// the main socket's send buffer is full. Returns false on failure.
     bool send_by_overflow(std::size_t at, base::Nanos now);
 
     const DatagramPort::Slot slot_;

@@ -26,8 +26,9 @@ struct ChannelHost {
     std::vector<std::string> further_endpoints;
     bool has_keys = false;
     AddressBook book = {};
-    base::Nanos now{};                                  ///< the current time, cached
-    std::vector<io::TransportEvent>* events = nullptr;  ///< the output of PeerChannels::collect()
+    base::Nanos now{};  ///< the current time, cached
+    /// The list to which channels append their events. Null except during PeerChannels::collect().
+    std::vector<io::TransportEvent>* events = nullptr;
 
     /// Returns a ChannelOffer with only the addresses filled in. The offer always lists this
     /// member's endpoints. If `with_book` is set, the offer also lists the endpoints of up to
@@ -79,9 +80,9 @@ public:
     /// Handles the close of an incoming connection. Does nothing unless that connection carried the
     /// last accepted offer.
     ///
-    /// If may_accept() has rejected an offer, the rejected offer may have been the peer's latest,
-    /// even if it came on an older connection. In that case this member restarts the channel's
-    /// setup: it sends its own offer, to prompt the peer to offer again.
+    /// While that connection was open, may_accept() rejected offers on older connections, although
+    /// the peer may still be using one of those. So if any offer was rejected, this function sends
+    /// an offer to prompt the peer for a new one.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or
