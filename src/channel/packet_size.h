@@ -54,8 +54,9 @@ private:
     static constexpr std::size_t max_losses = 3;  ///< the RFC's MAX_PROBES
 
     std::size_t full_data_ = max_packet_bytes - max_header_bytes;
-    /// Counts lost packets with more than base_data. Reset when a packet with at least
-    /// shortest_lost_ bytes of data arrives.
+    /// The number of long packets (more data than base_data) that were lost. At max_losses, the
+    /// path counts as a black hole. The count is reset when a packet arrives that is at least as
+    /// long as one of the lost ones.
     std::size_t losses_ = 0;
     std::size_t shortest_lost_ = 0;
     base::Nanos reduced_until_ = base::long_ago;

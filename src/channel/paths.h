@@ -16,7 +16,7 @@
 namespace quorate::channel {
 
 struct Path {
-    PathState state = PathState::unknown;  ///< never tcp_only
+    PathState state = PathState::unknown;  ///< whether datagrams arrive: unknown, up or down
     Nanos round_trip{};                    ///< smoothed as in RFC 6298
     Nanos variation{};
     Nanos latest_round_trip{};
@@ -92,8 +92,8 @@ private:
         std::uint32_t clock_offset_us = 0;  ///< that packet's `sent_us` minus its arrival time
         double expected = 0;
         double missed = 0;
-        /// Bit N is set if packet `sequence` - N was counted as lost. If that packet arrives late,
-        /// receive() subtracts it from `missed`.
+        /// A bitmap of the recent packets that were counted as lost, so that receive() can correct
+        /// `missed` if one arrives late. Bit N stands for sequence number `sequence - N`.
         std::uint64_t missing = 0;
         Nanos decay_at = base::long_ago;
     };

@@ -16,9 +16,9 @@ public:
     /// Adds the data of a packet. Returns false, and stores nothing, if the data starts beyond
     /// receive_window, or if it is out of order and the buffer for such data is full.
     bool add_bytes(Position position, std::string_view bytes, Carrier& carrier);
-    /// Delivers a frame from TCP at once, unless it is a duplicate. This preserves the order of
-    /// frames, because the sender passes all unacknowledged frames to TCP in order. An earlier
-    /// frame is thus never left to arrive by datagram alone.
+    /// Delivers a frame that arrived over TCP, unless it is a duplicate. There is no need to wait
+    /// for missing datagrams: before sending this frame, the sender also sent all earlier
+    /// unacknowledged frames over TCP.
     void add_frame(Position position, Payload frame, Carrier& carrier);
     /// Stops waiting for the frames before `position`, which the sender no longer has. If they
     /// still arrive on an older TCP connection, they are delivered, possibly after later frames.

@@ -8,8 +8,8 @@
 namespace quorate::channel {
 
 namespace {
-/// Limits redials on a flapping network. A connection must be this old before it moves back to a
-/// preferred (lower-numbered) path. This value also caps DialHistory::lossy_hold_off.
+/// How long a connection stays on a fallback path before it may return to a preferred
+/// (lower-numbered) one. The wait limits redials if the preferred path flaps.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
 /// The initial DialHistory::lossy_hold_off. It is short because a move can fail by chance: if the
 /// SYN on the better path is lost, the link reconnects on the lossy path, and should retry soon.
@@ -80,10 +80,10 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     }
     const bool is_settled =
         connection.is_open && now >= connection.open_since + least_time_on_spare;
-    // Leave a path that is down, meaning that its datagrams do not arrive. If the path used to be
-    // up, it has failed, so leave at once. If the path was never up, a firewall may be blocking
-    // only UDP. TCP might then work here but not on `best_path`, so wait until the connection is
-    // least_time_on_spare old.
+    // A path is `down` if its datagrams do not arrive, which has two possible causes:
+    // - If datagrams used to arrive, the path has failed. Redial at once.
+    // - If they never did, a firewall may block only UDP, and this may be the only path on which
+    //   TCP works. Keep the connection for least_time_on_spare before trying `best_path`.
     const bool is_cut =
         state == PathState::down && connection.is_connected && (history.path_was_up || is_settled);
     const bool may_return =

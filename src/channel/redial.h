@@ -20,10 +20,11 @@ struct DialHistory {
     Nanos left_lossy_path_at = base::long_ago;
     /// The minimum age of a connection before it moves off a lossy path.
     Nanos lossy_hold_off{};
-    /// The TCP maximum segment size for later connections. Set when a connection stalls because the
-    /// path drops long packets. The limit is never cleared, because a second stall might go
-    /// undiagnosed. The channel recognises this fault only by losing long datagrams, and it sends
-    /// no long datagrams while TCP is stuck on a long frame.
+    /// The TCP maximum segment size for new connections, set once an MTU black hole has stalled a
+    /// connection.
+    ///
+    /// It is never cleared, because the black hole might not be detected again: detection relies on
+    /// the loss of long datagrams, and none are sent while TCP is stuck on a long frame.
     std::optional<std::size_t> segment_limit;
 };
 

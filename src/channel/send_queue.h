@@ -1,8 +1,9 @@
 // Keeps a channel's ordered frames until the peer acknowledges them or discard() drops them, and
 // tracks which of them were passed to TCP.
 //
-// Invariant: frames are passed to TCP in order, omitting only those that are acknowledged or
-// discarded. The receiver therefore never holds back a frame from TCP to wait for a datagram.
+// Invariant: before a frame is passed to TCP, every earlier frame has been passed to TCP,
+// acknowledged or discarded. So when a frame arrives over TCP, the receiver can deliver it at once,
+// without waiting for earlier frames to arrive by datagram.
 #pragma once
 
 #include <span>
@@ -37,8 +38,9 @@ public:
     /// Drops all frames without waiting for their acknowledgement, leaving their delivery to TCP
     /// alone. The caller must have called stream_all().
     void discard();
-    /// Returns the position of the next frame for TCP. The caller must send this position to the
-    /// peer with Carrier::stream_marker().
+    /// Returns the position of the next frame that will be passed to TCP. From then on,
+    /// stream_all() assumes that the peer knows this position, so the caller must send it with
+    /// Carrier::stream_marker().
     Position take_marker();
     /// Prepares to pass all kept frames to a new connection. `unsent` lists the last frames that
     /// were passed to the old connection but never written to its socket. If discard() dropped any

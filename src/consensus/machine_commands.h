@@ -109,13 +109,12 @@ struct ReplicaNote {
     /// The offset in UserMachine::commands of the next command that the replica will apply. Nullopt
     /// unless the replica lags.
     std::optional<std::uint64_t> cursor = {};
-    std::string problem = {};  ///< printable UTF-8
+    std::string problem = {};  ///< the replica's error message in printable UTF-8, or empty
     /// True if, after restore(), the replica's snapshot() did not reproduce the restored bytes.
     bool unverified = false;
     bool observer = false;  ///< True if the replica's member is an observer.
-    /// True if this replica includes stopped replicas when it computes the lowest replica version
-    /// (Replicated::common_version()). UserMachine::Control::absent lists the stopped replicas that
-    /// may return. Releases from 0.3.0 on always set this flag, so false means an older release.
+    /// True if Replicated::common_version() on this replica also counts stopped replicas
+    /// (UserMachine::Control::absent). Only releases before 0.3.0 send false.
     bool awaits_absent = false;
     bool operator==(const ReplicaNote&) const = default;
 };
@@ -168,15 +167,16 @@ struct ControlMachine {
     /// The id of the snapshot after which the commands covered by `claim` begin. The group ignores
     /// `claim` if the stored snapshot has a different id.
     std::uint64_t claim_snapshot = 0;
-    /// If set, the group stops waiting for replicas that will not start. The list of stopped
-    /// replicas (UserMachine::Control::absent) is truncated to its `max_absent` lowest versions,
-    /// and the count of replicas that have never started (Control::unseen) is set to 0.
+    /// Makes the group forget replicas that are no longer expected to start, so that their versions
+    /// do not block an upgrade. If set, UserMachine::Control::absent keeps only its `max_absent`
+    /// lowest versions, and Control::unseen becomes 0.
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
-    /// Returns whether applying this entry creates the machine if it does not exist. From protocol
-    /// level 5, only an `attach` or `open` for checkpoint 0 does so. Other entries that were in
-    /// flight during a machine's removal therefore cannot recreate it.
+    /// Returns whether this entry creates the machine if it is missing. Only the steps that can
+    /// begin a machine's life do so (`checkpoint` is 0 until the first checkpoint). Otherwise a
+    /// delayed step, such as an upload, could recreate a removed machine. This rule applies from
+    /// protocol level 5.
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }

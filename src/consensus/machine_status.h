@@ -1,4 +1,4 @@
-// Describes the user state machines of a replicated state for monitoring.
+// Builds a MachineStatus for each user state machine, for monitoring.
 #pragma once
 
 #include <functional>

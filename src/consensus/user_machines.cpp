@@ -128,11 +128,11 @@ void record_departure(UserMachine::Control& control, MemberId member) {
     erase_note(control, member);
 }
 
-/// Records that a replica with `version` has started, so that one replica fewer is missing.
-/// - If Control::absent, the versions of the stopped replicas, contains `version`, removes it.
-/// - If `absent` has only other versions, assumes that a stopped replica was upgraded, and removes
-///   the lowest version.
-/// - If `absent` is empty, decrements Control::unseen, the count of replicas that never started.
+/// Records that a replica with `version` has started. A restart can change a member's id, so this
+/// function guesses which of the expected replicas it is, in this order:
+/// - a stopped replica (Control::absent) with the same version;
+/// - the stopped replica with the lowest version, which was presumably upgraded;
+/// - a replica that has never run before (Control::unseen).
 void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     const auto same = std::ranges::find(control.absent, version);
     if (!control.absent.empty()) {

@@ -3,7 +3,8 @@
 // restore a replica even if no other replica is running. Replicas produce the next snapshot through
 // a checkpoint (docs/internals/replicas.md, User state machines).
 //
-// Deterministic. A copy shares all bulk data with the original, and another thread may read it.
+// All operations are deterministic. A copy of a UserMachines object shares the snapshots and
+// commands with the original, and another thread may read the copy.
 #pragma once
 
 #include <cstddef>
@@ -44,16 +45,15 @@ struct CommandVersions {
     /// version may not understand them, so its snapshot must not replace them.
     std::uint32_t submitter = 0;
     /// The version that a replica needs to apply all of these commands. A command may use any
-    /// feature that all replicas supported when the command was stored. So each command requires
-    /// the lowest version that any replica had at that time. This field is the maximum of those
-    /// requirements.
+    /// feature that all replicas supported when it was stored. For example, a command that was
+    /// stored while the replicas had versions 2, 3 and 3 needs version 2.
     std::uint32_t common = 0;
     bool operator==(const CommandVersions&) const = default;
 };
 
 struct UserMachine {
-    /// The fields that storing a command rarely changes. Copies of a UserMachine share one
-    /// immutable Control, so changing a field requires a new Control.
+    /// The machine's rarely changing fields. Copies of a UserMachine share one Control, which is
+    /// copied on write.
     struct Control {
         Payload name;
         std::vector<MemberId> replicas = {};  ///< the members that a checkpoint waits for; sorted

@@ -100,10 +100,10 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // Do not create a lock node while all locks are revoked, because LockRevoker would remove it at
-    // once. All locks are revoked when the application has not called dispatch() within
-    // component_timeout. This code can still run during that time, if the application calls only
-    // next_event(), which does not reset the timeout.
+    // If the application does not call dispatch() within component_timeout, all its locks are
+    // revoked. Do not create a lock node then, because LockRevoker would remove it at once. This
+    // case arises if the application calls only next_event(), which runs this code but does not
+    // reset the timeout.
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.

@@ -53,8 +53,8 @@ struct Context {
     /// True once the group has accepted this process: the roster (the agreed member list) has
     /// contained this member's current id together with the run number and token of start().
     bool admitted = false;
-    /// Returns the number after which this run counts its requests and sync queries. The high bits
-    /// hold the run, which makes those numbers unique across restarts.
+    /// Returns the offset that this process adds to its request and sync query numbers, to make
+    /// them unique across restarts.
     std::uint64_t numbers_before_run() const { return run << 40; }
     /// The group size that this member was configured with. Every recovery from a data directory
     /// saves it here, and then overwrites options.spec.size with the stored size, which may be the
@@ -69,8 +69,8 @@ struct Context {
     /// data. The member must then get the group's data from an existing incarnation.
     bool only_joins = false;
     /// True if GroupSpec::max_voters was left at its default, so every member may become a voter.
-    /// options.spec.max_voters cannot show this, because the default there is overwritten with the
-    /// value that is sent to peers (base::exchanged_max_voters()).
+    /// In that case options.spec.max_voters is 7, for compatibility with older members
+    /// (base::exchanged_max_voters()). This flag distinguishes the default from an explicit 7.
     bool all_vote = false;
     /// True while this member has been without a quorum for longer than refound_after.
     bool has_waited_long = false;

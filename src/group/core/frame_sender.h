@@ -53,7 +53,8 @@ public:
     /// with stream_ahead(), bypassing the queue. Also subtracts the size of the entries in `append`
     /// from the estimate of queued bulk data, so call it exactly once per Append.
     bool weigh_against_bulk(MemberId to, const raft::Append& append);
-    /// Resets the count of bulk data for each link that has drained. Call it once per heartbeat.
+    /// Resets the estimate of queued bulk data to 0 for each peer whose send queue has drained.
+    /// Call it once per heartbeat.
     void forget_sent_bulk();
 
     /// Returns the latest known run (start number) of `id`. Returns 0 if none is known, or if this

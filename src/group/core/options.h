@@ -45,11 +45,9 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long to postpone a user state machine's compaction for a member that has disappeared
-    /// (machines/compaction_pin.h). Applies if the results of the member's commands were not yet
-    /// checked against the other replicas. Those replicas may have diverged, so their snapshots may
-    /// lack the effect of an acknowledged command. Until the compaction, the member can return and
-    /// replay the commands.
+    /// How long a state machine's compaction waits for a submitter that has disappeared before its
+    /// replies were compared with those of the other replicas. Compacting at once could lose the
+    /// effect of an acknowledged command (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

@@ -41,8 +41,9 @@ struct Peer {
     /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
     /// `size` come from that reply.
     Nanos answered_at = base::long_ago;
-    /// The time of the last second-hand evidence that this peer is alive: a third member, itself
-    /// not in any incarnation, reported a recent reply from the peer.
+    /// When another member's HelloReply last listed this peer as a contact, which shows that the
+    /// peer is alive. Only a sender outside any incarnation counts, because such a sender lists
+    /// just the peers that respond to it.
     Nanos heard_indirectly_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;

@@ -22,10 +22,10 @@ public:
     /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
     /// enough for this member to lead and to hold the lease.
     ///
-    /// For the lease, each replica must have caught up since this member last lost contact with the
-    /// group. To check that, the periods of unbroken contact are numbered. `synced`
-    /// (io::MachineView::synced) is the current period's number, or 0 if this member has not yet
-    /// synced with the leader in this period.
+    /// `synced` identifies this member's current period of unbroken contact with the group, and is
+    /// 0 until the member has synced with the leader (io::MachineView::synced). A replica that
+    /// caught up in an earlier period may have missed commands, so it must catch up again before
+    /// this member gets the lease.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;

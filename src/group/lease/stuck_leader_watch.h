@@ -35,9 +35,9 @@ public:
         const Nanos timeout = context.timing().election_max;
         if (std::exchange(reported_at_, now) + 4 * timeout + context.timing().peer_timeout < now)
             first_reported_at_ = now;
-        // Act only after reports have been arriving for two election timeouts, because a voter that
-        // has just started may not have heard from the leader yet. Commits must also have stalled,
-        // and this member must be following a leader and have no disk write pending.
+        // One report does not show that the leader is stuck, because a voter that has just started
+        // may not have heard from the leader yet. Wait until voters have reported having no leader
+        // for two election timeouts.
         if (now < first_reported_at_ + 2 * timeout ||
             progressed_at_ > now - request_timeout - timeout ||
             raft.role() != raft::Role::follower || !raft.leader() ||

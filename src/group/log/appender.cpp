@@ -76,12 +76,11 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// A durable group queues all commands but Join and Leave in `early_` until its first commit, which
-/// shows that the founding (bootstrap) has succeeded. After a failed founding, the members must
-/// discard the log to try again. They never discard application data, so a command that was
-/// appended too early could block the retry.
+/// Keeps application data out of a durable group's log until the first commit shows that the
+/// founding has succeeded. To retry a failed founding, the members must discard their logs, and
+/// they refuse to discard a log that contains application data.
 ///
-/// After the first commit, new commands are still queued until `early_` is empty, to preserve their
+/// After the first commit, new commands still queue behind those in `early_`, to preserve their
 /// order.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
@@ -154,9 +153,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
             return std::holds_alternative<consensus::OpenPoll>(each);
         }));
     };
-    // Reject the command if it would open too many polls. Also reject it if it must wait for a
-    // timestamp and `unstamped_` is full. That queue has room for two commands per poll, because a
-    // follower on a congested link sends each cancellation twice (Forwarder::send_copy_ahead()).
+    // Limit the open polls, and the commands that wait for a timestamp (`unstamped_`). The second
+    // limit is two commands per poll, because a follower may send a request to cancel a timed
+    // action twice (Forwarder::send_copy_ahead()).
     if ((asks && polls_.is_full(queued_polls())) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,

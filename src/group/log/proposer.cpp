@@ -41,9 +41,9 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    // has_usable_quorum() is stricter than has_quorum(): it is also false if this member seems cut
-    // off from the leader. Use the stricter check only if no leader is known. A request to a known
-    // leader is worth trying, because it may get through an intermittent connection.
+    // While a leader is known, try the request even if the connection to it seems broken, because
+    // the fault may be intermittent. Otherwise use the stricter has_usable_quorum(), which is also
+    // false if the other voters follow a leader that this member cannot reach.
     if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
             ErrorCode::no_quorum,
@@ -350,13 +350,11 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
-        // Fail the request if `done` is the outcome of another request with the same number. A
-        // process on a copy of this member's data directory can reuse a number, if some members run
-        // a Quorate version that cannot detect the copy. For a request that is not a retry, there
-        // are two signs of this:
-        // - an earlier entry had the same number (`is_repeated`); or
-        // - the outcome has results of registry operations (`done.parts`) although the request had
-        //   no such operations, or vice versa.
+        // Do not report the success of a clone's request as this member's own. A clone (a process
+        // on a copy of the data directory) can use the same request numbers, and older Quorate
+        // versions do not detect it. Unless this request is a retry, either sign reveals a clone:
+        // - the request number is in the log twice (`is_repeated`);
+        // - only one of the request and the outcome has registry operations (`parts`).
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

@@ -53,11 +53,12 @@ public:
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
-    /// Proposes the short ordered messages at the front of `commands`, encoded into one shared
-    /// buffer, and returns how many it has consumed. Returns 0 if fewer than two qualify; the
-    /// caller must then handle the first command alone. Pass the request numbers as the component
-    /// assigned them: this function adds the offset that makes them unique across restarts
-    /// (EventOutbox::requests_before()).
+    /// Proposes the short ordered messages at the front of `commands` as one batch, and returns how
+    /// many it has consumed. Returns 0 if fewer than two qualify; the caller must then handle the
+    /// first command alone.
+    ///
+    /// This function adds EventOutbox::requests_before() to each request number, so the caller must
+    /// not add it.
     std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually

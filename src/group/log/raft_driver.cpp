@@ -36,11 +36,9 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       applied_index_(group.raft->handed_out()) {}
 
 void RaftDriver::process_output() {
-    // Compacted entries are freed gradually. If all were freed at once, malloc would return the
-    // memory to the system, and later allocations would cause page faults. So carry_out() frees old
-    // entries at the rate at which it applies new ones, and malloc reuses the memory. That rate is
-    // too low if the member is idle or several compactions have piled up, so free extra entries
-    // here.
+    // Free some compacted entries if carry_out() is not keeping up. carry_out() frees them only as
+    // fast as it applies new entries, so that malloc reuses the memory. Freeing them all at once
+    // would return the memory to the system, and cause page faults later.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
     if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
@@ -48,10 +46,9 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // `slice` is how many bytes of committed entries fit into `may_apply_`, this loop
-        // iteration's remaining budget. A byte costs 1 if its entry is applied in a batch
-        // (consensus::OrderedRun), and `cost_outside_runs` otherwise. Assume that the next entries
-        // will be batched if the last one was.
+        // Take only as many bytes of committed entries as this loop iteration may still apply
+        // (`may_apply_`). Unbatched entries use up that budget `cost_outside_runs` times as fast as
+        // batched ones. Assume that the next entries will be batched if the last one was.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
