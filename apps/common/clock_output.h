@@ -9,9 +9,9 @@
 
 namespace quorate::apps {
 
-/// Returns whether the member's wall clock is too far from the median of the voters' clocks, even
-/// allowing for the measurement error. The threshold is half the default ActionOptions::tolerance,
-/// to warn before timed actions fail. The Prometheus alert QuorateClockOffset uses the same value.
+/// Returns whether to warn about the offset of the member's wall clock from the voters' median. The
+/// threshold is half the default tolerance of timed actions, so that the warning comes before they
+/// fail. Keep it equal to the threshold of the Prometheus alert QuorateClockOffset.
 inline bool is_clock_off(const GroupStatus& status) {
     return status.clock_offset &&
            std::chrono::abs(*status.clock_offset) - status.clock_offset_error >

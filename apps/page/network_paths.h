@@ -14,13 +14,11 @@ namespace quorate::apps::page {
 
 class NetworkPaths {
 public:
-    /// Adds the table of network paths to `now`, the JSON object that the status page displays. The
-    /// rows go to now["paths"], and the number of rows that did not fit to now["paths_left_out"].
-    /// Also adds a warning to `findings` for each kind of persistent fault. `members` holds one
-    /// status response per member.
+    /// Adds the table of network paths to `now`, the status page's JSON object, and adds warnings
+    /// about persistent faults to `findings`. `members` holds one status response per member.
     ///
-    /// The table and the path warnings are recomputed at most once per second, which keeps the
-    /// numbers legible and limits how often browsers reload the data.
+    /// The table and the path warnings change at most once per second, so that the numbers do not
+    /// flicker and browsers reload the data less often.
     void describe(const std::vector<const InspectedStatus*>& members, std::int64_t now_ms,
                   Json& now, Findings& findings);
 

@@ -1,4 +1,5 @@
-// The page's read-only web server. It serves the embedded files at /, and a Board's JSON at /data.
+// The read-only web server of `quorate page`. It serves the status page's embedded files at /, and
+// the status as JSON (held by a Board, see board.h) at /data.
 //
 //   auto server = page::Server::start("127.0.0.1:8800", board);
 //   if (server) std::cout << (*server)->url() << '\n';

@@ -87,10 +87,9 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
-    // Avoid a false "degraded" alert in a group that is meant to run only one program. After a
-    // member restarts, expects_standby() is true for a grace period, so a standby appears to be
-    // missing. The grace period ends at `is_only_program_at_`. Alert only if the group is still
-    // degraded when a further `before_alert` has passed.
+    // A group that is deployed without a standby looks degraded after a member restarts, because
+    // this member expects a standby until `is_only_program_at_`. To avoid a false alert, count the
+    // `before_alert` delay from that time.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

@@ -92,8 +92,8 @@ void fit_member(const Values& values, GroupOptions& group) {
                "must be member: an observer or witness never holds the lease; start it with "
                "quorate member instead");
     }
-    // With lower limits, the library could reject requests that `quorate run` itself makes, such as
-    // resign() or the write of a full switch-over history.
+    // `quorate run` needs these minimums for its own requests, such as resigning or writing a full
+    // switch-over history.
     if (member.mailbox_commands < 64)
         refuse("mailbox-commands", "must be at least 64 for quorate run");
     if (member.message_bytes < 64 << 10)

@@ -140,9 +140,8 @@ void RunSession::exit() {
 /// the program exits.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
-    // Count `shutdown_within` twice, because a --warm program (one that keeps running on standby)
-    // may need that time twice: first to read the command "standby" from QUORATE_FD, and then to
-    // exit.
+    // A --warm program stops in two steps, each of which may take `shutdown_within`: it reads the
+    // command "standby" from QUORATE_FD, and then it exits.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 

@@ -13,14 +13,13 @@ constexpr const char* ending_topic = "quorate.run.ended";
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
-/// A group reset (a new bootstrap with a new log) can lose the operator's settings in the registry.
-/// This is how long to wait for other members to rejoin and restore the settings from their caches.
-/// The wait is long enough for a member to retry its connection once and its registry write once.
+/// After a group reset, this member waits about this long before it activates the program, so that
+/// other members can rejoin and restore the operator's settings. The time allows for one retried
+/// connection and one retried registry write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// The JSON field that records when the operator wrote the settings, as a Node::changed_at() value.
-/// The node's own changed_at() is not enough, because it also advances when a member restores its
-/// cached copy. That old copy would then appear newer than the operator's latest change.
+/// The JSON key under which a member stores KnownNode::ordered_at when it rewrites the operator's
+/// settings. Without it, restored old settings would look like the operator's latest change.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {
@@ -109,9 +108,8 @@ bool SharedState::read(KnownNode& node) {
         node.is_outdated = !node.data.empty();
         return false;
     }
-    // A group reset can roll the registry back to a lagging member's copy, so `found` may be older
-    // than the cached `node.data`. In that case keep `node.data`, and set `is_outdated` so that
-    // update() writes it back to the registry.
+    // A group reset can roll the registry back, so `found` may be older than the cached `node`. If
+    // so, keep the cached data, which update() will write back.
     const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
                                                     ordered_at_field, found.changed_at());
     const bool is_copy = ordered_at != found.changed_at();
@@ -174,9 +172,9 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     }
 }
 
-/// After a group reset, `awaits_orders_` delays the program's activation. The delay lets the other
-/// members restore two registry nodes from their caches: the operator's settings (the "orders") and
-/// the switch-over history. This function clears `awaits_orders_` when the delay is over.
+/// Clears `awaits_orders_`, which lets the program activate, once the operator's settings have been
+/// restored after a group reset or the wait has timed out. `has_new_data` is true if the settings
+/// or the switch-over history have just changed in the registry.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
     const bool is_complete = count_deployed(status) >= status.size;
@@ -184,23 +182,20 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
     const bool has_node = control_node_.version || history_node_.version;
     if (!has_leader) has_leader_since_.reset();
     if (!has_leader || !is_complete) is_complete_since_.reset();
-    // Stop waiting for the operator's settings in either of these cases:
-    // - Some member has already activated its program since the reset.
-    // - All members have joined, and the settings or the history have just changed. A member
-    //   restores the settings before it writes the history, so a changed history implies that the
-    //   settings are restored.
+    // Waiting is pointless once any member has activated its program since the reset.
+    //
+    // If all members have joined, treat new data as the awaited restore. A new history counts too,
+    // because a member always restores the settings before it writes the history.
     if (was_activated || (has_new_data && is_complete)) {
         awaits_orders_ = false;
     } else if (has_leader) {
         if (!has_leader_since_) has_leader_since_ = now;
         if (is_complete && !is_complete_since_) is_complete_since_ = now;
-        // Wait for at most `time_to_restore` + `election_max` after a leader appears. The
-        // `election_max` is added below, because members may be unable to join until the new leader
-        // has its lease.
+        // The wait times out at `until` + `election_max`. The margin is needed because members may
+        // be unable to join before the new leader has its lease.
         Duration until = *has_leader_since_ + time_to_restore;
-        // Shorten the wait if all members have joined and the registry already holds the settings
-        // or the history. The last member to join may still have a newer copy in its cache, so
-        // allow that member `election_max` to write its copy.
+        // If all members have joined and the registry holds the settings or the history, wait only
+        // `election_max` from the last join. That lets the last member write back any newer data.
         if (has_node && is_complete_since_) until = std::min(until, *is_complete_since_);
         awaits_orders_ = now < until + status.timing->election_max;
     }

@@ -51,9 +51,9 @@ private:
         std::string data = {};  ///< kept if the node disappears
         std::uint64_t created_at = 0;
         std::uint64_t changed_at = 0;
-        /// Shows which of two copies of the settings is newer. This is the value that `changed_at`
-        /// had when the operator wrote the settings. A member that rewrites the node, for example
-        /// after a group reset, advances `changed_at` but not `ordered_at`.
+        /// The number of the registry change in which the operator wrote these settings. If the
+        /// operator wrote them in change 10 and a member restored them in change 25, `ordered_at`
+        /// is 10 and `changed_at` is 25.
         std::uint64_t ordered_at = 0;
         std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
         /// True if the registry's node is missing or older than `data`, so `data` must be written
@@ -87,10 +87,9 @@ private:
     IncarnationId incarnation_;
     Duration had_leader_at_{};
     MemberId leader_;
-    /// True if a partition could have hidden a change of the operator's settings from this member.
-    /// Set whenever this member has joined and has a leader, because a partition can begin at any
-    /// time. Cleared if the quorum is lost through the leader's crash or departure, rather than
-    /// through a partition.
+    /// Whether to blame the next group reset on a partition, whose other side may have newer
+    /// operator settings. This is the default once this member has joined and has a leader. Cleared
+    /// if the quorum is lost because the leader crashed or left.
     bool may_miss_orders_ = false;
     std::optional<Duration> has_leader_since_;
     std::optional<Duration> is_complete_since_;

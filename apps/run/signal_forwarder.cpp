@@ -18,8 +18,8 @@ constexpr Duration longest_signal_hold = std::chrono::milliseconds(500);
 constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
 
 enum class SignalSample {
-    /// The program handles, ignores, awaits or deliberately blocks the signal. Blocking counts as
-    /// deliberate if the program leaves some other signal unblocked.
+    /// The program handles, ignores or awaits the signal, or blocks it without blocking all
+    /// signals.
     safe,
     masked,   ///< every thread blocks all signals, perhaps only briefly
     exposed,  ///< the signal may terminate the program

@@ -6,10 +6,9 @@
 // - An unhandled signal can appear blocked, because shells and the C library briefly block all
 //   signals while they start a process.
 //
-// The forwarder therefore keeps sampling for up to half a second, and sends the signal as soon as a
-// sample shows that it is safe. A sample in which all signals are blocked is inconclusive. If every
-// sample is of that kind, the forwarder assumes that the blocking is permanent, and sends the
-// signal when the time is up. Any other signal that is still pending then is discarded.
+// The forwarder therefore samples repeatedly, and sends the signal as soon as that is clearly safe.
+// After half a second it discards the signal, with one exception: a program that has blocked all
+// signals in every sample is assumed to block them permanently, so the signal is sent.
 #pragma once
 
 #include <sys/types.h>
@@ -32,17 +31,17 @@ public:
     /// terminate it. The other signals stay pending for up to half a second. Returns the signals
     /// that were discarded because that time ran out.
     ///
-    /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` is the
-    /// deadline for reading the threads' masks. If that deadline passes while a signal is being
-    /// checked, this call assumes that the signal would terminate the process, and does not send
-    /// the signal.
+    /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` bounds
+    /// the duration of this call: a scan of the threads is abandoned at that time, and its signal
+    /// counts as unsafe to send.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:
     struct Held {
         Duration until;
-        /// True if every sample so far has shown the program blocking all signals. If this is still
-        /// true at `until`, forward() sends the signal instead of discarding it.
+        /// True if the program has blocked all signals in every sample so far. If that lasts to the
+        /// deadline `until`, the blocking is assumed to be permanent, so the signal is safe to
+        /// send.
         bool always_masked = true;
     };
     std::map<int, Held> held_;

@@ -34,10 +34,10 @@ struct ProgramStatus {
     std::string last_exit = {};  ///< how it last ended unasked, such as "exit status 3"; or empty
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
-    /// Whether this member expects another member to run a standby copy of the program. In a group
-    /// of several members, the flag starts out true. It becomes false if all members have joined,
-    /// and none of the others publishes a ProgramStatus within a grace period. That happens if the
-    /// others are witnesses, for example.
+    /// Whether this member expects another member to run a standby copy of the program. If so,
+    /// assess() reports a missing standby as a problem. False in a group of one, or once
+    /// seems_to_have_one_program() has been true for a grace period (for example, because the other
+    /// members are witnesses).
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };
@@ -71,9 +71,8 @@ struct Assessment {
     std::string active;              ///< the name of the active member, or empty
     std::vector<std::string> ready;  ///< the names of the members that can take over
 };
-/// Returns true if the group appears to be deployed without a standby program. That is the case if
-/// all planned members (`group.size`) are in the roster, but at most one has published a
-/// ProgramStatus.
+/// Returns true if all planned members have joined, but at most one has announced a program by
+/// publishing a ProgramStatus. Such a group is probably deployed without a standby.
 bool seems_to_have_one_program(const GroupStatus& group);
 /// Assesses a standby group from one member's status. Returns nullopt if no member in the roster
 /// runs a program. A member that is missing from the roster is assumed to be a standby.

@@ -94,9 +94,10 @@ enum quorate_code {
     QUORATE_REPLY_LOST = 33
 };
 
-/// Returns the message of this thread's last failed call, or "". The library owns the text, and the
-/// thread's next failure overwrites it. Call it on the operating-system thread of the failed call: in Go,
-/// under runtime.LockOSThread(). Any thread; lock-free.
+/// Returns the message of this thread's last failed call, or "". The text is in a thread-local
+/// buffer of the library, which the next failure overwrites. Goroutines can change threads, so Go
+/// code must hold runtime.LockOSThread() across the failed call and this one.
+/// Any thread; lock-free.
 const char* quorate_error_message(void);
 /// Returns a static string such as "ok" or "no_leader", or "unknown" for an invalid code. Any thread; lock-free.
 const char* quorate_error_name(int code);
@@ -111,9 +112,9 @@ typedef struct quorate_id {
     uint64_t low;
 } quorate_id;
 
-/// A fencing token, which identifies one leader's term in a group. `term` is the Raft term. Terms
-/// start over when the group bootstraps again with a new log. Each such log has its own `epoch`, so
-/// compare tokens by `epoch` first, as quorate_token_older() does.
+/// A fencing token, which increases with each new leader. Tokens are ordered by `epoch`, then by
+/// the Raft `term` (see quorate_token_older()). When the group bootstraps again with a new log,
+/// `term` starts over and `epoch` normally increases (docs/concepts/guarantees.md).
 typedef struct quorate_token {
     uint64_t epoch;
     uint64_t term;
@@ -220,8 +221,8 @@ enum quorate_event_kind {
     /// receives (see quorate_request_vote()) also sets `request` and `error`.
     QUORATE_EVENT_VOTE_RESULT = 26,
     /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. The event is
-    /// queued within the action's `tolerance_ns` of the scheduled time. If you call
-    /// quorate_dispatch() late, it still delivers the event.
+    /// queued within the action's `tolerance_ns` of the scheduled time, but does not expire in the
+    /// queue. A late quorate_dispatch() can therefore deliver it outside that tolerance.
     QUORATE_EVENT_ACTION_DUE = 27,
     /// This member could not perform a timed action on time, and has skipped it. Sets `id`,
     /// `topic`, `scheduled_ns` and `text` (the reason).
@@ -271,8 +272,8 @@ typedef struct quorate_event {
     bool held;             ///< whether this member holds the lease
     bool from_leader;      ///< whether the sender was the leader; if so, `token` is its fencing token
     bool lost;             ///< true if `member` was evicted, false if it left voluntarily
-    /// For QUORATE_EVENT_GROUP_RESET: true if this member offers to carry its state machines over
-    /// the reset. The group restarts from the most up-to-date state that any member offers.
+    /// For QUORATE_EVENT_GROUP_RESET: true if this member offers its state machines' contents as
+    /// the initial state of the new log. The group adopts the most up-to-date offer.
     bool carries_state;
     const void* internal;  ///< private to the library
 } quorate_event;
@@ -310,22 +311,21 @@ int quorate_coordinator_create(const char* component, quorate_coordinator** coor
 /// Stops all groups like quorate_stop(), and frees them and the coordinator. Pending callbacks never run.
 /// Ignores NULL. Dispatch thread, outside callbacks; blocks for up to about 2 s.
 void quorate_coordinator_destroy(quorate_coordinator* coordinator);
-/// Starts to join the group TYPE.INSTANCE. QUORATE_EVENT_JOINED follows once the member has joined.
-/// `options` is copied, and may be NULL. A call that returns QUORATE_OK stores the group's handle
-/// in `*group` unless `group` is NULL. The coordinator owns the handle, which stays valid even
-/// after the member leaves.
+/// Starts to join the group TYPE.INSTANCE; QUORATE_EVENT_JOINED follows once the member has joined.
+/// `options` and `group` may be NULL. On success, `*group` receives the group's handle. The
+/// coordinator owns the handle, which stays valid even after the member leaves.
 ///
-/// If the coordinator has already joined this group, the member keeps its current options. The call
-/// then fails with QUORATE_BAD_ARGUMENT if a group-wide option, such as "size", differs. Any
-/// thread; blocks.
+/// A repeated call for a joined group does not change the member's options. It fails with
+/// QUORATE_BAD_ARGUMENT if a group-wide option, such as "size", differs from the first call.
+/// Any thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
 /// Creates a group's handle without joining the group, and stores it in `*group`. The coordinator
 /// owns the handle, and a later quorate_join() uses the same one.
 ///
-/// This lets the dispatch thread set the callbacks before another thread calls quorate_join(). In
-/// that case, pass NULL as the `group` argument of quorate_join(). Otherwise quorate_join() would
-/// write to your handle variable while the dispatch thread may be reading the variable.
+/// Use this function to set the callbacks on the dispatch thread before another thread joins. The
+/// joining thread should call quorate_join() with `group` = NULL, because storing the handle in the
+/// same variable again would race with the dispatch thread's reads.
 /// Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
@@ -382,9 +382,13 @@ int quorate_action_time(const quorate_group* group, int64_t* time_ns);
 int quorate_action_time_error(const quorate_group* group, int64_t* error_ns);
 
 // ---- requests ----
-// A request copies its data and returns at once. After QUORATE_OK, the optional callback `done` runs once with
-// a QUORATE_EVENT_REQUEST_DONE, whose `error` is the outcome. After any other return code, no callback runs.
-// `context` must stay valid until the request's last callback has run, or the coordinator is destroyed.
+// These functions are asynchronous: they copy their data and return at once. QUORATE_OK means only
+// that the request was accepted. The optional callback `done` later runs once, with the outcome in
+// the `error` field of a QUORATE_EVENT_REQUEST_DONE. If the function returns an error, no callback
+// runs.
+//
+// `context` must stay valid until the request's last callback has run, or the coordinator is
+// destroyed.
 
 /// Sends a copy of `data` to every member, including this one. Any thread; real-time.
 int quorate_send(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
@@ -443,8 +447,8 @@ typedef struct quorate_poll_options {
     /// The poll passes only if it gets at least this many yes votes.
     uint32_t min_yes;
     int64_t timeout_ns;    ///< how long the poll stays open; the default is 1 s
-    /// How far from its scheduled time a member may perform a timed action. A member whose clock
-    /// error may exceed this value votes no. The default is 100 ms.
+    /// The maximum time by which a timed action may be early or late. A member votes no unless its
+    /// clock is known to be at least this accurate. The default is 100 ms.
     int64_t tolerance_ns;
     /// A timed action must be decided at least this long before its scheduled time. The default is
     /// one heartbeat interval.
@@ -497,20 +501,23 @@ int quorate_mirror_create(quorate_group* group, const char* name, size_t capacit
 /// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
 void quorate_mirror_destroy(quorate_mirror* mirror);
 /// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease,
-/// and with QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity. Any thread; real-time.
-/// Unlike other real-time functions, this one does not allocate even if `size` exceeds 4,000 bytes.
+/// and with QUORATE_TOO_LARGE if `size` exceeds the mirror's capacity.
+/// Any thread; real-time, and does not allocate even for a large block.
 int quorate_mirror_publish(quorate_mirror* mirror, const void* data, size_t size);
 /// Copies the most recently published block to `data`, and describes it in `*block`. If this member
-/// has no block yet, succeeds and zeroes `*block`. If the block exceeds `capacity` bytes, fails
-/// with QUORATE_TOO_LARGE; `*block` is then still set, and `data` may have been overwritten. Any
-/// thread; lock-free.
+/// has no block yet, succeeds and zeroes `*block`.
+///
+/// Fails with QUORATE_TOO_LARGE if the block exceeds `capacity` bytes. This failure may clobber
+/// `data`. It still sets `*block`, so `block->size` is the capacity needed.
+/// Any thread; lock-free.
 int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacity, quorate_block* block);
 /// Gets whether this member has the newest published block, or knows that none exists. After a
 /// leader change, the result is false for at least a round trip.
 ///
-/// Call quorate_fencing_token() before this function. In the opposite order, another member could
-/// take the lease and publish a newer block between your two calls. If the lease then passed to
-/// this member, you would get a valid token but act on an outdated block. Any thread; lock-free.
+/// To act on the block as the lease holder, call quorate_fencing_token() first and this function
+/// second. In the opposite order, another member could publish a newer block and pass you the lease
+/// between the two calls. Both checks would succeed, but your block would be outdated.
+/// Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
 /// block exceeds this mirror's capacity. Any thread; allocates.
@@ -569,10 +576,11 @@ enum quorate_machine_flag {
 /// Dispatch thread, in the callback that received `buffer`; allocates.
 int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
 
-/// Creates this member's replica of the state machine `name`, and copies `*machine`. The
-/// application's state must still have its initial value, because all replicas must start out
-/// equal. `context` is passed to the callbacks, and must stay valid as long as the replica exists.
-/// The caller must destroy the replica, and may do so before or after destroying the coordinator.
+/// Creates this member's replica of the state machine `name`. All replicas must start from the same
+/// state, so do not modify your state machine's initial state before this call.
+///
+/// `*machine` is copied. `context` is passed to its callbacks, and must outlive the replica. The
+/// caller must destroy the replica, either before or after the coordinator.
 /// Dispatch thread; allocates.
 int quorate_replica_create(quorate_group* group, const char* name, const quorate_machine* machine, void* context,
                            quorate_replica** replica);

@@ -14,13 +14,13 @@
 // (docs/concepts/guarantees.md). Check held() immediately before you act. To guard a change to the
 // registry, add Transaction::held() to its transaction, which then fails if the lock is lost.
 //
-// With MemberOptions::component_timeout, a hung component also loses the lock, or its position in
-// the queue. It queues again when it resumes.
+// With MemberOptions::component_timeout, a component that stops calling dispatch() also loses the
+// lock, or its position in the queue. The component is queued again when it resumes.
 //
 // recipes/contenders.h lists a lock's holders and waiters. recipes/lock_within.h waits for a lock
 // with a timeout.
 //
-// Any thread may call held(). All other functions must be called on the component's thread. None of
+// Any thread may call held(). Call all other functions on the thread that calls dispatch(). None of
 // them blocks. A Lock must be destroyed before its Coordinator.
 #pragma once
 

@@ -64,9 +64,9 @@ public:
     /// Returns nullopt if this member has no block yet, or if the newest block is larger than
     /// `into` or the Mirror's capacity. Never falls back to an older block. Lock-free.
     ///
-    /// If `into` is shorter than the capacity, a call that returns nullopt may still have
-    /// overwritten `into`. A block that arrives during the copy can force read() to start over, and
-    /// that newer block may not fit.
+    /// If a newer block arrives during the copy, read() starts over. If that block does not fit,
+    /// read() returns nullopt with `into` already overwritten. To avoid this, make `into` as large
+    /// as the Mirror's capacity.
     std::optional<MirrorInfo> read(std::span<std::byte> into) const;
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
@@ -78,9 +78,9 @@ public:
     ///   for their blocks. That takes one round trip. In a group of over 16 members, a follower
     ///   first waits for the result of the leader's query, to limit traffic.
     ///
-    /// Call Group::fencing_token() before this function. In the opposite order, another member
-    /// could take the lease and publish a newer block between your two calls. If the lease then
-    /// passed to this member, you would get a valid token but act on an outdated block.
+    /// To act on the block as the lease holder, call Group::fencing_token() first and is_current()
+    /// second. In the opposite order, another member could publish a newer block and pass you the
+    /// lease between the two calls. Both checks would succeed, but your block would be outdated.
     bool is_current() const;
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in
