@@ -154,9 +154,8 @@ public:
     bool is_before_start() const { return applied_term_ < first_term_; }
 
 private:
-    /// How much more it costs to apply an entry alone than in a batch (consensus::OrderedRun). A
-    /// batched entry uses up its size of the byte budget `may_apply_`. Any other entry uses up its
-    /// size times this factor.
+    /// Applying an entry alone is slower than applying it in a batch (consensus::OrderedRun). So an
+    /// unbatched entry is charged this many times its size against the budget `may_apply_`.
     static constexpr std::size_t cost_outside_runs = 4;
 
     void carry_out(raft::Output& output);
@@ -189,8 +188,8 @@ private:
     /// entry lowers it to Raft's current term.
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
-    /// Entries that compaction has removed from the log but that are not freed yet. Freeing 200,000
-    /// at once takes longer than a lease in the timing profile `rt`.
+    /// Entries that compaction has removed from the log. free_compacted() frees them in batches:
+    /// freeing 200,000 at once would block the worker for longer than a lease of the `rt` profile.
     std::vector<raft::Entries> compacted_;
 };
 

@@ -281,8 +281,8 @@ struct GroupLoop::Impl::Commands {
         loop.inside_->replica_reporter.on_leave(
             loop.mailbox_.replicas(),
             loop.machine_publisher_.restarted_at(loop.inside_->driver.applied_index()));
-        // Forward the commands that on_leave() proposed to the leader right away. A leaving durable
-        // follower stops within this loop iteration, so they might otherwise never be sent.
+        // Send on_leave()'s proposals to the leader now. A leaving durable follower stops within
+        // this loop iteration, so there may be no later flush.
         loop.inside_->forwarder.flush();
     }
 

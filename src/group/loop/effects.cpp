@@ -240,10 +240,9 @@ void GroupLoop::Impl::take_effect(consensus::Effect& effect) {
     std::visit(Effects{*this}, effect);
 }
 
-/// Returns whether the ordered messages that are applied at this point of the log go to the
-/// component. Normally they do only while this member is in the roster. If
-/// MemberOptions::replay_from is set, they do regardless of the roster. A witness never delivers
-/// messages.
+/// Returns whether to deliver ordered messages to the component at this point of the log. A member
+/// normally delivers them only while it is in the roster, but MemberOptions::replay_from lifts that
+/// restriction. A witness never delivers them.
 bool GroupLoop::Impl::delivers_messages() const {
     const MemberOptions& member = context_.options.member;
     return (context_.joined || member.replay_from) && member.role != Role::witness;

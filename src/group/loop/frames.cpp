@@ -245,11 +245,12 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
             const std::string reason = *why +
                                        ". This member's data is intact: run `quorate repair` on "
                                        "its data directory to join that incarnation";
-            // Store the refusal. The members exit one at a time, so a supervisor that restarts them
-            // would otherwise preserve this incarnation's quorum and its leader.
+            // Mark the data directory as unusable, so that this member cannot restart into the
+            // losing incarnation. Otherwise a supervisor could restart each member before the next
+            // one exits, and the incarnation would keep its quorum.
             //
-            // Store it only if the rival would prevail even if both incarnations had leaders. That
-            // is true for only one of the two, so they cannot both be refused permanently.
+            // The mark is permanent, so the two incarnations must never both set it. yields_to()
+            // ensures that: its ranking does not depend on which of them has a leader right now.
             if (inside_->rivals.yields_to(theirs)) store_refusal({reason});
             return refuse(reason, from.sender);
         }

@@ -239,15 +239,13 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // Before peers replace the abandoned incarnation, they must know whether it may have committed
-    // application data (may_have_committed_data()). So a member that acknowledged no write signals
-    // that fact: its new id keeps the last 32 bits of its former id (derive_id()).
+    // If this member has acknowledged no write, its new id keeps the last 32 bits of the former id
+    // (derive_id()). Peers use that mark to decide whether replacing the abandoned incarnation
+    // could lose data (may_have_committed_data()).
     //
-    // Normally, a member that stored no application data has acknowledged no write. There are two
-    // exceptions, which take an unrelated id:
-    // - A witness acknowledges writes without storing their data.
-    // - A member on a copied data directory shares its id with the original member. The original
-    //   may have acknowledged writes since the copy was made.
+    // Having no application data proves that no write was acknowledged, except on:
+    // - a witness, which acknowledges writes without storing their data;
+    // - a clone, whose original may have acknowledged writes under the same id.
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;

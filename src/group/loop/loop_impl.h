@@ -140,9 +140,8 @@ private:
     void reset_identity();
 
     // ---- restarts.cpp: restarts of durable members, and copies of their data directories ----
-    /// Returns false if the frame is not from the process that this member accepts for the sender's
-    /// id, the *accepted start* (membership/restart_guard.h). The frame has then been dropped, or
-    /// is held by RestartGuard.
+    /// Returns whether the frame comes from the sender's *accepted start*: the one process that
+    /// this member recognizes under that id. Any other frame is dropped, or held by RestartGuard.
     bool is_of_accepted_start(const io::FrameArrived& arrived, const wire::Frame& frame);
     /// Calls accept_start(), unless this member already knows a later restart of member `id` (one
     /// with a higher run number than `start`).

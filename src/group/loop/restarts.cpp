@@ -1,10 +1,11 @@
 // Handles the restarts of durable peers, and data directories that are copies or have diverged
 // (docs/internals/members.md, Restarts of a durable member).
 //
-// A *start* (base::Start) identifies one process of a member. It consists of a run number, which
-// counts the starts on the data directory, and a random token. For each peer, this member handles
-// the frames of only one start, the *accepted* start. A *clone* is a process that runs on a copy of
-// another member's data directory.
+// - A *start* (base::Start) identifies one process of a member. It consists of a run number, which
+//   counts the starts on the data directory, and a random token.
+// - For each peer, this member handles the frames of only one start, the *accepted* start.
+// - A process is *admitted* once the group has committed its start to the roster.
+// - A *clone* is a process that runs on a copy of another member's data directory.
 #include <algorithm>
 #include <tuple>
 
@@ -20,9 +21,9 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether the history `copy` may contain the start `original` and ends with a later start.
-/// The caller knows that the process identified by `original` is still running. So the later start
-/// cannot be a restart, and must have used a copy of the data directory.
+/// Returns whether the process with the start history `copy` appears to be a clone of `original`,
+/// which must still be running. A clone's history looks as if `original` had restarted: it has a
+/// higher run number, and no conflicting token for the run of `original`.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
@@ -53,20 +54,19 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
     std::optional<wire::Objection> objection = restart_guard_.screen(arrived, frame);
     if (objection == wire::Objection::none) {
-        // Accept the frame unless its run number predates the sender's latest known restart. If
-        // this member has no data directory, run_of() returns 0, which lets any frame pass. But
-        // application messages and Farewells (leave messages) must never be attributed to the wrong
-        // process. For those frames use addressed_run_of(), which works without a data directory.
+        // Accept the frame unless its run number is below the sender's latest known run.
+        //
+        // A member without a data directory skips this check for most frames (run_of() returns 0).
+        // It still checks application messages and Farewells (leave messages), because those must
+        // never be attributed to the wrong process.
         const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame.body) ||
                                    std::holds_alternative<wire::Farewell>(frame.body);
         if (from.run >=
             (is_of_one_run ? sender_.addressed_run_of(from.sender) : sender_.run_of(from.sender)))
             return true;
-        // The frame has an outdated run number, which normally means that its sender has exited.
-        // But if this member has no data directory, it accepts higher run numbers unverified. It
-        // may thus have accepted a clone in place of the sender. Switch back to the sender if:
-        // - the higher run number was accepted more than 4 * peer_timeout ago, so this frame shows
-        //   that the sender is still running; and
+        // A member without a data directory accepts any higher run number unverified, so it may
+        // have mistaken a clone for a restart of the sender. Switch back to the sender if:
+        // - the sender is still sending 4 * peer_timeout after the supposed restart; and
         // - the log names the sender as the latest process with this id.
         const Peer* peer = peers_.find(from.sender);
         if (context_.run == 0 && inside_ && watch_.is_led() && peer != nullptr &&
@@ -106,13 +106,13 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     sender_.forget(id);
 }
 
-/// Handles a HelloReply from a process that is not the accepted start for its member id. This
-/// member normally drops such a process's frames. Usually the reply was delayed, and predates a
-/// restart. But if the sender is still running, a data directory has been copied.
+/// Handles a HelloReply whose sender is not the accepted start for its member id. Usually the reply
+/// is just a delayed one from before a restart. But if a data directory was copied, two processes
+/// share the id, and this member may have accepted the wrong one.
 ///
-/// If the sender holds the leader lease while this member has no leader, this member has accepted
-/// the wrong process. This member then switches to the sender. If the sender's history has diverged
-/// from this member's log, it calls give_way_to() instead.
+/// In particular, if this member has no leader while the sender holds the lease, this member has
+/// been dropping its leader's frames. It then accepts the sender, or calls give_way_to() if their
+/// histories have diverged.
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
@@ -125,18 +125,17 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
         discovery_.asked_at(reply) > peer->run_known_at)
         return accept_start(from.sender, from.start());
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // Check is_led() too, because has_quorum() can be true while this member hears no leader.
-    // Suppose that the leader was restored from a backup, so this member drops the leader's frames.
-    // The other voters still answer this member's pre-votes, which keeps has_quorum() true.
+    // has_quorum() alone does not show that this member hears a leader. For example, a leader that
+    // was restored from a backup has an outdated run number, so this member drops its frames. Yet
+    // has_quorum() stays true, because the other voters answer this member's pre-votes.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // `is_recent` rules out a delayed reply from a process that has exited. At `run_known_at`, this
-    // member accepted another process with the sender's id. A reply to a later Hello proves that
-    // the sender was still running after that time.
+    // Rule out a delayed reply from a process that has exited. The reply must answer a Hello sent
+    // after `run_known_at`, when this member accepted the other process with the sender's id.
     //
-    // `run_known_at` is unknown if the sender left the roster long ago. In that case rely on the
-    // check below, which compares the sender's starts with the log and needs a start token.
+    // This member no longer has that timestamp if the sender left the roster long ago. Then require
+    // only a start token, so that the sender's starts can be checked against the log below.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
@@ -160,11 +159,11 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     watch_.greet_members();
 }
 
-/// Returns whether the sender knows a higher run number for this member than `context_.run`. This
-/// member's data directory would then be an old copy.
+/// Returns whether the sender has seen a higher run number for this member's id than the current
+/// one. If so, this member's data directory is an old copy.
 ///
-/// Believes only senders in the roster or in the Raft configuration. The roster alone is not
-/// enough: a voter may be missing from an old copy's roster, and yet have become the leader since.
+/// The sender must be in the roster or in the Raft configuration. The configuration counts too
+/// because an old copy's roster may lack a voter that has since become the leader.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
@@ -192,10 +191,11 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     Raft& raft = *group_.raft;
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
-    // The peer claims that this member's data directory is a copy. Giving up the directory could
-    // lose acknowledged writes if the group has admitted this process, or if this member has
-    // committed entries that conflict with the peer's. In those two cases, ignore the claim unless
-    // the peer reports a leader lease.
+    // The peer objects that this member's data directory is a copy. In two cases, giving up the
+    // directory could lose acknowledged writes, so the objection counts only if the peer reports a
+    // leader lease:
+    // - The group has admitted this process.
+    // - This member's committed entries conflict with the peer's.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);
@@ -229,12 +229,11 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
         peers_.greet(hello->self.endpoint, now());
-        // Reply with an objection, which warns the sender that it may be a clone. The objection's
-        // strength depends on what this process's admission to the group would prove:
-        // - `suspected` if this member is the sole voter. Each of the two processes can commit its
-        //   own Join entry, so admission proves nothing.
-        // - `confirmed` otherwise, because admission needs other voters. If this process is
-        //   admitted, the sender then loses in outranks().
+        // Warn the sender that it may be a clone, by replying with an objection:
+        // - `confirmed` if the group has other voters. They decide which process is admitted, so
+        //   the sender must yield if this process is admitted (see outranks()).
+        // - `suspected` if this member is the sole voter. Each process can then admit itself, so
+        //   being admitted does not show which one is the original.
         using wire::Objection;
         return discovery_.object(
             from, *hello, is_sole_durable_voter() ? Objection::suspected : Objection::confirmed);
@@ -325,9 +324,9 @@ bool GroupLoop::Impl::is_overruled() {
            now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
 }
 
-/// Handles a group that continues without entries that this member knows to be committed. That can
-/// happen in a durable group after a data directory was restored from a backup. A member with a
-/// data directory stops, and a member without one abandons its incarnation.
+/// Handles a leader whose log lacks some of this member's committed entries. That can happen after
+/// a data directory was restored from a backup. This member stops if it has a data directory, and
+/// otherwise abandons its incarnation.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
     if (context_.run == 0)
         return give_up("the leader's log conflicts with this member's committed entries");

@@ -257,9 +257,8 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     // After an abandoned checkpoint, wait at least ten times as long as its snapshot took. Failing
     // checkpoints then use at most a tenth of the component's time.
     //
-    // The exception is a checkpoint that made this replica retry, for the first time, the commands
-    // for which apply() threw (`replayed_after`). The retry may let the next checkpoint succeed, so
-    // do not wait.
+    // Skip the wait after this replica's first retry of commands that threw (`replayed_after`). If
+    // the fault was transient, the next checkpoint can succeed.
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
         checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {

@@ -81,9 +81,10 @@ private:
         CompactionPin pin;
     };
 
-    /// Returns whether `replica` may create its machine, which the group does not have. Returns
-    /// false if the machine was removed during the replica's lifetime, or if the replica's own
-    /// request to remove it is pending.
+    /// Returns whether `replica` may create its machine if the machine does not exist. Creation
+    /// must not undo a removal, so the result is false if:
+    /// - the machine was removed during the replica's lifetime; or
+    /// - the replica's own request to remove the machine is pending.
     bool may_create(const io::LocalReplica& replica, const Progress& progress) const;
     void detach_removed(std::span<const io::LocalReplica> replicas);
     void drive(const io::LocalReplica& replica, Progress& progress);

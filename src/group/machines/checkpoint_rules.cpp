@@ -49,10 +49,9 @@ std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitt
     return count;
 }
 
-/// Returns whether the replica of `member` can supply a trustworthy snapshot for the latest
-/// checkpoint. The replica must have offered a snapshot, or still be able to offer one. Returns
-/// false if the replica has reported that snapshot() did not reproduce the restored bytes
-/// (ReplicaNote::unverified, io::RoundTrip).
+/// Returns whether the replica of `member` is verified and has offered, or may still offer, a
+/// snapshot for the latest checkpoint. A replica is *verified* unless its snapshot() failed to
+/// reproduce the bytes that it had just restored (io::RoundTrip).
 bool is_verified_replica(const consensus::UserMachine& machine, MemberId member) {
     const consensus::UserMachine::Control& control = *machine.control;
     const consensus::ReplicaNote* const note = control.note_of(member);
@@ -99,12 +98,11 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // No report of this checkpoint contradicts `own`. But another replica (`claimant`) may have
-    // contradicted this replica at an earlier checkpoint. That dispute stands until the claimant
-    // has been compared again. Either of these conditions shows that it has:
-    // - The claimant has offered a snapshot, so the loop above has checked its report.
-    // - `agreeing` has reached the total number of reports at the earlier checkpoint. One of the
-    //   agreeing replicas is then presumably the claimant, restarted under a new id.
+    // No current report contradicts `own`. But a dispute from an earlier checkpoint stays open
+    // until the replica that raised it (`claimant`) has been checked again. Close the dispute if:
+    // - the claimant has offered a snapshot, so the loop above has checked its report; or
+    // - as many replicas agree with `own` as took part in the earlier checkpoint. One of them is
+    //   then presumably the claimant, restarted under a new id.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
     return claim != nullptr && claim->has_snapshot ? std::nullopt : own.dispute;
@@ -194,10 +192,10 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     // or to free space once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // A replica that is too old to apply the stored commands needs a new snapshot, not the
-        // stored one. Normally such a replica has a version below required_version(). But a replica
-        // on Quorate 0.2.0 (`awaits_absent` is false) may refuse the commands even though its
-        // version is high enough. Recognize that replica by its error message.
+        // The stored snapshot is useless to a replica that cannot apply the commands after it. The
+        // comparison with required_version() below detects most such replicas. But Quorate 0.2.0
+        // (`awaits_absent` is false) may refuse the commands despite a sufficient version, and only
+        // its error message shows that.
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

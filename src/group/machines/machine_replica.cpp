@@ -446,12 +446,12 @@ void MachineReplica::update_status(const UserMachine& stored) {
                          std::ranges::lower_bound(status_.waived, stored.control->snapshot_id));
 }
 
-/// Passes this member's *claim* to the worker, which writes the claim to the log. The claim is a
-/// digest of the replies to this member's commands (consensus::ReplyClaim).
+/// Passes this member's *claim*, a digest of the replies to its commands, to the worker, which
+/// writes it to the log (consensus::ReplyClaim).
 ///
-/// A replica with older code may misapply those commands. Its replies then differ from the claim,
-/// which warns that replica not to compact the commands. A machine that declares a version needs no
-/// claim, because is_outdated() detects older code.
+/// The claim keeps a replica with older code from compacting commands that it has misapplied: that
+/// replica sees that its own replies differ. A machine that declares a version needs no claim,
+/// because is_outdated() detects older code.
 void MachineReplica::publish_claim() {
     if (!has_submitted_ || status_.version != 0) return;
     if (signals().claim_snapshot != digests_.snapshot()) {

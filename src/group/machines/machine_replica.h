@@ -55,10 +55,7 @@ public:
     void stop();
     /// Reports `error` and stops the replica before it has started.
     void reject(Error error);
-    /// Takes over from `previous`, this member's destroyed replica of the same machine. Call it
-    /// before inspect_view(). Copies two facts about the commands that this member has submitted:
-    /// - the index of the last command that `previous` handled;
-    /// - which commands must never be reported as successful.
+    /// Returns the status to publish to the worker after this replica has been destroyed.
     io::LocalReplica closed_status() const;
     /// Takes over from `previous`, this member's destroyed replica of the same machine. Copies its
     /// record of this member's commands: the index of the last one that it handled, and the list of
@@ -161,12 +158,11 @@ private:
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
-    /// The index of this member's last command that has been either applied or waived (promised
-    /// never to be reported as successful). A replica inherits it from its predecessor in this
-    /// process. It is reset when the member's id, `submitter_`, changes.
+    /// The index of this member's last applied or waived command. A new replica inherits the value
+    /// in succeed(). Reset to 0 when this member's id (`submitter_`) changes.
     std::uint64_t last_own_ = 0;
     MemberId submitter_;
-    /// Control::created_at when this replica first saw the machine. Used to detect its removal.
+    /// The first Control::created_at that this replica saw. Used to detect the machine's removal.
     std::optional<std::uint64_t> created_at_;
 
     // ---- verification ----
@@ -178,9 +174,8 @@ private:
     /// replica's state lacks the effect of a command that another member reported as successful.
     bool is_disputed_ = false;
     bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied a new command that this member submitted. Until then,
-    /// publish_claim() publishes nothing. A command is not new if an earlier replica or process of
-    /// this member may have applied it.
+    /// True once this replica has applied one of this member's commands. Commands that an earlier
+    /// replica or process of this member may have applied do not count. Enables publish_claim().
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
@@ -194,12 +189,11 @@ private:
     /// - `recurred`: after that repair, its state still differed from the chosen snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
-    /// True once this replica needs no further check that it started from the same initial state as
-    /// the others. adopt_first_snapshot() makes that check when the group has stored a snapshot.
-    /// Any one of these conditions is sufficient:
-    /// - this replica has restored that snapshot;
-    /// - the snapshot equals a state that this replica has had; or
-    /// - this replica compares checksums at every checkpoint, which reveals any difference.
+    /// True if this replica cannot diverge unnoticed because of a different initial state (see
+    /// adopt_first_snapshot()). Any one of these conditions ensures that:
+    /// - this replica has restored a stored snapshot;
+    /// - the stored snapshot equals a state that this replica has had; or
+    /// - this replica compares checksums at every checkpoint.
     bool has_common_origin_ = false;
     /// Lets adopt_first_snapshot() recognize the group's first stored snapshot as this replica's
     /// own. Holds the checkpoint id and checksum of this replica's latest snapshot. Updated only

@@ -311,14 +311,12 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Lets a replica recover from exceptions in apply() even if it cannot complete a checkpoint.
-/// `failed_` lists the commands that threw, and is_trusted() is false until the list is empty.
-/// Normally a completed checkpoint clears the list. But a replica that seems to have lost data in
-/// restore() (RoundTrip::shorter) never uploads a snapshot.
+/// Clears `failed_`, the commands for which apply() threw, if each of them threw again on a retry
+/// and has been waived by its submitter (Control::waived).
 ///
-/// On such a replica, this function clears the list if every listed command meets two conditions:
-/// - The command threw again on a retry.
-/// - Its submitter will never report it as successful (Control::waived).
+/// This applies only to a replica whose restore() seems to have lost data (RoundTrip::shorter).
+/// Normally a completed checkpoint clears `failed_`. But such a replica never uploads a snapshot,
+/// so no checkpoint might complete, and is_trusted() would stay false forever.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

@@ -40,7 +40,7 @@ std::string printable_problem(std::string_view text) {
 
 void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
     if (!context_.joined || !group_.leader()) {
-        // No replica can announce itself without a leader, so limit_absent() must wait again.
+        // Reset limit_absent()'s timer, because replicas need a leader to announce themselves.
         for (auto& [name, tracked] : tracked_) tracked.expects_too_many_since = base::never;
         return;
     }
@@ -201,21 +201,20 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
     propose_(std::move(command));
 }
 
-/// Proposes that the group stop waiting for replicas that will not return. While the group waits
-/// for a replica of an older version, the machine's common version cannot rise.
+/// Keeps a replica that has stopped for good from blocking an upgrade. The machine's common version
+/// cannot rise while the group expects a replica of an older version to return (Control::absent).
 ///
-/// A running member that announces no replica within `time_to_announce` is assumed to have none.
-/// After that time, only the members that are missing from the roster can bring a replica back, one
-/// each. So the proposal limits the awaited replicas (Control::absent) to the number of missing
-/// members.
+/// Running members get `time_to_announce` to announce their replicas. After that, this function
+/// proposes to expect at most one replica per member that is missing from the roster. For example,
+/// if two replicas have stopped but only one member is missing, the group then waits for only one.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);
     if (control.oldest_absent() >= tracked.note.version) return;
     const std::uint32_t missing = group_.machine->places() - group_.machine->deployed();
     if (control.unseen == 0 && control.absent.size() <= missing) return;
-    // Restart the timer if another older replica has stopped or a member has joined. Otherwise the
-    // newly awaited replica would get only what remains of an earlier replica's `time_to_announce`.
+    // Give each newly awaited replica the full `time_to_announce`: restart the timer when a member
+    // joins, or when a replica with an older version than this one stops.
     const std::int64_t older =
         std::ranges::lower_bound(control.absent, tracked.note.version) - control.absent.begin();
     const bool has_grown = older - missing > std::exchange(tracked.surplus, older - missing);

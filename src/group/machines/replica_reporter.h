@@ -56,13 +56,12 @@ private:
         Nanos target_due = base::long_ago;
         std::uint64_t claim = 0;  ///< the last value of ReplicaSignals::claim
         Nanos claim_due = base::long_ago;
-        /// When the group began to wait for replicas that may not exist, or `never`. After
-        /// `time_to_announce`, limit_absent() proposes to stop waiting. The timer runs while:
-        /// - a member has yet to announce its replica (Control::unseen); or
-        /// - more replicas have stopped (Control::absent) than members are missing from the roster.
+        /// The start of limit_absent()'s timer, or `never` if the timer is not running. The timer
+        /// bounds how long an upgrade of the machine waits for replicas that are not running.
         Nanos expects_too_many_since = base::never;
-        /// While that timer runs: the stopped replicas of older versions, minus the missing
-        /// members.
+        /// The number of stopped replicas with an older version than this one, minus the number of
+        /// members missing from the roster. limit_absent() restarts its timer when this value
+        /// grows.
         std::int64_t surplus = 0;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;

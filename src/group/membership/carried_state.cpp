@@ -37,12 +37,12 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers) {
 }
 
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
-    // The most recent registry should survive. So if a peer offers its registry to the next
-    // incarnation, this member offers its own too.
+    // If a peer offers its registry to the next incarnation, this member offers its own too, so
+    // that the more recent one survives.
     //
-    // Two members that are still in an incarnation could each keep offering only because the other
-    // does. So a peer that is still in an incarnation counts only if its log is older than this
-    // member's. That test cannot pass in both directions.
+    // That rule alone allows a cycle: A keeps offering because B does, and B because A does. To
+    // break the cycle, a peer that is still in an incarnation counts only if its log is older than
+    // this member's.
     const auto offers = [&](const auto& each) {
         const wire::Standing& theirs = each.second.standing;
         return theirs.inheritance &&

@@ -14,8 +14,8 @@
 
 namespace quorate::group {
 
-/// Returns whether the registry was ever changed, or may be changed by an unapplied entry. This
-/// member must be in an incarnation.
+/// Returns whether there may be state to carry over: a registry that has been written to, a user
+/// state machine, or an unapplied application entry. This member must be in an incarnation.
 bool holds_state(const GroupState& group);
 
 /// Returns whether so many voters have crashed that the rest cannot form a quorum. A voter that is

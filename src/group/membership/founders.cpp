@@ -14,8 +14,7 @@ struct FounderCount {
     std::size_t witnesses = 0;
 
     void add(Role role) { ++(role == Role::witness ? witnesses : members); }
-    /// Returns how many of the counted members can be founders. Witnesses may make up at most half
-    /// of the founders, so any further witnesses do not count.
+    /// Returns the number of possible founders. At most half of the founders may be witnesses.
     std::size_t usable() const { return members + std::min(witnesses, members); }
 };
 

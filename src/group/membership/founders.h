@@ -9,9 +9,10 @@
 namespace quorate::group {
 
 struct Founders {
-    /// True if the potential founders (this member and its leaderless peers) are enough for a
-    /// founding, and there is evidence that a member has died or started. A peer's silence is not
-    /// evidence, because a partition could cause it.
+    /// True if both conditions for founding the group again hold:
+    /// - There are enough potential founders: this member and the peers that have no leader.
+    /// - There is evidence that a member has died or started. Silence is not evidence, because a
+    ///   partition could cause it.
     bool suffice = false;
     /// True if the potential founders make up the whole group, so that no absent voter can return.
     bool are_all = false;

@@ -12,10 +12,11 @@
 namespace quorate::group {
 
 namespace {
-/// Returns the median of the founders' wall clocks. With an even count, returns the middle value
-/// nearer to `own`. The result determines the new incarnation's epoch, and epochs must increase
-/// from one incarnation to the next. Using the median keeps one clock that is far ahead from
-/// producing an epoch that later foundings would not exceed.
+/// Returns the median of the founders' wall clocks, which determines the new epoch. With an even
+/// count, returns the middle value nearer to `own`.
+///
+/// The median ignores a single clock that is far ahead. An epoch taken from such a clock would be
+/// higher than the epochs of later incarnations, but epochs must increase.
 Nanos median_time(Nanos own, const std::map<MemberId, Nanos>& others) {
     std::vector<Nanos> all{own};
     for (const auto& [id, time] : others) all.push_back(time);
@@ -120,10 +121,9 @@ void Founding::begin_if_possible() {
     const std::size_t present = members + std::min(witnesses, members);
     if (waits_for_better_claim()) return restart_wait();
     if (present < spec.founders()) {
-        // Too few founders are present. In a large group, one late HelloReply often causes a brief
-        // shortfall, which should not restart this member's wait before it proposes a founding. So
-        // restart the wait only if the shortfall persists, or is large enough to suggest a network
-        // failure.
+        // This member proposes a founding after enough founders have been present for a while. Too
+        // few are present now, so restart that wait. But tolerate a shortfall that is both brief
+        // and small: in a large group, the cause is often just a late HelloReply.
         const bool is_short = context_.now() < majority_last_seen_at_ + fresh_for(context_, peers_);
         if (!is_short || 2 * present <= spec.founders() + 1) restart_wait();
         return;
