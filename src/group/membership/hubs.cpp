@@ -6,9 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// The number of hubs that hub_contacts() returns. The hubs are the members with the smallest ids,
-/// so they change while members are starting, and every change makes all members open a new
-/// connection. A small number keeps such changes rare.
+/// The number of hubs that hub_contacts() returns. A starting member displaces a hub if it has a
+/// smaller id, and all members must then connect to it. With few hubs, that happens rarely.
 constexpr std::size_t hubs_in_discovery = 2;
 
 /// Returns a sort key for a peer's evidence that the group already exists. The higher the key, the
@@ -37,22 +36,20 @@ Hubs hubs_of(const std::vector<MemberRecord>& roster) {
 void prolong_use_of_hubs(Context& context, bool has_committed) {
     const GroupSpec& spec = context.options.spec;
     const Nanos usual = std::chrono::seconds(3) + 4 * context.timing().election_max;
-    // When `uses_hubs_until` passes, this member falls back to contacting all members. Founding the
-    // group again needs that contact, so `limit` makes the fallback happen before refound_after
-    // expires.
-    //
-    // If no entry has committed yet, a large group waits longer. Its slow start is probably due to
-    // overload, which more connections would worsen.
+    // Stop using hubs before refound_after expires. To found the group again at that time, this
+    // member must already be in contact with all members.
     const Nanos limit = spec.refound_after.value_or(base::never) / 4 * 3;
+    // Until the first commit, a large group keeps using hubs for longer. A slow startup is probably
+    // due to overload, which all-to-all connections would worsen.
     context.uses_hubs_until =
         context.now() + std::min(usual, limit) * (has_committed ? 1 : 1 + spec.size / 64);
 }
 
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
-    // The Hello interval for most peers is multiplied by 6, except in these two cases:
+    // Keep the normal Hello interval for all peers in two cases:
     // - This member knows many peers, so greeting_beat() has already lengthened the interval.
-    // - The group is small enough that this member might found it with the few peers that it knows.
-    //   That needs a recent reply from each of them.
+    // - A founding needs so few members that the known peers may be enough. Each of them counts as
+    //   a founder only while its last reply is recent.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -138,21 +138,18 @@ void Joining::note_size(const wire::HelloReply& reply) {
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
-/// Returns whether to keep trying to join after the leader has refused with the message `refusal`.
-/// Three refusals may be temporary:
-/// - The timeouts differ (`refusal` names a `Timing::` field), and the group is known to have
-///   changed them at run time. The next HelloReply supplies the current values.
-/// - The group is full. This member waits for a vacancy if the waits_for_place option is set, or if
-///   this process has been a member before.
-/// - The GroupSpec differs, and the request used a group size learned from a peer (note_size()).
-///   That size may be outdated, and the next HelloReply supplies the current one.
+/// Returns whether to retry after the leader has refused the join with the error message `refusal`.
 bool Joining::waits_after(const std::string& refusal) {
+    // If the group has changed its timeouts at run time, this member's values may just be outdated.
+    // The next HelloReply supplies the current ones.
     const bool of_timing =
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;
     if (of_timing && context_.retimed.ever) return true;
     if (!refusal.starts_with(group_full)) {
+        // A group size learned from a peer (note_size()) may be outdated until the next HelloReply.
         return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;
     }
+    // The group is full. Wait for a vacancy only if configured to, or if rejoining.
     if (!context_.options.member.waits_for_place && !was_admitted_) return false;
     context_.set_join_problem(
         "the group has no vacancy (group_full): stop a member or resize the group");

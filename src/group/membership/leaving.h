@@ -24,10 +24,9 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
-    /// Makes this member propose a Leave entry even if begin() was called with `stays_member`. Call
-    /// it if peers may have missed this member's last application messages. The entry states how
-    /// many messages were sent (Leave::sent), so the peers can detect the loss. If the leader
-    /// evicted the stopped member instead, they would not learn that count.
+    /// Makes this member propose a Leave entry even if it is only stopping (`stays_member`). Call
+    /// it if peers may have missed this member's last messages. The entry carries the number of
+    /// messages sent (Leave::sent), which the peers need to detect the loss.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
     /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has

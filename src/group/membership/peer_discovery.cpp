@@ -125,8 +125,8 @@ Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     if (uses_hubs(context_)) {
-        // Send Hellos often enough that a hub soon has a reply from each member, but not so often
-        // that the Hellos of all members together flood a hub.
+        // All members send Hellos to the same few hubs. `pause` is long enough not to flood the
+        // hubs, but short enough not to delay the founding.
         const Nanos timeout = context_.timing().election_min;
         const Nanos pause =
             std::max(beat, std::min<Nanos>(timeout, 3 * context_.timing().heartbeat));
@@ -231,10 +231,9 @@ wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     greeting.sent_at = context_.now();
     hello.contacts =
         contacts_for(greeting.answered || greeting.hellos.size() > 1 ? greeting.owner : MemberId{});
-    // When greeting a newly started peer, add the voters that do not reply to this member to the
-    // contacts. The peer's reply then states which of those voters it can reach, and QuorumWatch
-    // uses that to decide how long to wait for them. Without this request, a reply in a large group
-    // lists only a few contacts and could omit those voters.
+    // Ask a newly started peer whether it can reach the voters that this member cannot. QuorumWatch
+    // uses the reply to decide how long to wait for those voters. The Hello must list them, because
+    // a reply in a large group otherwise covers only a few peers.
     const Peer* peer = peers_.find(greeting.owner);
     if (group_.raft && !context_.options.spec.durable && !watch_.has_quorum() && peer != nullptr &&
         peer->standing.uptime_ms != 0) {
@@ -494,19 +493,22 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     if (!group_.raft) joining_.reached(endpoint);
     hold_off_.heard_of(std::max(reply.standing.epoch, reply.standing.token_epoch));
     learn_contacts(reply.contacts);
-    // A sender in no incarnation lists only the peers that reply to it, so its contacts are alive.
+    // Record the peers in `reply.contacts` as alive. That is valid only if the sender is in no
+    // incarnation, because it then lists only the peers that reply to its Hellos.
     if (!reply.standing.incarnation) {
         for (const wire::Contact& contact : reply.contacts)
             peers_.heard_indirectly(contact.id, context_.now());
     }
-    // If connections open quickly, periodic Hellos spread the endpoints within an election timeout.
+    // On a high-latency network, periodic Hellos could take longer than an election timeout to
+    // spread the members' endpoints. So send all endpoints at once.
     if (connected_slowly) share_founders();
     return &peer;
 }
 
-/// If all members of a new group have replied, sends their endpoints to the peers that use this
-/// member as a seed. Periodic Hellos would spread the endpoints too, but in several steps. On a
-/// high-latency link, each step costs several round trips, because it opens new connections.
+/// Speeds up a founding on a high-latency network. Once all members have replied, sends all their
+/// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
+/// peer to peer, with a connection handshake at each hop.
+///
 /// Does nothing in a group that uses hubs, whose members must not all connect to each other.
 void PeerDiscovery::share_founders() {
     if (group_.raft || context_.is_leaderless() || uses_hubs(context_) ||

@@ -21,13 +21,9 @@ std::string in_ms(Nanos time) {
     return std::to_string(time.count() / 1000000) + " ms";
 }
 
-/// Returns whether the start of the peer `founders.newest` is what made enough founders available.
-/// If so, the caller may shorten its wait for the missing voters. `since` is the time when enough
-/// founders became available, and the peer must have started at about that time.
-///
-/// Returns false if a network outage may have just ended, because more voters may then reconnect.
-/// Either of two signs suggests that: this member reaches a quorum, or a peer reaches a voter that
-/// this member cannot reach yet.
+/// Returns whether enough founders became available (at time `since`) because a peer started,
+/// rather than because a network outage ended. After an outage, the missing voters may be about to
+/// reconnect. After a peer's start, the caller need not wait as long for them.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
     // `latest_start` is the reply's arrival time minus the reported uptime, so it is later than the
@@ -303,9 +299,9 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
     } else if (seen_.founders_at + context_.timing().election_max < now) {
         seen_.founders_since = base::never;
     }
-    // Abandon this incarnation at once if it has no quorum and a new founding is waiting for this
-    // member. That is the case if enough peers are ready to found, and this member offers its
-    // registry for the next incarnation: the peers then leave it to this member to propose.
+    // Restarted peers do not propose a founding while this member offers to carry over its
+    // registry. They wait for this member to propose. So if they are a majority and this
+    // incarnation has no quorum, abandon it at once.
     if (founders.outsiders_suffice && !seen_.has_quorum && !founders.include_quorum &&
         carry_over_claim(context_, group_, peers_)) {
         return "a majority of the members has restarted";
@@ -388,10 +384,9 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // The log holds no application data here, so !is_unused() means that this member has seen
-        // other entries commit, such as roster changes. The other founders may have missed those
-        // commits and abandoned the incarnation. This member may then abandon it too, but under a
-        // stricter test: only peers in no incarnation count, and this member does not count itself.
+        // Be stricter if this member has seen an entry commit, such as a roster change: count only
+        // the peers that are in no incarnation. They may be founders that missed the commit and
+        // gave up on this incarnation.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };

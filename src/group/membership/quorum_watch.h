@@ -33,9 +33,9 @@ public:
           failure_detector_(failure_detector),
           why_elected_(std::move(why_elected)) {}
 
-    /// Adds the members to the Hello targets, even if they have long been silent. While uses_hubs()
-    /// is true, adds only the hubs (hubs.h). The replies reveal restarted members and other
-    /// incarnations, and revive members that were wrongly declared dead.
+    /// Schedules periodic Hellos to this incarnation's members, even to those that have long been
+    /// silent. The replies reveal restarts, rival incarnations, and members that were wrongly
+    /// declared dead. While uses_hubs() is true, only the hubs are contacted (hubs.h).
     void greet_members();
 
     void entered();
@@ -147,10 +147,11 @@ private:
         Nanos progress_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;
-        /// The last time that `has_quorum` or Founders::include_quorum was true.
+        /// The last time that `has_quorum` was true, or that a quorum was replying to Hellos.
         Nanos quorum_at{};
-        Nanos founders_since = base::never;  ///< The time since which Founders::suffice has held.
-        /// The last time that Founders::suffice held.
+        /// The start and the end (so far) of the period in which enough members have been available
+        /// to found a new incarnation (Founders::suffice).
+        Nanos founders_since = base::never;
         Nanos founders_at{};
         bool logged_wait = false;
         /// True once this member has joined the incarnation. Stays true after an eviction.

@@ -61,8 +61,9 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const base::Start accepted = peers_.start_of(from.sender);
     Contender* contender = find(from.sender, from.start());
     if (contender == nullptr && from.start() != accepted) {
-        // The guard detects a copied data directory by comparing the sender's start token with a
-        // known token. If no suitable token is known, let the frame pass.
+        // Detecting a copied data directory needs an earlier start token of this member id, from
+        // the accepted process or else from the log. Let the frame pass if there is none. The log's
+        // token is not used for a frame from an earlier run than the accepted process's.
         const base::Start logged = logged_start(from.sender);
         if (accepted.token == 0 && (logged.token == 0 || from.run < accepted.run))
             return wire::Objection::none;
@@ -110,12 +111,12 @@ bool RestartGuard::note_reply(const wire::Header& from, const wire::HelloReply& 
     return true;
 }
 
-/// Returns whether `contender`, a new process with a known member id, runs on a copied data
-/// directory. The result is `none`, `suspected` or `confirmed`, and `confirmed` stops the process.
+/// Checks whether `contender` is a clone, that is, runs on a copied data directory. Returns `none`,
+/// `suspected` (its frames are dropped) or `confirmed` (it must also stop).
 ///
-/// A copy is confirmed only if its start tokens conflict with the committed log, or if this member
-/// holds the leader lease. If a follower could decide alone, two followers might each take a
-/// different process for the copy, and both processes would be stopped.
+/// Any member may confirm a clone that conflicts with the committed log. In all other cases, only
+/// the lease holder may. Otherwise two followers could disagree on which process is the clone, and
+/// stop both.
 wire::Objection RestartGuard::objection_to(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
@@ -131,9 +132,9 @@ wire::Objection RestartGuard::objection_to(const Contender& contender) const {
                                                               : wire::Objection::suspected;
 }
 
-/// Returns whether the new process `contender` may now replace the process that this member accepts
-/// under the same id. objection_to() must have found no objection. If the two endpoints differ, the
-/// accepted process first gets time to show that it still runs.
+/// Returns whether the new process `contender` may now replace the previous process with the same
+/// member id. If the contender has a different endpoint, the previous process may still be running,
+/// and first gets time to reply. Requires that objection_to(contender) is `none`.
 bool RestartGuard::is_acceptable(const Contender& contender) const {
     const base::Start start = contender.lineage.latest();
     const base::Start accepted = peers_.start_of(contender.id);
@@ -154,8 +155,8 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     const Timing& timing = context_.timing();
     const Peer* peer = peers_.find(contender.id);
     Nanos until = std::max(contender.first_heard_at, context_.stall_ended_at);
-    // A contender with a different name or host than the accepted process may run on a copied data
-    // directory. Wait longer, so that the original wins if it starts at the same time as the copy.
+    // A changed name or host suggests that the new process is a clone. Wait longer, so that the
+    // original member wins if it is restarting at the same time.
     if (self.name != known.name || !have_one_host(self.endpoint, endpoint))
         until += timing.election_min;
 

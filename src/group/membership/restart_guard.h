@@ -48,7 +48,8 @@ public:
 private:
     struct Contender {
         MemberId id;
-        /// The contender's start tokens. Holds only the latest one until `introduction` is set.
+        /// The starts recorded in the contender's data directory. Only its current start is known
+        /// until its Hello or HelloReply supplies the earlier ones.
         base::Lineage lineage;
         /// The nonce in every Hello that the guard sends to check this contender.
         std::uint64_t nonce = 0;
@@ -57,9 +58,8 @@ private:
         Nanos asked_at = base::long_ago;
         std::optional<wire::Introduction> introduction = {};
         bool has_replied = false;
-        /// Set once two processes are known to be running with this id. The proof is a reply from
-        /// the accepted process to a Hello sent after the contender appeared. The value identifies
-        /// the process that replied.
+        /// The accepted process's start, if that process replied to a Hello sent after the
+        /// contender appeared. Such a reply proves that two processes run with the same id.
         std::optional<base::Start> twin = {};
         std::vector<io::FrameArrived> held = {};
         std::size_t held_bytes = 0;

@@ -33,15 +33,13 @@ bool Rivals::yields_to(const wire::Standing& theirs) const {
 
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination) {
+    // A voter is known to have stored no data only if it has reappeared in `destination`, with an
+    // id derived from its old one (derive_id()).
     const auto may_store_data = [&](MemberId voter) {
         return std::ranges::none_of(peers.all(), [&](const auto& each) {
             const auto& [id, peer] = each;
-            // Test whether `peer` is `voter`, and has moved to the incarnation `destination`
-            // without data. Such a voter derives its new id from its old id (derive_id()).
-            //
-            // An empty `destination` means "in no incarnation". The voter was also in no
-            // incarnation before it joined, so a stale reply could match. For an empty
-            // `destination`, the reply must therefore be recent and carry the new id.
+            // If `destination` is empty (no incarnation), a stale reply from before the voter
+            // joined would match too. To rule that out, require a recent reply from a new id.
             const bool is_current = destination || (id != voter && answers(context, peers, peer));
             return is_current && peer.standing.incarnation == destination &&
                    derive_id(id, voter) == id;
@@ -58,13 +56,12 @@ bool may_have_committed_data(const Context& context, const GroupState& group, co
 
 bool Rivals::has_stored_data(const Peer& rival) const {
     if (!context_.options.spec.durable || context_.run == 0) return false;
-    // Committed entries always count as data. Uncommitted entries count too if they may have
-    // committed without this member knowing.
+    // Entries beyond the commit index count as data if they may have committed without this member
+    // knowing.
     //
-    // The exception is a rival that runs an older Quorate version (below level_of_fleets). meet()
-    // never lets a member with data join such a rival. If uncommitted entries counted, this member
-    // could be left behind while the other founders join the rival. It would then never regain a
-    // quorum.
+    // Ignore those entries if the rival runs an older Quorate version, because meet() never lets a
+    // member with data join such a rival. This member would be stranded without a quorum once the
+    // other founders had joined the rival.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -116,15 +113,13 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
 
     bool has_lost = split && yields;
     if (has_stored_data(peer)) {
-        // A member with data never yields to a rival that runs an older Quorate version. To choose
-        // the survivor, prevails() must know whether `quorate recover` created the rival, and older
-        // versions do not report that. Both incarnations may thus keep running, because a split
-        // never stops a member of an older version.
+        // Never yield to a rival that runs an older Quorate version. It does not report whether
+        // `quorate recover` created it, so prevails() could choose the wrong survivor. An older
+        // version never stops because of a split either, so both incarnations may keep running.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // This incarnation also loses to a rival that has data if, during 3 * peer_timeout of
-        // contact with the rival, this member has heard no leader of its own. The wait gives this
-        // incarnation time to elect a leader after a partition. That matters because losing is
-        // costly: a member with data must stop until an operator intervenes.
+        // If this incarnation cannot elect a leader, it loses to a rival that has data. Losing is
+        // costly, because this member must then stop until an operator intervenes. So allow
+        // 3 * peer_timeout for an election after the partition heals (`contact_since_`).
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +

@@ -16,20 +16,20 @@ namespace quorate::group {
 /// the newer one was created by `quorate recover` or is the only one with durable data.
 bool prevails(const wire::Standing& one, const wire::Standing& other);
 
-/// Returns a new member id which proves to peers that the member `former` acknowledged no write.
-/// The id is `fresh` with its last 32 bits replaced by those of `former`.
+/// Returns the id `fresh` with its last 32 bits replaced by those of the id `former`.
 ///
-/// A durable member takes a new id when it abandons an incarnation. It uses this function only if
-/// it stored no application data. If the last 32 bits of the two ids differ, peers must assume that
-/// the member acknowledged writes and then lost its disk.
+/// A durable member takes a new id when it abandons an incarnation. If it stored no application
+/// data, it derives the new id with this function. The matching bits signal to peers that the
+/// member acknowledged no write. Without a match, peers must assume that the member acknowledged
+/// writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
-/// Returns whether application data may have committed without this member knowing. A commit needs
-/// a quorum that stored the data, so the result is false if too many voters are known to have
-/// abandoned `group` without any data (see derive_id()).
+/// Returns whether application data may have committed without this member knowing. For example,
+/// the result is false if two of three voters have abandoned this incarnation without storing any
+/// data (see derive_id()), because the third voter alone is no quorum.
 ///
-/// A voter counts as having abandoned `group` only if it is now in the incarnation `destination`.
-/// Pass an empty `destination` to count the voters that are in no incarnation.
+/// `destination` is the incarnation that such voters must be in now. If it is empty, they must be
+/// in no incarnation.
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 

@@ -229,11 +229,9 @@ Result<> check_memory_limits(const MemberOptions& member, const MemoryDemand& de
 void limit_malloc_arenas(const MemberOptions& member) {
     // A 32-bit system needs no limit, because an arena reserves only 1 MiB there, not 64 MiB.
     if (sizeof(void*) < 8 || environment_limits_arenas()) return;
-    // Make all threads share one arena if memory is tight. Also share it if the member locks its
-    // memory, because each arena's whole address space counts as locked.
-    //
-    // The second rule excludes a member with a real-time thread. An arena's mutex has no priority
-    // inheritance, so that thread could have to wait for a lower-priority thread.
+    // With lock_memory, each arena's whole address space counts as locked, so prefer a single
+    // arena. But a real-time thread should have its own unless memory is short: an arena's mutex
+    // has no priority inheritance, so sharing it risks priority inversion.
     const bool is_free_to_share =
         member.real_time.lock_memory && !has_real_time_thread(member.real_time);
     if (is_free_to_share || spare_memory_for(member) < ample_memory) mallopt(M_ARENA_MAX, 1);

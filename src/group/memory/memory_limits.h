@@ -43,9 +43,9 @@ void limit_malloc_arenas(const MemberOptions& member);
 /// changes, or an empty string if there are none.
 std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand);
 
-/// Returns whether to lock the whole stack of the thread that runs the application's timed-action
-/// callback, so that deep calls in the callback cause no page fault. Returns true only if the
-/// process locks its memory, the thread has real-time priority, and no memory limit is tight.
+/// Returns whether to lock the whole stack of the actuator's thread, so that deep calls cause no
+/// page fault. Returns true only if the process locks its memory, the thread has real-time
+/// priority, and the memory limits leave at least 1 GiB for the heap.
 bool locks_whole_stack(const ThreadOptions& action);
 
 /// Lowers the process's default thread stack size while this object exists, so that libzmq's thread

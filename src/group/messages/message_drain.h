@@ -25,7 +25,8 @@ public:
           sender_(sender),
           make_hello_(std::move(make_hello)) {}
 
-    /// Starts waiting for the recent receivers of `messages`, which must have been flushed.
+    /// Starts waiting for an acknowledgement from each member that was recently sent a message.
+    /// Call Messages::flush() first.
     void begin(const Messages& messages);
     /// Sends the Hellos that are due. Returns true once every receiver has replied or is gone, or
     /// LoopOptions::drain_timeout has passed.

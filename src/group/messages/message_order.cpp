@@ -95,9 +95,8 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Require a series of at least three frames, because two could just be late duplicates. Even a
-    // sender with only one message reaches that minimum: it sends the message, and then two empty
-    // frames that repeat its message count.
+    // Two frames could just be late duplicates, so require three. Even a single message produces
+    // three frames, because the sender follows it with two that only repeat its message count.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 
@@ -142,9 +141,9 @@ void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
     if (count == 0) return;
     Sender& sender = sender_of(id);
     if (count <= sender.next) return;
-    // Count the skipped messages as lost, unless they may have been delivered already. If `forgot_`
-    // is set, forget_one() has discarded some sender's record, including its count of delivered
-    // messages. If `sender` is also a new record, the discarded record may have been this sender's.
+    // Count the skipped messages as lost only if `sender.next` is reliable. It is not if the record
+    // is new and `senders_` has overflowed (`forgot_`): this sender's previous record may have been
+    // evicted after the messages were delivered.
     if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
     sender.next = count;
 }

@@ -71,9 +71,8 @@ public:
     /// Counts as lost those of the sender's first `count` messages that have not arrived. The
     /// caller must first drain the sender's buffered frames with skip_gap() and next_held().
     void skip_to(MemberId sender, std::uint64_t count);
-    /// Records whether the sender has left the roster voluntarily. If a frame from a departed
-    /// sender has a lower message number than expected, place() always treats it as late. For other
-    /// senders, such a frame can also mean that the sender has restarted its count.
+    /// Records whether the sender has left the roster voluntarily. A departed sender cannot restart
+    /// its message numbering, so any of its frames below the expected number is Place::late.
     void set_departed(MemberId sender, bool departed);
     bool has_departed(MemberId sender) const;
 
@@ -94,10 +93,9 @@ private:
         /// When to count the missing messages as lost. Postponed whenever a missing frame arrives.
         Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
-        // is_persistently_behind() tracks the current series of consecutive frames whose message
-        // numbers are below `next`. The series began at time `behind_since` with message number
-        // `behind_from`, and has `behind_frames` frames. A frame continues the series if it starts
-        // at message number `behind_next`.
+        // These fields detect that `next` is too high, for example after a forged frame. They
+        // describe the current series of consecutive frames numbered below `next`. The series
+        // covers the message numbers [behind_from, behind_next). See is_persistently_behind().
         std::uint64_t behind_from = 0;
         std::uint64_t behind_next = 0;
         std::uint64_t behind_frames = 0;

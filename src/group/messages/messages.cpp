@@ -287,7 +287,8 @@ void Messages::admit_waiting() {
             if (behind != waiting.end()) {
                 behind->lost += lost;
             } else if (ours && context_.joined && peer != nullptr && peer->sent_farewell) {
-                deliver(each.header.sender, {}, lost);  // There will be no next frame.
+                // The sender has left and will send no more frames, so report the loss now.
+                deliver(each.header.sender, {}, lost);
             } else {
                 order_.add_lost(each.header.sender, lost);
             }
@@ -313,10 +314,9 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // If this member is not `joined`, there are two cases:
-    // - This member is new and is replaying an old Leave entry. It has missed no messages.
-    // - This member was evicted. It must report the messages that it missed.
-    // Only in the second case can the entry list this process as a receiver.
+    // A new member that replays an old Leave entry has missed no messages, but an evicted member
+    // may have. Neither is `joined`, so distinguish them by whether the entry lists this process as
+    // a receiver.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };

@@ -45,14 +45,12 @@ bool avoids_queries(const Context& context, const GroupState& group) {
     return group.roster().size() > context.options.crowd && relies_on_leader(context, group);
 }
 
-/// Returns how long a mirror waits before it asks the voters whether they have a newer block. The
-/// delay is 0 unless avoids_queries(). The queries are skipped if, during the delay, the leader
-/// sends a block of the current term or reports the result of its own queries.
-///
-/// The delay is shorter for a mirror that has never been up to date (`was_complete` is false), so
-/// that this member is soon ready to take over if the leader fails.
+/// Returns how long a mirror waits before it asks the voters whether they have a newer block. Only
+/// followers in a large group wait. Meanwhile the leader usually makes their queries unnecessary,
+/// by publishing a block or by confirming which block is the newest.
 Nanos query_delay(const Context& context, const GroupState& group, bool was_complete) {
     if (!avoids_queries(context, group)) return {};
+    // A mirror that has never been up to date waits less, so that it is soon ready for a failover.
     return was_complete ? 2 * context.timing().election_max : context.timing().election_min;
 }
 
@@ -98,10 +96,9 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // The member has entered a new incarnation, whose first epoch is `founded`. After a
-            // split brain, the previous incarnation can have had a higher epoch. Its blocks would
-            // look newer than the new incarnation's, so discard them. A newly opened mirror
-            // (`before` is 0) has no such blocks, and keeps everything up to the current epoch.
+            // The mirror is new to this incarnation. Discard any block with a higher epoch, which a
+            // rival can leave behind after a split. It would outrank this incarnation's blocks. A
+            // newly opened mirror (`before` is 0) keeps all blocks up to the current epoch.
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
@@ -150,10 +147,9 @@ void Mirrors::update_current(OpenMirror& mirror) {
         mirror.is_complete = has_newest || mirror.is_confirmed_by_leader ||
                              std::ranges::none_of(group_.roster(), is_open);
         if (mirror.is_complete && !is_too_small(mirror)) {
-            // Mirror::problem() reports an error while `rejected_bytes` is nonzero. The newest
-            // block fits, so an error about a peer's oversized block is obsolete. An error from a
-            // failed local publish() must stay. So clear `rejected_bytes` only if it still holds
-            // the size of the peer's block.
+            // The newest block fits, so clear the Mirror::problem() that a peer's oversized block
+            // caused. An oversized local publish() also sets `rejected_bytes`. The compare-and-swap
+            // preserves that error.
             std::size_t received = std::exchange(mirror.rejected_size, 0);
             mirror.channel->rejected_bytes.compare_exchange_strong(received, 0);
         }
@@ -247,14 +243,12 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // Requests carry the returned version, and peers send only blocks that are newer than it.
+    // Peers send only blocks that are newer than the returned version.
     //
-    // If the newest block was too large for this mirror, only its version is stored (a tombstone).
-    // There are then two cases:
-    // - Normally `mirror.rejected` holds that version. Return it, so that peers do not offer the
-    //   block again.
-    // - on_turn() has cleared `mirror.rejected` for a retry. Return the version just below the
-    //   tombstone's, so that peers offer that block again, but no older block.
+    // A tombstone is the header of a block that was too large to store. If that block has sequence
+    // number 7, `mirror.rejected` normally makes the result 7, so peers do not resend the block.
+    // Once on_turn() clears `mirror.rejected` to retry, the result is 6, so peers resend block 7
+    // but no older one.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }

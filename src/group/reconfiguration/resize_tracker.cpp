@@ -26,14 +26,11 @@ void ResizeTracker::agreed(std::uint32_t size) {
     context_.log_info("group size is now " + std::to_string(size));
 }
 
-/// Returns how many seats (voter slots, filled or not) the Raft configuration must have before an
-/// increase of the group's size can complete. The result is normally the smaller of the new size
-/// and max_voters.
-///
-/// max_voters is ignored if `may_seat_all` is true and the roster already holds a majority of the
-/// new size. With fewer members, that many seats could not have a quorum.
+/// Returns how many seats the Raft configuration must have before the group can finish growing.
+/// That is the new size if every member gets a seat, and otherwise at most max_voters.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
+    // With one seat per planned member, a quorum needs a majority of the new size in the roster.
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;
     return seats_all ? machine.coming_size() : machine.wanted_seats();
 }

@@ -46,12 +46,12 @@ public:
     /// this member, because the state machine's size is then at least as recent.
     void joined() { inside_.came_with = 0; }
     void agreed(std::uint32_t size);
-    /// Returns the FinishResize command with which the leader completes an increase of the group's
-    /// size, or nullopt if none is due. Returns a command at most once per election_max.
+    /// Returns the command with which the leader finishes growing the group, or nullopt if it is
+    /// not due. Returns it at most once per election_max. `may_seat_all` is true if the number of
+    /// seats follows the group's size instead of being limited by max_voters.
     ///
     /// The command is due once every roster member has acknowledged both the Resize entry and the
-    /// Raft configuration with the new number of seats. From then on, no member can found an
-    /// incarnation with the old size. `may_seat_all` is true if every member may become a voter.
+    /// new Raft configuration. From then on, no member can found an incarnation with the old size.
     std::optional<consensus::FinishResize> finish(bool may_seat_all = false);
     /// Sets this member's size to the largest size that may have taken effect. Called when the
     /// member abandons its incarnation.

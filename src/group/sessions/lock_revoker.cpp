@@ -6,10 +6,9 @@
 namespace quorate::group {
 
 namespace {
-/// The value of ChangeRegistry::visit in a request to remove a lock node. Any nonzero `visit` marks
-/// a request as coming from an external client. The revoker poses as such a client because external
-/// requests need no request number. A member's own requests do, and only the component can assign
-/// request numbers.
+/// An arbitrary nonzero value for ChangeRegistry::visit, which marks the revoker's requests as
+/// coming from an external client. As this member's own requests, they would need request numbers,
+/// which only the component can assign.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 

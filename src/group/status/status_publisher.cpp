@@ -52,10 +52,9 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.clock_offset.reset();
     status.clock_offset_error = {};
     if (deviation) {
-        // The majority time is the median of the voters' wall clocks. With absent voters or an even
-        // number of them, it is a range rather than a point. Report the worst case, this clock's
-        // offset from the far end of the range. That value decides whether the clock is accurate
-        // enough for this member to perform timed actions.
+        // Report the worst-case offset, because it decides whether this member may perform timed
+        // actions. With absent voters or an even number of voters, the median of their clocks is a
+        // range. If this clock is between 3 and 5 ms ahead of the median, report 5 ms.
         const Nanos spread = context_.wall_clocks.majority_time.median.spread;
         status.clock_offset = deviation->offset + (deviation->offset < Nanos{} ? -spread : spread);
         status.clock_offset_error = deviation->error - spread;

@@ -23,10 +23,9 @@ constexpr int most_sockets = 8192;
 /// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
 /// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-/// The headroom that start_libzmq() requires under the process's thread limit, beyond libzmq's own
-/// thread. start_libzmq() checks the limit by starting and joining one probe thread per required
-/// slot. A probe thread may still occupy its slot just after it exits. The headroom leaves libzmq a
-/// free slot in that case.
+/// start_libzmq() tests whether libzmq can create its thread by starting and joining probe threads.
+/// It starts this many more than libzmq needs, because a joined thread can briefly still count
+/// towards the process's thread limit.
 constexpr std::size_t spare_threads = 1;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).

@@ -76,9 +76,9 @@ public:
     /// raises the flag again. During a concurrent raise(), the flag may stay raised until the next
     /// call.
     void lower();
-    /// Returns a descriptor that is readable while the flag is raised. It stays open for the flag's
-    /// lifetime, even if release_descriptor() is called later. Returns -1 if the descriptor was
-    /// released earlier and cannot be reopened. Any thread may call this function.
+    /// Returns a descriptor that is readable while the flag is raised. If release_descriptor() has
+    /// closed it, reopens it, and returns -1 if that fails. Once returned, the descriptor stays
+    /// open for the flag's lifetime. Any thread may call this function.
     int get() const;
     /// Returns a duplicate of the flag's descriptor, which the caller must close. The flag must be
     /// in a WakeSet. Returns -1 if the flag's descriptor is closed, or if the process is out of
