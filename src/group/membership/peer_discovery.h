@@ -70,6 +70,9 @@ public:
     bool is_between_leaders() const;
 
 private:
+    /// The base interval between Hellos, and between announcements, once is_settled() is true.
+    static constexpr Nanos resting_interval = std::chrono::seconds(1);
+
     /// Notifies all peers that this member's address changed (docs/internals/members.md, Moving).
     void announce_move();
     bool reports_new_endpoint(const wire::Header& from, const wire::Introduction& self) const;
