@@ -27,8 +27,8 @@ struct MetricFamily {
              std::string_view suffix = {});
 };
 
-/// Formats `value` with at most 16 digits, regardless of the locale. The format must not change: a
-/// histogram bucket's bound is a label, so Prometheus would store a new spelling as a new series.
+/// Formats `value` with at most 16 digits, regardless of the locale. Do not change the format: it
+/// is used for histogram bucket labels, and le="1" and le="1.0" can be different series.
 std::string metric_number(double value);
 std::string exposition_text(const std::vector<MetricFamily>& families);
 

@@ -10,24 +10,23 @@ namespace {
 constexpr int postponing_score = 16;
 constexpr int max_score = 64;
 constexpr int late_proposal_penalty = 4;
-/// After two stalls within this period, the leader sends every notice at once for at least the same
-/// period.
+/// The minimum time for which postponing stays off after it has stalled a proposer.
 ///
-/// A *stall* is a gap of max_delay or more between a commit and the next proposal while notices are
-/// postponed. It suggests that the proposer was waiting for a follower to apply the entry, and so
-/// was delayed by the postponed notice.
+/// A proposer may wait for a follower to apply each entry before it proposes the next, so a
+/// postponed notice stalls it. While postponing, the leader counts a gap of max_delay or more
+/// between a commit and the next proposal as a stall. Two stalls within this period turn postponing
+/// off.
 constexpr Nanos pause_after_run = 20 * CommitNotices::max_delay;
-/// Lets followers apply entries in batches. While notices are postponed, Appends with entries
-/// repeat the old commit index until this long after the last notice.
+/// The usual time between notices while the leader postpones them. In between, even Appends with
+/// entries repeat the old commit index, so that followers apply entries in batches.
 constexpr Nanos notice_interval = std::chrono::microseconds(500);
-/// Limits the batch that a follower applies at once, because a large batch delays the follower's
-/// next acknowledgement. Once this many committed entries await a notice, the next Append with
-/// entries carries the notice, even if notice_interval has not passed.
+/// Once this many committed entries await a notice, the next Append with entries carries it,
+/// regardless of notice_interval. Applying a larger batch would delay the follower's next
+/// acknowledgement.
 constexpr Index entries_per_notice = 100;
 
-/// Returns the longest gap between a commit and the next proposal for which that proposal counts as
-/// *prompt*. So short a gap suggests that the proposer does not wait for followers to apply its
-/// entries, in which case postponing notices does not delay it.
+/// Returns how soon after a commit the next proposal must arrive to count as *prompt*. A prompt
+/// proposer is probably not waiting for followers, so postponed notices will not slow it down.
 ///
 /// `entries` is the number of entries committed since the previous proposal.
 Nanos prompt_within(Index entries) {

@@ -1,10 +1,11 @@
 // Decides which commit index a leader reports to its followers.
 //
-// A leader normally sends a *notice* of each commit at once, in an Append without entries. If many
-// proposals have each closely followed a commit, the leader expects another proposal, and postpones
-// the notice so that an Append with entries can carry it. That spares each follower a frame and a
-// wake-up per commit. Notices of sporadic commits are never postponed. Reporting an older index is
-// always safe.
+// A leader normally sends a *notice* of each commit at once, in an Append without entries. Under
+// steady load, however, a new proposal arrives just after each commit. Once the leader detects this
+// pattern, it postpones notices so that Appends with entries can carry them. That spares each
+// follower a frame and a wake-up per commit.
+//
+// Notices of sporadic commits are never postponed. Reporting an older index is always safe.
 #pragma once
 
 #include <chrono>
@@ -20,7 +21,7 @@ public:
     void note_commit(Nanos now, Index entries);
     void note_proposal(Nanos now);
     /// Stops postponing notices, at least until index() reaches `awaited`. Call it if a follower
-    /// may be waiting to learn that this entry is committed.
+    /// may be waiting to learn that the entry at `awaited` is committed.
     void interrupt(Index awaited);
 
     /// Advances index() to `commit`, unless the notice can be postponed. `has_new_entries` is true
@@ -42,9 +43,9 @@ private:
     Nanos deadline_ = base::never;
     Nanos committed_at_ = base::long_ago;
     Index committed_since_proposal_ = 0;
-    /// Measures the leader's confidence that a proposal will closely follow the next commit. Each
-    /// prompt proposal raises the score, and each late proposal lowers it. Notices are postponed
-    /// only while the score is at least postponing_score.
+    /// Notices are postponed only while this score is at least postponing_score. The score rises
+    /// when a proposal arrives soon after a commit (see prompt_within()), and falls when the
+    /// proposal arrives later.
     int score_ = 0;
     Nanos paused_until_ = base::long_ago;
 };

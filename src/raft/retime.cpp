@@ -1,5 +1,5 @@
-// Changes the timeouts of a running node while other nodes may still use the old timeouts
-// (docs/internals/leases.md, Retiming). promise.cpp keeps leases from overlapping meanwhile.
+// Changes the timeouts of a running node while other nodes may still use the old timeouts. For why
+// leases cannot overlap during the change, see promise.cpp and docs/internals/leases.md (Retiming).
 #include <algorithm>
 
 #include "base/check.h"

@@ -11,7 +11,8 @@ namespace quorate::recipes {
 /// exist. Returns `path` unchanged if it is relative or its links form a cycle.
 ///
 /// Call it before creating a node, because the registry itself does not follow links. For example,
-/// if /a is a link to /b, creating /a directly would hide the link instead of creating /b.
+/// if /a is a link to /b, the caller should create /b. Creating /a would add an ordinary node that
+/// shadows the link.
 std::string path_to_create(const Registry& registry, const std::string& path);
 
 }  // namespace quorate::recipes

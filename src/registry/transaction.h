@@ -63,9 +63,9 @@ private:
     std::vector<Recorded>* records_ = nullptr;
 };
 
-/// Enforces max_sequence_number. If a sequential Create in `parts` could exceed that limit, makes
-/// its path invalid, so that the Create fails when it is applied. `pending` bounds the number of
-/// nodes that earlier, still unapplied log entries may add to `tree`.
+/// Makes each sequential Create in `parts` fail if its number could exceed max_sequence_number, by
+/// giving the Create an invalid path. `pending` is the maximum number of nodes that unapplied log
+/// entries may still add to `tree`.
 ///
 /// The leader calls this before it appends the transaction to the log. A check at apply time would
 /// make replicas diverge, because older Quorate versions do not know the limit. An invalid path, in

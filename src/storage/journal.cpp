@@ -231,8 +231,9 @@ void Journal::close_entries() {
 }
 
 Result<> Journal::add(const Identity& identity) {
-    // A new member id must not be synced without the hard state and snapshot that follow it.
-    // Starting a segment syncs the log, so make sure that all these blocks fit in one segment.
+    // Keep the new id in one segment with the hard state and snapshot that follow it. Starting a
+    // segment in between would sync the id early, and a crash could then leave the new id paired
+    // with the old snapshot (see LogReading::discard_torn_identity()).
     //
     // `needed` covers four blocks: the id (2 words), the hard state (3), the reference to the
     // snapshot (4) and a sync marker (0).

@@ -294,16 +294,16 @@ bool LogReading::take_entries(EntryReader entries) {
 /// a snapshot, in that order. After a crash before the snapshot, the member would combine the new
 /// id with the old snapshot, in which that id is not a voter.
 ///
-/// Only the in-memory state changes here; Journal::begin() later removes the blocks. Blocks up to
-/// `last_synced_block` are never discarded, because the manifest records them as synced.
+/// Does nothing if the new id is known to be synced, that is, if its block number is at most
+/// `last_synced_block`. Changes no file: Journal::begin() later removes the discarded blocks.
 void LogReading::discard_torn_identity(std::uint64_t last_synced_block) {
     if (!before_identity_ || before_identity_->last_block < last_synced_block) return;
     LogState& log_state = found_.log_state;
     log_state.last_block = before_identity_->last_block;
     log_state.end.self = before_identity_->self;
     log_state.end.hard_state = before_identity_->hard_state;
-    // `replay_` rejects a decreasing term, and the restored term may be lower than the discarded
-    // one. Passing an empty hard state first resets the term to 0.
+    // The rollback may lower the term. `replay_` accepts a lower term only after an empty hard
+    // state has reset it.
     (void)replay_->take(raft::HardState{});
     (void)replay_->take(log_state.end.hard_state);
 }

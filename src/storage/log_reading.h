@@ -82,8 +82,9 @@ private:
         MemberId self;
         raft::HardState hard_state;
     };
-    /// Set while the blocks read so far end in an `identity` block and zero or more hard states. If
-    /// the log ends there, discard_torn_identity() rolls back to this state.
+    /// The state that discard_torn_identity() restores if a crash interrupted a change of member
+    /// id. Reading an `identity` block sets it. It stays set while only hard states follow that
+    /// block.
     std::optional<BeforeIdentity> before_identity_;
 };
 

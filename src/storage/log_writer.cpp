@@ -29,7 +29,7 @@ Result<> LogWriter::start_empty_log() {
     // Carry the run number and the list of recent starts over to the new log. Request numbers
     // contain the run number, so counting runs from 1 again could produce duplicates.
     LogState empty;
-    // Journal::begin() adds the 1 back.
+    // Subtract 1, because Journal::begin() increments the run number.
     empty.end.run = run() - 1;
     empty.manifest.lineage = lineage();
     journal_ = std::make_unique<Journal>(folder_, *owner, journal_->next_key().salt,

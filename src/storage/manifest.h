@@ -21,7 +21,7 @@ struct Manifest {
     /// The number of a log block that is known to be synced. If the log does not reach this block,
     /// the log is damaged.
     std::uint64_t last_block = 0;
-    /// The last entry known to be committed, as of the sync that reached `last_block`:
+    /// The last entry that was known to be committed when `last_block` was recorded:
     /// - `first` is the entry's index.
     /// - `term` is the entry's term. A term of 0 means that no committed entry is known.
     /// - `token` identifies the process that was leader in that term (base::Start::token).
@@ -39,9 +39,8 @@ struct Manifest {
 Result<Manifest> read_manifest(Folder& folder, MemberId owner);
 /// Replaces the file atomically, with `manifest` in both slots.
 Result<> create_manifest(Folder& folder, Manifest& manifest);
-/// Overwrites and syncs the older slot. A power loss can tear this write, so the other slot must be
-/// valid on disk. To ensure that, this process must already have called create_manifest(), which
-/// writes and syncs both slots.
+/// Overwrites and syncs the older slot. This process must have called create_manifest() first, so
+/// that the other slot is valid on disk in case a power loss tears this write.
 Result<> update_manifest(Folder& folder, Manifest& manifest);
 
 }  // namespace quorate::storage

@@ -43,11 +43,11 @@ Result<bool> only_joins_groups(Folder& folder, bool has_data) {
     return false;
 }
 
-/// Handles a failure to get the directory's id from its metadata file; `problem` is the error. If
-/// the file is damaged, loads whatever else is readable, so that the member can repair itself.
-/// Returns `problem` for any other cause, because an operator must intervene. For example, the
-/// directory may belong to another group, have a newer format, or hold an unfinished `quorate
-/// recover`.
+/// Prepares an automatic repair if the metadata file is damaged. `problem` is the error from
+/// loading that file.
+///
+/// Returns `problem` if it has a cause other than damage, such as another group's directory, a
+/// newer format, or an unfinished `quorate recover`. Those cases need an operator.
 Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
                                         const Error& problem) {
     const auto found = find_metadata(folder, path);

@@ -38,7 +38,8 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     // leader. So if such a change left election_min below its default, restore the defaults.
     GroupSpec with_default = founding.spec;
     with_default.timing = {};
-    // The defaults are invalid if GroupSpec::refound_after is below the default election_max.
+    // Validate the result first, because the default election_max may exceed this group's
+    // refound_after, which is not allowed.
     if (founding.retimings > 0 && !find_problem(with_default) &&
         founding.spec.timing.election_min < Timing{}.election_min) {
         founding.spec.timing = {};

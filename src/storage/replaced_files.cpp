@@ -100,8 +100,8 @@ Result<std::string> places_aside(const Steps& steps) {
 /// Moves the member's files into the subdirectory `aside`, which may already exist. Picks an unused
 /// name if `aside` is an empty string. Does not move the `only_joins` marker file.
 ///
-/// A crash midway must not leave a partial log that a member would load. A member refuses a log
-/// without a metadata file, so that file and those in `first` are moved and synced before the rest.
+/// Moves and syncs the metadata file, and any files named in `first`, before the rest. A member
+/// refuses a log without a metadata file, so it cannot load a partial log after a crash midway.
 Result<> move_aside(Steps& steps, Names first, std::string aside = {}) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -198,9 +198,9 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     // call resumes it.
     const std::filesystem::path aside = std::filesystem::path(path) / automatic_aside;
     std::error_code refused;
-    // An interrupted repair leaves `path` without a metadata file, because it moves that file
-    // first. It also leaves at most one manifest: if `path` and `aside` each have one, the repair
-    // finished and began a new log.
+    // The previous repair was interrupted if both of these hold:
+    // - `path` has no metadata file. A repair moves that file first.
+    // - `path` and `aside` do not both have a manifest. Only a finished repair creates a second.
     const bool resumes = !is_among(metadata_name, *names) &&
                          (!is_among(manifest_name, *names) ||
                           !std::filesystem::exists(aside / manifest_name, refused));

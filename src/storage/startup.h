@@ -21,7 +21,7 @@ Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOp
 ///
 /// Returns the error `problem` instead if a repair would be unsafe:
 /// - The group continues in another incarnation, after a split or `quorate recover`. This directory
-///   may hold entries that the other incarnation lacks.
+///   may hold the only copy of some entries, which a repair could not fetch from the group again.
 /// - Neither the manifest nor a snapshot is readable. The member then does not know its
 ///   incarnation, and could accept the leader of an unrelated one.
 Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& problem);

@@ -60,7 +60,7 @@ struct EndpointCheck {
     DeliveryStatus long_in = DeliveryStatus::untried;
     std::string skip_reason = {};  ///< why the inbound test was skipped; empty if it was not
 
-    /// True once the peer has answered the first query and this process has sent the second.
+    /// True once this process has received the peer's short response and requested a long one.
     bool long_asked = false;
     // The latest batch of queries: when it was sent, when it times out, how many long responses are
     // outstanding, and how many bytes of them have arrived.

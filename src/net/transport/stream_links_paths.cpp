@@ -16,8 +16,7 @@ constexpr base::Nanos time_to_measure = std::chrono::seconds(1);
 /// Attaches `link`, which has just completed its handshake, to the peer's channel.
 ///
 /// Only the main link to a peer (the one in `links_`) is attached, and only if the peer supports
-/// channels. Any other link sends its frames directly over TCP. The queue of such a link may still
-/// hold control frames from an earlier connection, so this function removes those frames.
+/// channels. Any other link sends its frames directly over TCP.
 void StreamLinks::attach_channel(Link& link) {
     if (channels_ == nullptr) return;
     const auto main = links_.find(link.endpoint);
@@ -29,6 +28,7 @@ void StreamLinks::attach_channel(Link& link) {
         return link.peer->attach(link.stream, link.search.trying().value_or(PublicKey{}));
     }
     detach_channel(link);
+    // This connection has no channel, so drop any control frames queued for an earlier one.
     std::vector<io::OutgoingFrame> frames = take_data_frames(link.stream);
     // `only_key` marks a temporary link that delivers a single frame (see knock()). Send this
     // member's addresses on its other networks before that frame, so that the peer can reply even
@@ -43,9 +43,9 @@ void StreamLinks::detach_channel(Link& link) {
     if (link.peer != nullptr) std::exchange(link.peer, nullptr)->detach();
 }
 
-/// Sets the channel's destination address for each path. If an endpoint resolves to several
-/// addresses, picks the one that the TCP connection uses, or else the first.
-/// Also sets the source address of each path that the TCP connection does not use.
+/// Sets the addresses for the channel's datagrams on each path. The path that carries the TCP
+/// connection uses that connection's addresses (attach_channel() sets the source). Every other path
+/// sends to the first resolved address of its endpoint.
 void StreamLinks::share_addresses(const Link& link) const {
     if (link.peer == nullptr) return;
     for (std::size_t i = link.addresses.size(); i-- > 0;) {
@@ -129,8 +129,8 @@ std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint
         link.peer != nullptr ? link.peer->channel().paths() : std::span<const channel::Path>();
     const bool has_datagrams = link.peer != nullptr && link.peer->channel().is_up();
     const bool is_open = link.stream.is_open();
-    // `is_starting` is true while the link is too new for its paths to be judged. Datagrams start a
-    // few round trips after TCP connects, so their absence does not yet show that UDP is blocked.
+    // Do not report a new link's paths as `down` or `tcp_only` yet. The link may still be dialling,
+    // and datagrams do not start until a few round trips after TCP connects.
     const bool is_starting =
         is_open ? link.peer != nullptr && channels_->now() < link.open_since + time_to_measure
                 : !link.heard && link.rounds == 0;

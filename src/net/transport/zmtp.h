@@ -37,7 +37,7 @@ void put_command(std::string& bytes, std::string_view command);
 /// `has_channels` adds a property by which a listener announces that it supports channels (ordered
 /// flows of frames over both UDP and TCP).
 std::string properties_of(bool dials, bool has_channels = false);
-/// Returns whether `properties` include the one that properties_of() adds for `has_channels`.
+/// Returns whether a listener's handshake `properties` announce support for channels.
 bool announces_channels(std::string_view properties);
 /// Returns whether `properties` has the socket type of a dialler (if `dials`) or of a listener.
 bool are_properties_of(std::string_view properties, bool dials);

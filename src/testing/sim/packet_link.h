@@ -74,13 +74,13 @@ private:
     Life peer_ = 0;
     bool peer_has_our_offer_ = false;
     io::ConnectionId newest_incoming_ = 0;
-    /// The connection whose data is being processed or, for a datagram, `newest_incoming_`.
-    /// deliver() reports it as the source of each frame.
+    /// The connection that deliver() reports as the source of a frame. Datagrams have no
+    /// connection, so they are attributed to `newest_incoming_`.
     io::ConnectionId delivering_ = 0;
 
     std::shared_ptr<TcpConnection> connection_;
-    /// A second TCP connection, which lets urgent frames such as heartbeats bypass a backlog on
-    /// `connection_`. It is the fallback for those that cannot go as datagrams.
+    /// A second TCP connection for urgent frames, such as heartbeats. A frame uses it if
+    /// `connection_` has a backlog and the frame cannot be sent as a datagram.
     std::shared_ptr<TcpConnection> second_;
     Nanos second_dialled_at_{};
     std::vector<Payload> unsent_ahead_;  ///< frames that wait for `second_` to open

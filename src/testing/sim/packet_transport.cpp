@@ -86,8 +86,8 @@ void PacketTransport::receive(Life sender, Input input) {
         return;
     }
     input(link(network().endpoint_of(sender)));
-    // Delay sending until the member has processed the input, so that the channel's acknowledgement
-    // can share a packet with the member's response.
+    // Delay the channel's acknowledgement, so that it can share a packet with the member's
+    // response. The simulated worker wakes up within 50 us (testing/worker.cpp).
     wake(std::chrono::microseconds(51));
 }
 

@@ -6,9 +6,9 @@
 // During loss recovery, the window may have room only for the retransmitted segment. If that
 // segment is lost again, the connection stalls until the retransmission timeout.
 //
-// The round-trip estimate is simulated because it sets that timeout. After a lost ACK, the next
-// round-trip sample can include the duration of a stall. So under heavy loss, the timeout is often
-// far above 200 ms even before exponential backoff.
+// The round-trip estimate is simulated because it determines the retransmission timeout. If an ACK
+// is lost, the segment may be acknowledged only after a stall, which inflates the estimate. So
+// under heavy loss, the timeout is often far above 200 ms even before exponential backoff.
 #pragma once
 
 #include <deque>
@@ -76,7 +76,8 @@ private:
         Nanos sent_at{};
         /// The serial number of this segment's latest transmission, counted by transmissions_.
         std::uint64_t sent_as = 0;
-        /// Its position in the order in which segments reached the receiver; 0 until it arrives.
+        /// The arrival order: 1 for the first segment to reach the receiver, 2 for the next, and so
+        /// on. 0 until this segment arrives.
         std::uint64_t arrived_as = 0;
         bool is_acknowledged = false;
         bool is_lost = false;
