@@ -30,9 +30,9 @@ constexpr auto idle_limit = 60s;
 /// The size limit for a request's headers. It is generous because browsers also send the cookies of
 /// other applications behind the same reverse proxy.
 constexpr std::size_t max_header_bytes = 32 * 1024;
-/// The maximum number of connections accepted from a listener per poll(). At the connection limit,
-/// each new connection evicts the one that has been idle longest. Without this cap, a burst could
-/// evict newly accepted connections before their requests have been read.
+/// The maximum number of connections accepted from a listener per poll(). When the server is full,
+/// each new connection evicts the one that has been idle longest. If a whole burst were accepted at
+/// once, its last connections could evict its first ones before their requests were read.
 constexpr int accept_batch = 16;
 
 std::size_t max_connections(const ServerOptions& options) {

@@ -71,9 +71,9 @@ public:
 
     /// Charges `event` to the budget, or returns false if it does not fit.
     ///
-    /// An EventsLost (the report that events were dropped) is accepted even if it does not fit,
-    /// because it must precede the next event that is queued. To keep these reports bounded, the
-    /// caller must first check has_room_for(), either for the report or for that next event.
+    /// An EventsLost (the report that events were dropped) is always accepted, because it must
+    /// precede the next queued event. So the caller must keep such reports from piling up: add one
+    /// only if has_room_for() is true for the report, or for the event that will follow it.
     bool try_add(const Event& event) {
         const Kind kind = kind_of(event);
         if (kind == exempt) return true;

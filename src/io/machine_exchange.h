@@ -33,9 +33,9 @@ struct MachineView {
     /// False while any member is too old for ReplicatedOptions::version and Replicated::remove().
     bool supports_versions = true;
     bool is_observer = false;
-    /// The log index that separates this member's commands from before and after its last restart,
-    /// or 0 if it has not restarted. Commands up to this index must not be waived
-    /// (LocalReplica::waived), because the previous process may have reported them as successful.
+    /// This member's commands up to this log index date from before its last restart. They must not
+    /// be waived (LocalReplica::waived), because the previous process may have reported them as
+    /// successful. 0 if the member has not restarted.
     std::uint64_t restarted_at = 0;
     consensus::UserMachines machines;
 };
@@ -58,9 +58,9 @@ struct Dispute {
 /// The result of a check that restore() lost no data. Right after restore(), the replica calls
 /// snapshot() and compares the output with the bytes that it restored.
 ///
-/// Any result but `exact` makes the replica *unverified*: the group prefers other replicas'
-/// snapshots to its own. It is verified again once it produces a snapshot with the same checksum as
-/// the group's stored snapshot (docs/internals/replicas.md, Unverified replicas).
+/// Any result but `exact` makes the replica *unverified*, and the group then prefers to store
+/// another replica's snapshot. The replica is verified again once it produces a snapshot with the
+/// same checksum as the stored one (docs/internals/replicas.md, Unverified replicas).
 enum class RoundTrip : std::uint8_t {
     exact,      ///< equal bytes, or the check was not needed
     reordered,  ///< the same bytes in another order, as from a hash table
@@ -139,15 +139,16 @@ struct LocalReplica {
     std::uint32_t version = 0;
     bool required_for_lease = false;
     std::shared_ptr<ReplicaSignals> signals = {};  ///< never null; also identifies the replica
-    /// True while restore() is pending or running, so that other replicas still expect this one's
-    /// checkpoint report. Stays false while a failed restore() is being retried.
+    /// True while restore() is pending or running, except for the retries after a failed restore().
+    /// The flag shows the other replicas that a checkpoint report may still come from this one.
     bool restoring = false;
     /// True if the replica has caught up with the group (Replicated::is_current()) at least once
     /// since its last fault or restore.
     bool ready = false;
-    /// The period of contact with the group (MachineView::synced) in which the replica caught up,
-    /// or 0 if it is not caught up. The worker treats the replica as current only during that
-    /// period, so a loss of contact takes effect even before the replica notices it.
+    /// The value of MachineView::synced when the replica caught up, or 0 if it is not caught up.
+    /// The worker treats the replica as current only while `synced` keeps this value. Losing
+    /// contact with the group changes `synced`, so the worker need not wait for the replica to
+    /// notice.
     std::uint64_t current_in = 0;
     std::string problem = {};  ///< describes the replica's present problem, if any
     std::uint64_t errors = 0;  ///< the number of problems so far
@@ -156,8 +157,8 @@ struct LocalReplica {
     /// report as successful, for example because apply() threw. The application cannot rely on
     /// their effects, so a snapshot is allowed to lack them.
     std::vector<std::uint64_t> waived = {};
-    /// The log index of the last command from `member` that this process has applied or waived. Set
-    /// only if `closed`.
+    /// The log index of this member's last own command that this process has applied or waived. Set
+    /// only if `closed`, so that a new replica or the worker can handle the commands after it.
     std::uint64_t last_own = 0;
     /// True if the replica was destroyed, or its machine was removed from the group. The
     /// LocalReplica is still published to the worker afterwards, because the worker may have yet to

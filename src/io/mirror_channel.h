@@ -123,9 +123,9 @@ private:
         return discarded ? base::BlockVersion{} : header.version;
     }
 
-    /// These three describe the blocks that discard_above() has discarded: those with an epoch in
-    /// (discarded_above_, discarded_up_to_] that were published no later than discarded_until_. The
-    /// two upper bounds keep newer blocks visible.
+    /// A block is discarded if its epoch is in (discarded_above_, discarded_up_to_] and it was
+    /// published no later than discarded_until_ (see discard_above()). A block with a higher epoch
+    /// or a later time is newer than the discarded ones, so it stays visible.
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};

@@ -28,10 +28,11 @@ inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     return Done{};
 }
 
-/// Checks that `count` threads with the default stack and `spares` threads with Stack::small can
-/// run at once, by starting and joining them. Returns not_permitted if they cannot. `user` names
-/// the object that needs them, for the error message. The caller must have blocked signals
-/// (blocked_signals.h), because the threads inherit its signal mask.
+/// Checks that the process can run more threads, by starting them all and then joining them:
+/// `count` with the default stack, and `spares` with Stack::small. On failure, returns
+/// not_permitted with a message that names `user` as the object that needs the threads.
+///
+/// The caller must have blocked signals (blocked_signals.h), because the threads inherit its mask.
 inline Result<> try_threads(std::size_t count, const std::string& user, std::size_t spares = 0) {
     std::vector<std::thread> all;
     std::vector<Thread> small(spares);

@@ -3,10 +3,11 @@
 //
 //   thread_ = io::Thread(io::Stack::small, [this] { run(); });
 //
-// If thread A joins or waits for thread B, then B must not take the dynamic loader's lock. A may
-// hold that lock, as in a plugin's destructor during dlclose(), and the two would deadlock
-// (base/thread_cleanup.h). So B must not load a shared library, which getaddrinfo() does. Nor may B
-// use a thread_local with a destructor.
+// A thread that another thread joins or waits for must not take the dynamic loader's lock. The
+// waiting thread may hold that lock, as a plugin's destructor does during dlclose(), and the two
+// would deadlock (base/thread_cleanup.h). These operations take the lock:
+// - loading a shared library, which getaddrinfo() does;
+// - using a thread_local that has a destructor.
 #pragma once
 
 #include <pthread.h>
@@ -89,9 +90,9 @@ private:
 
 /// The name of the thread that logs to standard error.
 ///
-/// SmallDefaultStack lowers the process's default stack size only if no other thread could start a
-/// thread meanwhile. That check skips the thread with this name, so the log thread must never start
-/// a thread.
+/// The log thread must never start another thread, which could get too small a stack.
+/// SmallDefaultStack temporarily lowers the process's default stack size if the process is
+/// single-threaded, and it does not count the thread with this name.
 inline constexpr const char* log_thread_name = "q:log";
 
 }  // namespace quorate::io

@@ -16,9 +16,9 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
     // Quorate 0.1.0 stored no list of settled actions, only the time of the last performed action
     // (`acted_before_`). Assume that every action scheduled up to that time is settled.
     //
-    // That assumption fails on the group clock, which may have restarted at zero: even a new action
-    // can then be scheduled before `acted_before_`. So an action on the group clock counts as
-    // settled only if it precedes `acted_before_` by at most `terms.tolerance`.
+    // The group clock is an exception. It may have restarted at zero, so an action scheduled long
+    // before `acted_before_` may be new. On that clock, an action counts as settled only if it
+    // could be the last performed one: `acted_before_` lies in [at, at + tolerance].
     return terms.at <= acted_before_ &&
            (terms.clock != ActionClock::group || acted_before_ <= terms.at + terms.tolerance);
 }
@@ -26,9 +26,10 @@ bool ArmedActions::was_settled(PollId poll, const consensus::ActionTerms& terms)
 /// Returns true if the action may have run before the restart, judging by its scheduled time. An
 /// action scheduled after `acted_before_`, the time of the last performed action, has not run.
 bool ArmedActions::may_have_run(const consensus::ActionTerms& terms) const {
-    // If the clock can be set back, even a new action may be scheduled long before `acted_before_`.
-    // So look back only as far as the tolerance, provided that was_settled() can recognize the
-    // older actions from a stored list.
+    // An action scheduled more than its tolerance before `acted_before_` is either old, or new on a
+    // clock that was set back. If there is a list of settled actions, was_settled() has filtered
+    // out the old ones, so treat the action as new. Treat it as old if there is no list, or if its
+    // clock is monotonic and so cannot be set back.
     const bool covers_earlier = !settled_before_ || terms.clock == ActionClock::monotonic;
     return terms.at <= acted_before_ &&
            (covers_earlier || acted_before_ <= terms.at + terms.tolerance);
@@ -72,9 +73,9 @@ void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
             action,
             "the host rebooted, which reset the monotonic clock on which the action was scheduled");
     }
-    // A restarted member's host may have just booted, and its time service may still correct the
-    // wall clock before the action is due. In that case (`may_recover`), do not report the action
-    // as missed just because the clock is inaccurate.
+    // After a restart, an inaccurate wall clock is no reason to report a stored action as missed.
+    // The host may have just booted, and its time service may correct the clock before the action
+    // is due.
     const bool may_recover =
         is_stored && clocks_.is_own_wall_clock(terms.clock) && !may_have_run(terms);
     if (clocks_.waits_for_group_time(terms) || (may_recover && doubts_own_clock(terms))) {

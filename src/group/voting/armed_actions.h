@@ -69,8 +69,10 @@ public:
     /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
     /// Loads the state that this member stored before its restart, so that no action runs twice.
-    /// The actions in `settled` are never armed again. `acted` is the time of the last performed
-    /// action; may_have_run() checks each action against it until end_recovery().
+    /// The actions in `settled` are never armed again.
+    ///
+    /// `acted` is the time of the last performed action. Until end_recovery(), may_have_run() uses
+    /// that time to detect actions that may have run but are missing from `settled`.
     void begin_recovery(Nanos acted, std::optional<std::vector<PollId>> settled) {
         acted_before_ = acted;
         recovered_at_ = context_.now();

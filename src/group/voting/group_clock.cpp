@@ -14,9 +14,9 @@ constexpr Nanos max_accumulated_error = base::never / 8;
 /// The limit on the time in a ClockReport. Without it, a forged report could advance the clock so
 /// far that followers would reject the leader's timestamps.
 constexpr Nanos max_reported_time = base::never / 8;
-/// The furthest that a follower sets its group time back to match the leader's clock. Readers of
-/// the group time see such a small correction as a pause, not as a backward step. If the leader's
-/// clock is further behind, the follower keeps its own estimate.
+/// The largest backward correction that a follower makes to match the leader's clock. If the leader
+/// is further behind, the follower keeps its own estimate. The limit is below longest_standstill,
+/// so the time that the application reads pauses instead of going back.
 constexpr Nanos max_setback = GroupTime::longest_standstill / 2;
 
 }  // namespace
@@ -39,9 +39,9 @@ void GroupClock::drop_bound() {
     time_.error = base::never;
 }
 
-/// Announces that the group time has jumped. Members detect a jump by a change of at least
-/// GroupClock::lost in the clock's accumulated error (`time_.strayed`), so this function makes such
-/// a change. All earlier actions then become invalid, and the followers measure the clock again.
+/// Signals a jump of the group time by changing the accumulated error (`time_.strayed`) by at least
+/// GroupClock::lost. When a follower sees the change, it measures the clock again. Actions
+/// scheduled on the group clock before the jump are reported as missed.
 ///
 /// The new accumulated error is random. With a fixed increment, two successive leaders that never
 /// heard from each other could pick the same value, and followers would miss the second jump.

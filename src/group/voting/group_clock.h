@@ -46,9 +46,9 @@ using base::Nanos;
 
 class GroupClock {
 public:
-    /// The threshold that signals a jump of the group time. A leader that cannot continue the
-    /// previous group time within a known bound changes GroupTime::strayed by at least this much.
-    /// No action's tolerance is this large, so all earlier actions on the group clock are missed.
+    /// If the accumulated error (GroupTime::strayed) changes by at least this much, the group time
+    /// has jumped by an unknown amount. The value exceeds every action's tolerance, so an action
+    /// that was scheduled on the group clock before the jump is reported as missed.
     static constexpr Nanos lost = std::chrono::hours(2);
 
     explicit GroupClock(std::int64_t drift_ppm) : drift_ppm_(drift_ppm) {}
@@ -58,10 +58,13 @@ public:
     void enter(IncarnationId incarnation, const Moment& now);
 
     // ---- candidate ----
-    /// Collects a voter's estimate of the group time, from which this candidate can continue if
-    /// elected. Keeps the estimate with the smallest error bound, or the one furthest ahead if none
-    /// has a bound. `asked_at` is when the candidate requested the vote (Moment::elapsed), and
-    /// `last_term` is the term of the candidate's last log entry.
+    /// Records a voter's estimate of the group time, so that this candidate can continue the clock
+    /// if elected. Only the best estimate is kept: the one with the smallest error bound or, if
+    /// none has a bound, the one furthest ahead.
+    ///
+    /// `asked_at` is when the vote was requested (Moment::elapsed), and gives the round-trip time.
+    /// `last_term` is the term of the candidate's last log entry. An error bound measured before
+    /// that term is ignored.
     void consider(const wire::ClockReport& report, Nanos asked_at, raft::Term last_term,
                   const Moment& now);
 

@@ -88,9 +88,9 @@ void OwnVotes::ask(const consensus::Poll& poll) {
                                                             : poll.action->clock;
     }
     context_.outbox.post(std::move(request));
-    // Vote no automatically if this member's clock is unsuitable for the action, unless a pending
-    // measurement may still show that it is accurate enough. That measurement should finish before
-    // the component votes.
+    // Vote no automatically if this member's clock is unsuitable for the action. If the clock is
+    // still being measured, leave the decision to cast_until(), which checks the clock again when
+    // the component votes yes.
     const bool may_be_good = !poll.action || clocks_.good_enough_for(*poll.action) ||
                              clocks_.waits_for_measurement(*poll.action);
     if (!may_be_good) refuse_for_the_clock(poll);

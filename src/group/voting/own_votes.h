@@ -40,10 +40,11 @@ public:
     void on_late_vote(std::function<void(PollId, PollAnswer)> late) { late_ = std::move(late); }
 
     // ---- interaction with the component ----
-    /// Casts the component's vote and completes its request. The vote is deferred if this member
-    /// has not seen the poll open yet. A yes vote is also deferred if its action needs the group
-    /// time and that time is still unknown. The request fails if that wait outlasts election_max,
-    /// request_timeout or `deadline`.
+    /// Casts the component's vote and completes its request. The vote may have to wait:
+    /// - Any vote waits until this member has seen the poll open.
+    /// - A yes vote on an action also waits if this member's clock has yet to be measured.
+    /// The request fails if the vote is still waiting after election_max, after request_timeout or
+    /// at `deadline`, whichever comes first.
     void cast(const io::SendVote& vote, Nanos deadline = base::never);
     /// Posts a VoteRequest to the component, for a poll whose electorate includes this member. If
     /// the poll is on an action and this member's clock is unsuitable for it, also votes no

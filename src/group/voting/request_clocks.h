@@ -1,10 +1,11 @@
 // Determines whether an action was requested before or after a restart of the group clock. This is
 // needed only in a group with members of version 0.1.0.
 //
-// A new leader that does not know the group time restarts the clock at zero. An action scheduled on
-// the old clock would then run late. To detect this, an action carries the clock's accumulated
-// error (GroupTime::strayed) as its requester saw it, and a restart changes that value. But a
-// leader of version 0.1.0 overwrites the action's value with its own, which hides the restart.
+// A new leader that does not know the group time restarts the clock at zero, so an action scheduled
+// on the old clock would run late. Members normally detect this from the clock's accumulated error
+// (GroupTime::strayed), which jumps when the clock restarts. Each action records the accumulated
+// error at the time of its request, for comparison with the current one. But a leader of version
+// 0.1.0 overwrites the recorded value with the current one, which hides the restart.
 //
 // RequestClocks recovers the requester's value from the poll's result, or guesses the value if the
 // requester sent none. Only the locally scheduled copy of the action is corrected, because the
@@ -50,8 +51,9 @@ public:
         inferred_[poll.id] = is_stale ? former_.strayed : current_.strayed;
     }
 
-    /// Returns `action` with `terms.strayed` set to the value that its requester sent, or else to
-    /// the guess from opened(). If neither exists, returns `action` unchanged.
+    /// Returns `action` with the requester's `terms.strayed` restored, in case a leader of version
+    /// 0.1.0 overwrote it. The value comes from the poll's result, or else from the guess made by
+    /// opened(). If neither has a value, returns `action` unchanged.
     consensus::Action as_requested(consensus::Action action,
                                    const consensus::StateMachine& machine) const {
         const consensus::PollClosed* result = machine.find_result(action.poll);

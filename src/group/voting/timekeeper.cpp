@@ -16,10 +16,9 @@ void Timekeeper::on_raft_step() {
         clock_.lead(context_.time, group_.term());
     } else {
         last_term_ = group_.raft->log().last_term();
-        // Stop being the source of the group time. A partitioned leader may take 2 * election_max
-        // to step down. During that period, the group may already have followed a new leader's
-        // clock, which drifts away from this member's clock. rest() adds that possible drift to
-        // this member's error bound.
+        // Stop being the source of the group time. If this member was a partitioned leader, the
+        // group may have been following a new leader's clock for up to 2 * election_max already.
+        // rest() widens this member's error bound by the possible drift over that period.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
         followers_.clear();
     }

@@ -59,13 +59,13 @@ private:
     base::GroupTime shown_;
     WallClockMonitor wall_clocks_{context_, group_, clock_, mailbox_};
     base::RecyclingMap<MemberId, Follower> followers_;
-    /// True if a wire::Tick has arrived, so that the next AppendReply must carry timestamps.
+    /// True if the next AppendReply must carry timestamps, in response to the leader's wire::Tick.
     bool owes_reply_ = false;
-    /// The term of the last log entry, not updated while this member leads. GroupClock::consider()
-    /// treats a voter's clock estimate from an earlier term as outdated.
+    /// The term of the last log entry, frozen while this member leads. GroupClock::consider()
+    /// ignores a voter's error bound if it was measured before this term.
     ///
-    /// The term is cached because Raft appends an entry of the new term as soon as the winning vote
-    /// arrives. Compared with that entry, the estimate in the vote would always be outdated.
+    /// Reading the term from the log would not work for the winning vote. By the time hear() sees
+    /// that vote, Raft has appended an entry of the new term, so the bound would always be ignored.
     raft::Term last_term_ = 0;
 };
 

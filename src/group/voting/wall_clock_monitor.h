@@ -23,8 +23,8 @@ public:
                      io::Mailbox& mailbox)
         : context_(context), group_(group), clock_(clock), mailbox_(mailbox) {}
 
-    /// Restarts the measurement if the leader or term has changed. Call it after each Raft step.
-    /// Update the GroupClock's role first, because this function depends on GroupClock::leads().
+    /// Restarts the measurement if the leader or term has changed. Call it after each Raft step,
+    /// once GroupClock::lead() or GroupClock::rest() has recorded whether this member leads.
     void on_raft_step();
     /// Returns the offset of this member's wall clock from the group clock, or nullopt if the
     /// member is an observer, uses no wall clock or does not know the group time.
@@ -63,10 +63,9 @@ private:
     /// True if the kernel reported the wall clock as synchronised when it was last queried.
     bool is_synchronised_ = false;
     Nanos queried_kernel_at_ = base::long_ago;
-    /// The group clock's accumulated error (GroupTime::strayed) at the last update_median(), or 0
-    /// if that call computed no median. If the accumulated error has changed since, the group clock
-    /// has shifted. The median, an offset from that clock, is then stale, and median() returns
-    /// nullopt.
+    /// Lets median() detect a stale median. The median is an offset from the group clock, so it is
+    /// valid only while that clock's accumulated error (GroupTime::strayed) still equals this
+    /// value. 0 if the last update_median() produced no median.
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;

@@ -138,8 +138,8 @@ std::optional<SocketAddress> choose_source(std::span<const AssignedAddress> adve
         return each.address.family() == to.family() && each.covers(*by_default);
     });
     if (own == advertised.end() || same_host(own->address, *by_default)) return std::nullopt;
-    // Check with a trial bind() that the advertised address is still assigned to this host.
-    // Otherwise every send from that address would fail.
+    // If the advertised address has been removed from this host, every send from it would fail.
+    // Detect that with a trial bind().
     const Fd trial([&] { return ::socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0); });
     return bind_source(trial.get(), own->address) ? std::optional(own->address) : std::nullopt;
 }

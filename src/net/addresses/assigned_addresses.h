@@ -33,9 +33,9 @@ std::optional<std::vector<AssignedAddress>> assigned_addresses();
 
 /// Returns the source address for traffic to `to`, or nullopt to let the kernel choose.
 ///
-/// If this host has several addresses in one subnet, the kernel may choose one that the member does
-/// not advertise. Such an address may be blocked by the peer's firewall, or move to another host at
-/// a failover. In that case, the result is the `advertised` address in the same subnet.
+/// Overrides the kernel only if it would choose an unadvertised address in the same subnet as an
+/// `advertised` one. The advertised address is then returned, because the unadvertised one may be
+/// blocked by the peer's firewall, or move to another host at a failover.
 std::optional<SocketAddress> choose_source(std::span<const AssignedAddress> advertised,
                                            const SocketAddress& to);
 

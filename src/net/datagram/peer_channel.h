@@ -80,9 +80,9 @@ public:
     /// Handles the close of an incoming connection. Does nothing unless that connection carried the
     /// last accepted offer.
     ///
-    /// While that connection was open, may_accept() rejected offers on older connections, although
-    /// the peer may still be using one of those. So if any offer was rejected, this function sends
-    /// an offer to prompt the peer for a new one.
+    /// If may_accept() has rejected an offer, prompts the peer for a new one by calling
+    /// renew_offer(). The rejected offer may have come from an older connection that the peer still
+    /// uses. Offers on that connection are acceptable now that the newer one has closed.
     void connection_closed(io::ConnectionId connection);
     void heard_stream() { heard_stream_at_ = host_.now; }
     /// Processes a datagram. Returns false if it is forged or invalid. If `key_id` is unknown or

@@ -168,9 +168,8 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
     if (!peer.may_accept(frame)) return;
     learn(offer);
     // Keep the addresses from the offer, but set up no channel, in three cases:
-    // - The peer dialled an alias, such as a seed address, instead of this member's advertised
-    //   endpoint. The peer has one channel per dialled endpoint, but this member has only one for
-    //   the peer. So only the peer's channel to the advertised endpoint is accepted.
+    // - The peer dialled an alias of this member, such as a seed address. The peer may also dial
+    //   the advertised endpoint, and its two channels would compete for this member's single one.
     // - The offer has no channel id.
     // - One side encrypts and the other does not.
     if (offer.to != host_.endpoint || channel_of(offer.key.id) == 0 ||
