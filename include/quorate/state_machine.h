@@ -83,9 +83,10 @@ struct ReplicatedOptions {
     /// A snapshot is taken once the commands since the last snapshot occupy this many bytes, or half
     /// the size of that snapshot if that is more. 1 byte to 16 MiB.
     std::size_t snapshot_after_bytes = 1 << 20;
-    /// A snapshot is also taken this long after the last one, if any command has been applied since.
-    /// The interval is multiplied by 1 + the snapshot's size in whole MiB. It bounds how long
-    /// divergence stays undetected. At most 24 h; 0 disables these snapshots.
+    /// A snapshot is also taken this long after the last one, if any command has been applied
+    /// since. Replicas compare their snapshots, so this bounds how long divergence stays
+    /// undetected. Each whole MiB of snapshot adds one more interval: with 2 MiB, 5 s becomes 15 s.
+    /// At most 24 h; 0 disables these snapshots.
     Duration snapshot_interval = std::chrono::seconds(5);
     /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
     /// snapshot() can return different bytes for equal states.
@@ -148,11 +149,12 @@ public:
     /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
     /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
     Request sync(Completion done = {});
-    /// Deletes the machine's snapshot and commands from the group. All its replicas report `lost`
-    /// and stop. ReplicatedOptions::required_for_lease then no longer applies, so a stopped replica
-    /// does not keep its member from holding the lease. Once the request has completed, a new
-    /// Replicated of the same name starts a new machine. Fails with `refused` while any member runs
-    /// Quorate 0.1.0.
+    /// Deletes the machine's snapshot and commands from the group. Fails with `refused` while any
+    /// member runs Quorate 0.1.0.
+    ///
+    /// All replicas of the machine report `lost` and stop. Their members can still hold the lease,
+    /// even with ReplicatedOptions::required_for_lease. Once the request has completed, a new
+    /// Replicated of the same name starts a new machine.
     Request remove(Completion done = {});
 
     /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and

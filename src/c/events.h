@@ -71,8 +71,8 @@ void copy_specific_fields(const E& from, quorate_event& to) {
     }
 }
 
-/// Returns a handler that calls `callback`, or an empty one for NULL. It captures only two
-/// pointers, so std::function does not allocate.
+/// Wraps `callback` in a C++ handler. Returns an empty handler if `callback` is null. The lambda
+/// captures only two pointers, so std::function does not allocate.
 template <int kind, class E>
 std::function<void(const E&)> handler(quorate_callback callback, void* context) {
     if (callback == nullptr) return {};

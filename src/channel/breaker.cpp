@@ -15,8 +15,8 @@ constexpr base::Nanos longest_hold_off = std::chrono::seconds(64);
 /// This many outages, less than collapse_gap apart, count as congestion collapse.
 constexpr int collapse_outages = 5;
 constexpr base::Nanos collapse_gap = std::chrono::milliseconds(500);
-/// Shorter outages do not count towards congestion collapse. With a short heartbeat interval,
-/// random loss alone causes them.
+/// The shortest outage that counts towards congestion collapse. Random loss alone can cause shorter
+/// outages if the heartbeat interval is small.
 constexpr base::Nanos least_counted_outage = std::chrono::milliseconds(25);
 /// The minimum time for which only TCP is used after a congestion collapse. It lets the backlog
 /// drain and the group elect a leader.

@@ -17,8 +17,8 @@ public:
     /// not enough.
     bool has_heavy_loss() const { return excess_losses_ >= 3; }
 
-    /// Reports that the peer has acknowledged a packet. Report empty packets only while new frames
-    /// go over TCP, because data packets are then too rare to measure the loss rate.
+    /// Reports that the peer has acknowledged a packet with data. While new frames go over TCP,
+    /// such packets are too rare to measure the loss rate, so report empty packets too.
     void note_delivery();
     /// Reports the loss of `count` packets with data. The breaker trips if the loss rate stays
     /// above two thirds, which is more than any usable link loses at random.

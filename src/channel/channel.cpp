@@ -15,14 +15,14 @@ constexpr std::size_t largest_backlog = 32 << 10;
 /// The value is high so that a single burst on a low-bandwidth link does not count as overload.
 constexpr Nanos least_overload_delay = std::chrono::milliseconds(200);
 constexpr std::size_t max_sent_packets = 512;
-/// A batch that needs more datagrams than this goes over TCP to save CPU time, unless the link is
-/// lossy.
+/// If the frames waiting for transmit() need more datagrams than this, they go over TCP to save CPU
+/// time, unless the link is lossy.
 constexpr std::size_t segments_per_batch = 2;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
-/// The loss rate at which report_no_progress() suspects an overloaded network. Keep it low enough
-/// for an election over TCP to succeed. Links fall back to TCP only until the loss drops below this
-/// rate, so nearly this much loss can remain.
+/// The loss rate at which report_no_progress() suspects an overloaded network and falls back to
+/// TCP. Each link that falls back reduces the load, and once the loss is just below this rate, no
+/// more links follow. An election over TCP must therefore be able to succeed at this loss rate.
 constexpr double overload_loss = 0.1;
 
 }  // namespace
@@ -75,8 +75,8 @@ void Channel::report_no_progress(Nanos now) {
     // Wait four election timeouts before falling back to TCP, in case the loss is just random. With
     // random loss, an election soon succeeds over datagrams, but might never succeed over TCP.
     const Nanos timeout = std::max<Nanos>(std::chrono::seconds(1), 12 * heartbeat_);
-    // Do not reopen a breaker that has only just closed. The election may be failing because other
-    // links still use only TCP, so give their breakers time to close too.
+    // If this link has only just returned to datagrams, do not fall back again yet. The election
+    // may be failing because other links are still on TCP, so give them time to return too.
     if (breaker_.has_settled(now) && now >= overloaded_since_ + timeout)
         breaker_.note_collapse(now);
 }
@@ -105,14 +105,16 @@ void Channel::suspend(Nanos now) {
 void Channel::stream_failed(Nanos now) {
     // Count the failure only while datagrams work. Otherwise the network is down, not just TCP.
     if (!is_up() || age_of(silent_since_, now) >= keepalive_interval) return;
-    // After three connections in a row have failed without delivering a frame, fall back to plain
-    // TCP. The unacknowledged frames are then lost, instead of being resent on the next connection.
+    // If three connections in a row have failed without delivering a frame, stop resending the same
+    // frames on each new connection. Tripping the breaker discards the channel's copies, so those
+    // frames are lost.
     if (++stream_failures_ > 2) {
         breaker_.trip(now);
         follow_breaker(now);
     }
     // While TCP reconnects, send the frames as datagrams on all paths. Spare copies are not enough,
-    // because they avoid TCP's path: if path A fails and TCP moves to B, they may take only A.
+    // because they avoid TCP's path. For example, if path A fails and TCP reconnects on B, the
+    // spare copies could all take the failed path A.
     if (paths_.several_are_up()) redialled(now);
 }
 
@@ -292,17 +294,18 @@ void Channel::send_segment(Segment segment, Nanos now) {
 /// leader's lease.
 void Channel::send_spare_copies(Nanos now) {
     Position position = std::max({std::exchange(copied_, queue_.end()), queue_.begin(), routed_});
-    // Send no copies while a backlog, or a frame too long for datagrams, is unacknowledged. The
-    // test of kept_bytes() covers both cases.
+    // Copy only light traffic. More than max_repaired_frame unacknowledged bytes means that there
+    // is either a backlog or a frame too long for datagrams.
     if (!is_up() || route(now) != Route::tcp_first || kept_bytes() > max_repaired_frame) return;
     const auto is_overloaded = [this](const Path& path) {
         return LinkSpeed::has_queue(path) &&
                path.round_trip > path.least_round_trip + std::max(heartbeat_, least_overload_delay);
     };
     while (position < queue_.end()) {
-        // Stop if the spare path is overloaded, because copies would add to its load. Also stop if
-        // TCP's path is overloaded. The peer would acknowledge the copies, which would hide the
-        // overload from the sender and let TCP's backlog keep growing.
+        // Stop if either path is overloaded:
+        // - The spare path: copies would add to its load.
+        // - TCP's path: copies would get frames acknowledged faster than TCP can carry them, so the
+        //   sender would not slow down, and TCP's backlog would keep growing.
         const auto spare = paths_.beside_stream();
         if (!spare || is_overloaded(paths()[*spare]) || is_overloaded(paths_.of_stream())) return;
         std::array<char, max_packet_bytes> bytes;
@@ -314,15 +317,15 @@ void Channel::send_spare_copies(Nanos now) {
         packet.data = {bytes.data(), size};
         fill_header(packet);
         emit(packet, spare, now).copied_bytes = size;
-        // The spare path may be declared down unless an acknowledgement arrives by `down_at`. The
-        // peer delays its acknowledgements of spare copies, so check whether that deadline could be
-        // missed.
+        // The peer acknowledges spare copies only after a delay. If that delay could run past
+        // `down_at`, a working spare path might be declared down, so a prompt acknowledgement is
+        // needed (see Paths::doubtful_after).
         const bool needs_ack =
             confirmed_ >= awaited_ &&
             paths()[*spare].down_at < now + paths_.timeout() + ack_delay_for(Route::tcp_first);
-        // Schedule an empty packet if one is needed for something that a spare copy cannot do:
-        // - to request a prompt acknowledgement (see Paths::doubtful_after), or
-        // - to announce Route::tcp_first, without which the peer does not recognise spare copies.
+        // A spare copy can neither request an acknowledgement nor announce the route, so schedule
+        // an empty packet to do that. The peer recognises spare copies only after Route::tcp_first
+        // has been announced.
         if (needs_ack || announced_route_ != Route::tcp_first)
             ack_at_ = std::min(ack_at_, now + ack_delay_);
     }
@@ -359,9 +362,9 @@ Channel::Sent& Channel::send_packet(Packet& packet, Nanos now) {
     if (has_route_field) packet.position = static_cast<Position>(announced_route_);
     fill_header(packet);
     const bool is_probe = now >= probe_at_;
-    // A packet that answers the peer's request for an acknowledgement need not request one itself:
-    // if the packet is lost, the peer sends a probe, which leads to a retransmission. A heartbeat
-    // and its response thus take two datagrams instead of three.
+    // If the peer is waiting for this packet as an acknowledgement, the packet need not request one
+    // itself. Should it be lost, the peer times out and sends a probe, which leads to a
+    // retransmission. A heartbeat and its response thus take two datagrams instead of three.
     const bool is_response = peer_waits_ && !is_hurried(now);
     // Request an acknowledgement for data only if new data was sent since the last request. Without
     // this check, every packet would carry a request while data is in flight, even a plain

@@ -41,8 +41,8 @@ public:
 
     /// Sets the heartbeat interval (a third of the leader's lease), which scales the timers.
     void set_heartbeat(Nanos heartbeat);
-    /// Limits packets to `bytes`, which the caller derives from the TCP connection's segment size.
-    /// If only packets above this limit were being lost, the link no longer counts as lossy.
+    /// Limits packets to `bytes`, so that they fit the path MTU. The caller derives the limit from
+    /// the TCP connection's segment size.
     void set_packet_limit(std::size_t bytes, Nanos now);
     /// Resets the channel for a new process of the peer. That process has `path_count` endpoints.
     void start(std::size_t path_count, Nanos now);
@@ -61,7 +61,7 @@ public:
     /// unacknowledged frames. The caller must first remove everything from the link's send queue.
     /// `unsent` holds the removed frames, except for markers.
     void connected(std::span<base::OutgoingFrame> unsent, Nanos now);
-    /// Records which path the connection uses.
+    /// Records which path the outgoing TCP connection uses.
     void set_stream_path(std::size_t path) { paths_.set_stream_path(path); }
     /// Reports that the link is replacing its connection. Datagrams carry the frames until
     /// connected(), because the handshakes take several round trips.
@@ -69,7 +69,7 @@ public:
     /// Stops sending frames as datagrams until the next connected(). Call it if the TCP link closes
     /// or cannot connect.
     void suspend(Nanos now);
-    /// Reports that the connection was abandoned because its retransmissions went unanswered.
+    /// Reports that the TCP connection is dead: its retransmissions went unacknowledged.
     void stream_failed(Nanos now);
     /// Returns whether TCP keeps failing at the same frame while datagrams work. If so, the channel
     /// stops sending heartbeats ahead of that frame. This is deliberate: a leader that cannot
@@ -80,10 +80,10 @@ public:
 
     // ---- sending ----
     void send(base::OutgoingFrame frame, Nanos now);
-    /// Sends `frame` (such as a heartbeat) at once as a datagram, if the queued frames would
-    /// otherwise delay it. If the result is false, the caller must pass the frame to send(). False
-    /// means either that no datagram was sent, or that one was sent but UDP may be blocked. In the
-    /// second case, the peer may receive the frame twice.
+    /// Lets an urgent frame, such as a heartbeat, overtake a backlog by sending it at once as a
+    /// datagram. Returns false if the caller must still pass the frame to send(), because:
+    /// - no datagram was sent (for example, there is no backlog), or
+    /// - a datagram was sent, but UDP may be blocked. The peer may then receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and any retransmissions, acknowledgements and probes that are due.
     void transmit(Nanos now);
@@ -93,12 +93,14 @@ public:
     // ---- receiving ----
     /// Handles a packet from the peer, ignoring duplicates. Returns false if the packet is invalid.
     bool receive_packet(std::string_view bytes, Nanos now);
-    /// Handles a frame from TCP, and advances `position`, which the caller keeps per connection.
+    /// Handles a frame from TCP that starts at `position`, and advances `position` to the frame's
+    /// end. The caller keeps one such position per connection.
     void receive_frame(Position& position, Payload frame, Nanos now);
     void receive_marker(Position position);
 
-    /// Passes all unacknowledged frames to TCP, and frees the channel's copies. Frames then use
-    /// only TCP until an acknowledgement arrives while the breaker is closed.
+    /// Falls back to TCP: passes it all unacknowledged frames, and frees the channel's copies.
+    /// Datagrams resume when the peer next acknowledges a packet, unless the breaker is open or the
+    /// channel is suspended.
     void stop_keeping(Nanos now);
 
     // ---- state ----
@@ -129,7 +131,8 @@ public:
     std::size_t queued_frames() const { return queued_frames_; }
 
 private:
-    /// The data of one packet: a range of ordered bytes, or one frame from send_ahead().
+    /// The data of one packet: either `size` bytes of queue_, starting at `position`, or one whole
+    /// frame from send_ahead(), stored in `ahead`.
     struct Segment {
         Position position = 0;
         std::size_t size = 0;
@@ -208,8 +211,10 @@ private:
     std::size_t queued_frames_ = 0;
     bool is_suspended_ = true;
     bool is_redialling_ = false;
-    bool keeps_frames_ = false;  ///< false while TCP alone is responsible for delivery
-    Position next_ = 0;          ///< the bytes in [next_, routed_) are yet to be sent as datagrams
+    /// If true, queue_ keeps each frame until it is acknowledged, so that it can be resent. If
+    /// false, frames go only over TCP, and the channel keeps no copy.
+    bool keeps_frames_ = false;
+    Position next_ = 0;  ///< the bytes in [next_, routed_) are yet to be sent as datagrams
     Position routed_ = 0;
     Position copied_ = 0;  ///< send_spare_copies() has handled the bytes before this position
     /// Records of sent packets, ordered by number. The first is the oldest unacknowledged packet.
@@ -236,17 +241,20 @@ private:
     Position reported_delivered_ = 0;  ///< the highest Packet::delivered received since start()
     int stream_failures_ = 0;          ///< failed TCP connections since a frame was acknowledged
 
-    std::uint64_t sent_ = 0;       ///< the last packet number; start() never resets it
+    std::uint64_t sent_ = 0;       ///< the number of the last packet sent; start() keeps it
     std::uint64_t last_data_ = 0;  ///< the last packet with a segment
     std::uint64_t awaited_ = 0;    ///< the last packet that requested an acknowledgement
     std::uint64_t confirmed_ = 0;  ///< the newest packet that the peer has received
-    /// The value of sent_at_ when receive_frame() last reported losses to the breaker. It prevents
-    /// a second report until another packet has been sent.
+    /// Limits receive_frame() to one loss report to the breaker per packet sent. Holds the value
+    /// that sent_at_ had at the last report.
     Nanos outrun_ = base::long_ago;
     /// The packet number of the first probe sent after stalled_since_, or 0 if none was sent.
     std::uint64_t stall_probe_ = 0;
-    Nanos silent_since_ = base::never;   ///< when the wait for an acknowledgement began
-    Nanos stalled_since_ = base::never;  ///< since when frames have waited without progress
+    /// When the channel began to wait for a requested acknowledgement; `never` if none is pending.
+    /// Any newly acknowledged packet, even an empty one, restarts or ends the wait.
+    Nanos silent_since_ = base::never;
+    /// When the channel began to wait for acknowledged() to advance; `never` if it is not waiting.
+    Nanos stalled_since_ = base::never;
     Nanos probe_at_ = base::never;
     /// The route that the peer believes this channel uses. Each packet sent updates it, except for
     /// spare copies.
@@ -259,9 +267,9 @@ private:
     std::uint64_t received_ = 0;
     Nanos ack_at_ = base::never;
     Nanos frame_at_ = base::long_ago;  ///< when the last frame arrived over TCP
-    bool peer_waits_ = false;  ///< true if the peer has requested an acknowledgement not yet sent
-    /// True if TCP lags behind the datagrams by more than largest_stream_lag bytes. Updated when a
-    /// TCP frame arrives.
+    bool peer_waits_ = false;          ///< true while this channel owes a requested acknowledgement
+    /// True if, when the last TCP frame arrived, datagrams had already delivered more than
+    /// largest_stream_lag bytes beyond that frame.
     bool stream_lags_ = false;
     Route peer_route_ = Route::datagrams;
 };

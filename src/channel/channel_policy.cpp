@@ -8,8 +8,8 @@ namespace quorate::channel {
 
 namespace {
 
-/// The limit on datagram bytes in flight on a slow link (Route::tcp_first). It is lower than
-/// most_in_flight, because a burst of retransmitted datagrams would fill that link's queue.
+/// The limit on datagram bytes in flight on a slow link (Route::tcp_first), where datagrams resend
+/// stalled TCP frames. A burst of most_in_flight bytes would fill such a link's queue.
 constexpr std::size_t repairs_in_flight = 2 * max_packet_bytes;
 /// Under heavy loss, the congestion window is one packet, plus one for each 15 ms of round-trip
 /// time. A fixed window would starve a high-latency link that loses packets at random.
@@ -22,9 +22,9 @@ constexpr Nanos wan_heartbeat = std::chrono::milliseconds(250);
 }  // namespace
 
 bool Channel::is_lossy(Nanos now) const {
-    // A slow link does not count as lossy while one of its paths is lossless. Otherwise it would
-    // send its frames as datagrams on all paths. It takes less bandwidth to move TCP to the
-    // lossless path, or to resend only the lost frames there.
+    // A lossy link sends its frames as datagrams on all paths, which costs bandwidth. A slow link
+    // therefore does not count as lossy while one of its paths is lossless: it is cheaper to move
+    // TCP to that path, or to resend only the lost frames on it.
     return now < lossy_until_ && now >= prefers_stream_until_ && !speed_.is_congested(now) &&
            !(speed_.is_slow(now) && paths_.has_lossless_alternative());
 }
@@ -75,9 +75,9 @@ Nanos Channel::ack_delay_for(Route route) const {
     return route == Route::tcp_first ? std::max(heartbeat_, ack_delay_) : ack_delay_;
 }
 
-/// Returns whether the channel has carried a heartbeat or vote within two leases before `at`. If
-/// so, a lease or an election may depend on the channel. While this is true, any frame counts as a
-/// heartbeat, because a busy leader sends log entries in place of heartbeats.
+/// Returns whether a lease or an election may depend on this channel at the time `at`. This becomes
+/// true when a heartbeat or vote is sent, and stays true until no frame has been sent for two lease
+/// periods. Any frame counts, because a busy leader sends log entries in place of heartbeats.
 bool Channel::carries_heartbeats(Nanos at) const {
     return urgent_frame_at_ + 6 * heartbeat_ >= at;
 }
@@ -88,7 +88,8 @@ Nanos Channel::probe_interval(Nanos now) const {
     const Nanos silence = age_of(silent_since_, now);
     if (!breaker_.is_closed()) return keepalive_interval;
     // Probe slowly while TCP alone carries the frames, because their delivery does not depend on
-    // probes. timeout() alone could be far too short: a new link has not measured a round trip yet.
+    // probes. Wait at least half a heartbeat interval, because paths_.timeout() can be far too
+    // short until the first round trip has been measured.
     if (!keeps_frames_) return std::max({paths_.timeout(), heartbeat_ / 2, silence / 2});
     // Probe less often if the peer has acknowledged a probe since delivery stalled: the peer is
     // reachable, and TCP is merely slow.

@@ -11,8 +11,9 @@ namespace {
 
 /// Frames from TCP are acknowledged at least once per this many bytes.
 constexpr Position bytes_per_ack = 256 << 10;
-/// Bounds the sender's TCP backlog. If TCP lags more than this many bytes behind the datagrams, the
-/// receiver ignores spare copies, so that the sender must wait for TCP (see receive_packet()).
+/// Bounds the sender's TCP backlog. If datagrams get more than this many bytes ahead of TCP, the
+/// receiver ignores spare copies. Frames are then acknowledged only as fast as TCP delivers them,
+/// which slows the sender down.
 constexpr Position largest_stream_lag = 32 << 10;
 /// One event, such as the loss of a whole burst, counts as at most this many losses in the circuit
 /// breaker (breaker.h). A single event thus cannot move a healthy link to TCP.
@@ -57,7 +58,8 @@ void Channel::receive_marker(Position position) {
     reassembly_.skip_to(position, carrier_);
 }
 
-/// Schedules the acknowledgement of a frame that the peer sent over TCP: at once if `is_due`.
+/// Schedules an acknowledgement for a frame that the peer sent over TCP. If `is_due` is true, the
+/// acknowledgement is not delayed.
 void Channel::schedule_stream_ack(bool is_due, Nanos now) {
     const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
     if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
@@ -122,9 +124,9 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
         if (packet.is_ahead || packet.data.empty()) {
             peer_route_ = static_cast<Route>(packet.position);
         } else if (is_spare_copy(packet)) {
-            // Acknowledge a spare copy as if the original frame had arrived over TCP. The
-            // acknowledgements go out on every path, so they double as a test of TCP's path: if the
-            // peer stops receiving them there, that path is declared down.
+            // Acknowledge a spare copy as if the original frame had arrived over TCP. This also
+            // detects a failure of TCP's path: acknowledgements go out on every path, and a path
+            // that stops delivering them is declared down.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
             peer_route_ = Route::datagrams;
@@ -237,8 +239,8 @@ void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
     if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
         now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
         backs_off_until_ = now + loss_memory;
-    // The loss is probably random on a LAN with a moderate loss rate, or on a slow link without
-    // queueing delay.
+    // Treat the loss as random if there is no sign of another cause. On a LAN, heavy loss suggests
+    // a rate limiter. On a slow link, queueing delay suggests congestion.
     const bool looks_random =
         (is_hurried(now) && !paths_.all_lose(policed_loss)) ||
         (speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest()));

@@ -26,7 +26,8 @@ public:
         return std::min(path.latest_round_trip, path.round_trip) >
                2 * path.least_round_trip + std::chrono::milliseconds(25);
     }
-    /// Updates the classification. Call it after each round-trip sample of Paths::of_stream().
+    /// Updates is_slow() and is_congested(). Call it after each round-trip sample of the path that
+    /// TCP uses (Paths::of_stream()).
     void measure(const Path& path, Nanos now) {
         // Skip the update if the latest sample is fast but the smoothed round trip is slow, since
         // either may be wrong. The sample is too low if a traffic shaper let the first packet of a
@@ -39,16 +40,16 @@ public:
     }
     /// Returns whether the link has recently been slower than a LAN, or has shown queueing delay.
     bool is_slow(Nanos now) const { return now < slow_.until; }
-    /// Returns whether has_queue() has recently been true for 100 ms on end. Packet loss on a link
-    /// with such a lasting queue indicates overload.
+    /// Returns whether the link has recently had a standing queue: has_queue() stayed true for 100
+    /// ms. Packet loss on such a link indicates overload.
     bool is_congested(Nanos now) const { return now < congested_.until; }
 
 private:
     /// A flag with hysteresis. update() sets the flag once `holds` has been true for 100 ms
     /// (CoDel's interval, RFC 8289). activate() sets the flag at once.
     ///
-    /// The flag stays set for 10 s to prevent flapping. A link that is flagged as slow switches to
-    /// TCP. That switch may lower the round trip, which would make the link look fast again.
+    /// The flag stays set for 10 s to prevent flapping. Otherwise a slow link could switch to TCP,
+    /// see its round trip fall as a result, and switch straight back to datagrams.
     struct Condition {
         Nanos since = base::never;
         Nanos until = base::long_ago;

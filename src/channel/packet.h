@@ -10,7 +10,8 @@
 
 namespace quorate::channel {
 
-/// The offset of a byte in the sequence of all ordered frames that a channel has sent.
+/// A byte offset in the concatenation of all frames passed to Channel::send(), like a TCP sequence
+/// number.
 using Position = std::uint64_t;
 
 inline constexpr std::size_t max_paths = 4;
@@ -36,7 +37,8 @@ struct PathReport {
     std::uint16_t loss = 0;      ///< the fraction of packets lost, scaled to 0..65,535
 };
 
-/// How a sender transmits short frames. This determines when the peer acknowledges TCP frames.
+/// The transport that a sender currently uses for short frames (long frames always use TCP). The
+/// sender announces it, so that the peer knows how soon to acknowledge frames that arrive over TCP.
 enum class Route : std::uint8_t {
     datagrams,  ///< as datagrams; the peer acknowledges promptly
     tcp_only,   ///< over TCP only; the peer does not acknowledge
@@ -46,13 +48,13 @@ enum class Route : std::uint8_t {
 struct Packet {
     enum class Ack : std::uint8_t { not_needed, soon, immediately };
 
-    std::uint64_t number = 0;  ///< from 1; copies on several paths have the same number
+    std::uint64_t number = 0;  ///< counts from 1; a packet has the same number on every path
     std::uint8_t path = 0;
     std::uint32_t sequence = 0;  ///< counts the packets on `path`
     std::uint32_t sent_us = 0;
     Ack ack = Ack::not_needed;
 
-    std::uint64_t newest = 0;    ///< the highest packet number received
+    std::uint64_t newest = 0;    ///< the highest packet number that this packet's sender received
     std::uint64_t received = 0;  ///< bit N is set if packet `newest` - N was received
     Position delivered = 0;      ///< the end of the last frame received in order
     std::uint8_t report_count = 0;
