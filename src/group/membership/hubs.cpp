@@ -6,8 +6,9 @@ namespace quorate::group {
 
 namespace {
 
-/// The number of hubs that hub_contacts() returns. A starting member displaces a hub if it has a
-/// smaller id, and all members must then connect to it. With few hubs, that happens rarely.
+/// The number of hubs that hub_contacts() returns. It is small so that the hubs rarely change
+/// during startup. Whenever a starting member has a smaller id than a hub, it replaces that hub,
+/// and all members must open a new connection.
 constexpr std::size_t hubs_in_discovery = 2;
 
 /// Returns a sort key for a peer's evidence that the group already exists. The higher the key, the
@@ -48,8 +49,8 @@ void prolong_use_of_hubs(Context& context, bool has_committed) {
 int polling_divisor(const Context& context, const Peers& peers, MemberId id) {
     // Keep the normal Hello interval for all peers in two cases:
     // - This member knows many peers, so greeting_beat() has already lengthened the interval.
-    // - A founding needs so few members that the known peers may be enough. Each of them counts as
-    //   a founder only while its last reply is recent.
+    // - The group is small enough that the known peers might found it. A longer interval would
+    //   delay the founding, because only peers that replied recently count as founders.
     if (in_a_crowd(context, peers) || context.options.spec.founders() <= 2 * context.options.crowd)
         return 1;
     const std::vector<wire::Contact> first = hub_contacts(context, peers);

@@ -36,15 +36,16 @@ void prolong_use_of_hubs(Context& context, bool has_committed);
 /// announce any new hub and the founding of the group. Most other peers can be queried less often.
 int polling_divisor(const Context& context, const Peers& peers, MemberId id);
 
-/// Returns the contacts that a peer needs to join or found the group. These are the responsive hubs
-/// with the smallest ids, followed by the peer (if any) that gives the best evidence of an existing
-/// group. A lease is the best evidence, then a quorum, then data.
+/// Returns the contacts that a peer needs to join or found the group: the responsive hubs with the
+/// smallest ids, followed by the peer (if any) with the best evidence that the group already
+/// exists. For example, a peer that reports a quorum ranks above one that only stores the group's
+/// data (see importance_of() in hubs.cpp).
 std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& peers);
 
 /// Returns whether to dial `id`, the sender of `beacon`. Either of two reasons is enough:
 /// - `id` would become the hub with the smallest id.
-/// - The beacon gives evidence of an existing group, and no responsive peer in the same incarnation
-///   gives equally good evidence. From best to worst, the evidence is a lease, a quorum, and data.
+/// - The beacon shows that the group already exists, and `id` ranks above every responsive peer in
+///   its incarnation. The ranking is the same as in hub_contacts().
 bool is_worth_contacting(const Context& context, const Peers& peers, MemberId id,
                          const wire::Beacon& beacon);
 

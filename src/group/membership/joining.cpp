@@ -146,7 +146,8 @@ bool Joining::waits_after(const std::string& refusal) {
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;
     if (of_timing && context_.retimed.ever) return true;
     if (!refusal.starts_with(group_full)) {
-        // A group size learned from a peer (note_size()) may be outdated until the next HelloReply.
+        // Retry after a spec mismatch if this member learned the group's size from a peer
+        // (note_size()). That size may be outdated, and the next HelloReply corrects it.
         return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;
     }
     // The group is full. Wait for a vacancy only if configured to, or if rejoining.

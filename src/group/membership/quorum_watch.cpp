@@ -26,8 +26,8 @@ std::string in_ms(Nanos time) {
 /// reconnect. After a peer's start, the caller need not wait as long for them.
 bool follows_start(const Timing& timing, const Founders& founders, Nanos since) {
     if (!founders.newest) return false;
-    // `latest_start` is the reply's arrival time minus the reported uptime, so it is later than the
-    // real start by the reply's latency. Subtract a heartbeat to allow for that.
+    // `latest_start` is an estimate: the arrival time of the peer's HelloReply minus the uptime in
+    // that reply. Network latency makes the estimate too late, so subtract a heartbeat.
     return founders.latest_start - timing.heartbeat <= since &&
            since <= founders.latest_start + timing.election_max && !founders.voter_is_returning &&
            !founders.include_quorum;
@@ -384,9 +384,9 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // Be stricter if this member has seen an entry commit, such as a roster change: count only
-        // the peers that are in no incarnation. They may be founders that missed the commit and
-        // gave up on this incarnation.
+        // Once this member has seen an entry commit, such as a roster change, only peers that are
+        // in no incarnation count as free to found. Such peers may be founders that missed the
+        // commit and abandoned this incarnation.
         if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };

@@ -39,7 +39,8 @@ public:
     void greet_members();
 
     void entered();
-    /// Call after entered() if the incarnation was read from the data directory.
+    /// Makes this member presume a quorum until it hears a leader or times out waiting for one.
+    /// Call it after entered() if the incarnation was read from the data directory.
     void recovered() { seen_.is_presumed = true; }
     void left();
     /// Restarts the leader timeout after this member stalled, because the leader may still be
@@ -113,7 +114,8 @@ public:
     /// committed, and the log contains only roster changes and Raft's own entries.
     bool is_unused() const;
     /// Returns whether this member is in a durable incarnation and its log holds no application
-    /// data, committed or not. Unlike is_unused(), it allows other entries to have committed.
+    /// data, committed or not. Unlike is_unused(), it stays true after a roster change or one of
+    /// Raft's own entries commits.
     bool is_empty() const;
     /// Returns whether the log up to index `up_to` contains application data. Every entry counts as
     /// such, except for Raft's own entries and changes of the roster, protocol level or epoch. Also

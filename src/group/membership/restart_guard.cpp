@@ -61,9 +61,11 @@ std::optional<wire::Objection> RestartGuard::screen(const io::FrameArrived& arri
     const base::Start accepted = peers_.start_of(from.sender);
     Contender* contender = find(from.sender, from.start());
     if (contender == nullptr && from.start() != accepted) {
-        // Detecting a copied data directory needs an earlier start token of this member id, from
-        // the accepted process or else from the log. Let the frame pass if there is none. The log's
-        // token is not used for a frame from an earlier run than the accepted process's.
+        // To detect a clone, the guard needs a known start token of the sender's id. If the
+        // accepted process has no token, let the frame pass in two cases:
+        // - The log has no token either.
+        // - The frame is from an earlier run than the accepted process. The caller checks for
+        //   outdated runs itself.
         const base::Start logged = logged_start(from.sender);
         if (accepted.token == 0 && (logged.token == 0 || from.run < accepted.run))
             return wire::Objection::none;

@@ -59,9 +59,9 @@ bool Rivals::has_stored_data(const Peer& rival) const {
     // Entries beyond the commit index count as data if they may have committed without this member
     // knowing.
     //
-    // Ignore those entries if the rival runs an older Quorate version, because meet() never lets a
-    // member with data join such a rival. This member would be stranded without a quorum once the
-    // other founders had joined the rival.
+    // The exception is a rival that runs an older Quorate version. meet() never lets a member with
+    // data yield to such a rival. Counting the entries would therefore strand this member without a
+    // quorum, while the other founders join the rival.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
         may_have_committed_data(context_, group_, peers_, rival.standing.incarnation);
@@ -117,9 +117,9 @@ std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& pe
         // `quorate recover` created it, so prevails() could choose the wrong survivor. An older
         // version never stops because of a split either, so both incarnations may keep running.
         if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // If this incarnation cannot elect a leader, it loses to a rival that has data. Losing is
-        // costly, because this member must then stop until an operator intervenes. So allow
-        // 3 * peer_timeout for an election after the partition heals (`contact_since_`).
+        // Yield to a rival that has data if this incarnation has had no leader for 3 * peer_timeout
+        // since the partition healed (`contact_since_`). The wait is long because yielding stops
+        // this member until an operator intervenes.
         const Nanos now = context_.now();
         if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
         const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +

@@ -24,12 +24,12 @@ bool prevails(const wire::Standing& one, const wire::Standing& other);
 /// writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
-/// Returns whether application data may have committed without this member knowing. For example,
-/// the result is false if two of three voters have abandoned this incarnation without storing any
-/// data (see derive_id()), because the third voter alone is no quorum.
+/// Returns whether application data may have committed without this member knowing, that is,
+/// whether a quorum of voters may have stored data.
 ///
-/// `destination` is the incarnation that such voters must be in now. If it is empty, they must be
-/// in no incarnation.
+/// A voter is known to have stored none if it now has a derived id (see derive_id()) and is in the
+/// incarnation `destination`. An empty `destination` matches voters that are in no incarnation. For
+/// example, if two of three voters match, the result is false.
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 
@@ -42,7 +42,7 @@ public:
     /// incarnation, and otherwise nullopt.
     std::optional<std::string> meet(const wire::Header& from, const Peer& peer);
     /// Returns whether leaving the incarnation would discard committed data in the data directory.
-    /// Such a member must stop instead of joining the rival.
+    /// If so, this member must stop when its incarnation loses, instead of joining `rival`.
     bool has_stored_data(const Peer& rival) const;
     /// Returns whether the rival that `theirs` describes prevails() over this incarnation.
     bool yields_to(const wire::Standing& theirs) const;

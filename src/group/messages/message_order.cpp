@@ -95,8 +95,9 @@ bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessage
         sender.behind_frames = 0;
     }
     sender.behind_next = messages.before + messages.messages.size();
-    // Two frames could just be late duplicates, so require three. Even a single message produces
-    // three frames, because the sender follows it with two that only repeat its message count.
+    // Require three frames before concluding that `sender.next` is wrong, because two could be late
+    // duplicates. One message is enough to reach three: the sender follows it with two frames that
+    // only repeat the message count.
     return ++sender.behind_frames >= 3 && sender.behind_since + believed_after <= now;
 }
 
@@ -141,9 +142,8 @@ void MessageOrder::skip_to(MemberId id, std::uint64_t count) {
     if (count == 0) return;
     Sender& sender = sender_of(id);
     if (count <= sender.next) return;
-    // Count the skipped messages as lost only if `sender.next` is reliable. It is not if the record
-    // is new and `senders_` has overflowed (`forgot_`): this sender's previous record may have been
-    // evicted after the messages were delivered.
+    // Report no loss if this sender's record is new and `senders_` has overflowed (`forgot_`). The
+    // messages may have been delivered, and counted in an earlier record that was then evicted.
     if (sender.heard_at != base::long_ago || !forgot_) add_lost(sender, count - sender.next);
     sender.next = count;
 }

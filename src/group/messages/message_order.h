@@ -71,8 +71,8 @@ public:
     /// Counts as lost those of the sender's first `count` messages that have not arrived. The
     /// caller must first drain the sender's buffered frames with skip_gap() and next_held().
     void skip_to(MemberId sender, std::uint64_t count);
-    /// Records whether the sender has left the roster voluntarily. A departed sender cannot restart
-    /// its message numbering, so any of its frames below the expected number is Place::late.
+    /// Records whether the sender has left the roster voluntarily. If it has, place() treats every
+    /// frame below the expected message number as late, and never as a restart of the numbering.
     void set_departed(MemberId sender, bool departed);
     bool has_departed(MemberId sender) const;
 

@@ -314,9 +314,9 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool restarted = std::max(left.run, left.member.run) < sender_.addressed_run_of(id);
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
-    // A new member that replays an old Leave entry has missed no messages, but an evicted member
-    // may have. Neither is `joined`, so distinguish them by whether the entry lists this process as
-    // a receiver.
+    // If this member has not joined, report losses only if the entry lists this process as a
+    // receiver, as it can after an eviction. Otherwise this member is a newcomer that is replaying
+    // an old Leave entry, and has missed no messages.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };

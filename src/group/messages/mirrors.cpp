@@ -96,9 +96,9 @@ void Mirrors::on_turn() {
     for (OpenMirror& mirror : mirrors_) {
         const std::uint64_t founded = group_.machine->founding().epoch;
         if (const std::uint64_t before = std::exchange(mirror.epoch, founded); before != founded) {
-            // The mirror is new to this incarnation. Discard any block with a higher epoch, which a
-            // rival can leave behind after a split. It would outrank this incarnation's blocks. A
-            // newly opened mirror (`before` is 0) keeps all blocks up to the current epoch.
+            // After a split, the mirror may hold a rival's block whose epoch would outrank this
+            // incarnation's blocks. So discard blocks above this incarnation's first epoch, or
+            // above its current epoch if the mirror was just opened (`before` is 0).
             mirror.channel->discard_above(before == 0 ? token.epoch : founded,
                                           context_.time.elapsed);
             mirror.rejected = {};
@@ -214,9 +214,9 @@ void Mirrors::compare_version(OpenMirror& mirror, MemberId member,
     mirror.checked.push_back(member);
 }
 
-/// Subscribes to the blocks of the leader and of the other voters. A voter may have a newer block
-/// than a newly elected leader, and any voter may be the next to publish. Followers in a large
-/// group subscribe to fewer members (see relies_on_leader()).
+/// Subscribes to the blocks of the leader and of the other voters. The voters are included because
+/// one of them may have a newer block than a newly elected leader, or may become the next leader.
+/// Followers in a large group subscribe to fewer members (see relies_on_leader()).
 void Mirrors::subscribe(OpenMirror& mirror) {
     const Nanos now = context_.now();
     const Timing& timing = context_.timing();
@@ -243,12 +243,10 @@ void Mirrors::subscribe(OpenMirror& mirror) {
 
 base::BlockVersion Mirrors::newest_seen(const OpenMirror& mirror) const {
     io::BlockHeader newest = mirror.channel->newest_or_tombstone();
-    // Peers send only blocks that are newer than the returned version.
-    //
-    // A tombstone is the header of a block that was too large to store. If that block has sequence
-    // number 7, `mirror.rejected` normally makes the result 7, so peers do not resend the block.
-    // Once on_turn() clears `mirror.rejected` to retry, the result is 6, so peers resend block 7
-    // but no older one.
+    // Allow a block that was too large to be fetched again. Only its header (a tombstone) is
+    // stored, and peers send only blocks newer than the returned version. So treat a tombstone for
+    // block 7 as version 6. `mirror.rejected` keeps the result at 7 until on_turn() clears that
+    // field to retry.
     if (newest.is_tombstone) --newest.version.sequence;
     return std::max(newest.version, mirror.rejected);
 }

@@ -26,11 +26,12 @@ void ResizeTracker::agreed(std::uint32_t size) {
     context_.log_info("group size is now " + std::to_string(size));
 }
 
-/// Returns how many seats the Raft configuration must have before the group can finish growing.
-/// That is the new size if every member gets a seat, and otherwise at most max_voters.
+/// Returns how many seats the Raft configuration must have before the group can finish growing. The
+/// result can exceed max_voters only if `may_seat_all` is true.
 std::uint32_t ResizeTracker::seats_before_growth(bool may_seat_all) const {
     const consensus::StateMachine& machine = *group_.machine;
-    // With one seat per planned member, a quorum needs a majority of the new size in the roster.
+    // Require one seat per planned member only if the roster holds a majority of the new size. A
+    // smaller roster could not form a quorum of that many seats.
     const bool seats_all = may_seat_all && machine.deployed() > machine.coming_size() / 2;
     return seats_all ? machine.coming_size() : machine.wanted_seats();
 }

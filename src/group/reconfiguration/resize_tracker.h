@@ -46,12 +46,12 @@ public:
     /// this member, because the state machine's size is then at least as recent.
     void joined() { inside_.came_with = 0; }
     void agreed(std::uint32_t size);
-    /// Returns the command with which the leader finishes growing the group, or nullopt if it is
-    /// not due. Returns it at most once per election_max. `may_seat_all` is true if the number of
-    /// seats follows the group's size instead of being limited by max_voters.
+    /// Returns the FinishResize that the leader must propose to finish growing the group, at most
+    /// once per election_max. Returns nullopt until every roster member has acknowledged both the
+    /// Resize entry and the new Raft configuration. Before that, a member could still found an
+    /// incarnation with the old size.
     ///
-    /// The command is due once every roster member has acknowledged both the Resize entry and the
-    /// new Raft configuration. From then on, no member can found an incarnation with the old size.
+    /// Set `may_seat_all` if the number of seats follows the group's size instead of max_voters.
     std::optional<consensus::FinishResize> finish(bool may_seat_all = false);
     /// Sets this member's size to the largest size that may have taken effect. Called when the
     /// member abandons its incarnation.

@@ -6,9 +6,9 @@
 namespace quorate::group {
 
 namespace {
-/// An arbitrary nonzero value for ChangeRegistry::visit, which marks the revoker's requests as
-/// coming from an external client. As this member's own requests, they would need request numbers,
-/// which only the component can assign.
+/// An arbitrary nonzero value for ChangeRegistry::visit, which marks a request as coming from an
+/// external client. The revoker poses as such a client because a member's own requests need request
+/// numbers, and only the component can assign those.
 constexpr std::uint64_t revocation_nonce = 0x7265'766f'6b65'6421;
 }  // namespace
 

@@ -148,12 +148,10 @@ public:
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
     bool any_raised() const;
-    /// Clears a stale wake-up. `proxy_` wakes the set on behalf of the flags whose descriptors are
-    /// closed. This function lowers `proxy_` if none of those flags is raised.
+    /// Clears a stale wake-up: lowers `proxy_` unless a flag that uses it is still raised.
     ///
-    /// The waiting thread must call refresh() before each wait. WakeFlag::lower() also calls
-    /// refresh(), but a concurrent raise() can raise `proxy_` after lower() has returned. `proxy_`
-    /// would then stay raised, and every wait would return at once.
+    /// The waiting thread must call this before each wait. Otherwise a race between a flag's
+    /// raise() and lower() could leave `proxy_` raised, and every wait would return at once.
     void refresh();
 
 private:
@@ -170,9 +168,9 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     Sleeper sleeper_;
-    /// Wakes the set on behalf of the flags whose descriptors are closed. Raising such a flag also
-    /// raises `proxy_`, which makes the set's epoll descriptor readable. `proxy_` has no descriptor
-    /// until the set first closes another flag's descriptor.
+    /// Provides one shared descriptor for all flags that have closed their own with
+    /// release_descriptor(). Raising such a flag also raises `proxy_`, which wakes the set. The
+    /// shared descriptor is opened when the first flag needs it.
     WakeFlag proxy_{Descriptors::none};
     mutable io::Mutex mutex_;                  ///< serializes changes to the flags' descriptors
     mutable std::atomic<bool> polled_{false};  ///< get() has been called

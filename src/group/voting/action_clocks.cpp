@@ -65,12 +65,10 @@ bool ActionClocks::must_wait(const io::RequestAction& request) const {
     const consensus::ActionTerms terms{.tolerance = request.tolerance,
                                        .clock = context_.options.member.clock,
                                        .is_relative = request.is_relative};
-    // Under a seccomp filter, the majority time can shift just after the first timed action. If
-    // this clock deviates from it during that period, delay the request instead of rejecting it.
-    //
-    // The shift occurs because the majority time prefers synchronised clocks, and a filtered member
-    // first queries whether its clock is synchronised at that action. It avoids the system call
-    // until then because the filter might kill the process for it.
+    // Under a seccomp filter, members do not query whether their clocks are synchronised until the
+    // first timed action, because adjtimex() might kill the process. The majority time prefers
+    // synchronised clocks, so it can shift just after that action. A deviation in this period may
+    // be temporary, so delay the request instead of rejecting it.
     if (context_.now() - 2 * context_.timing().election_min <
             context_.wall_clocks.first_action_at &&
         !request.is_relative && explain_deviation(terms) && context_.clock.is_filtered())

@@ -66,8 +66,9 @@ public:
                                              bool may_be_relative) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);
-    /// Returns true if the leader must postpone `command`: it opens or cancels an action that seems
-    /// too late, but the leader's wall clock is still unchecked (see doubts_rejection()).
+    /// Returns true if the leader must postpone `command` until it has checked its wall clock
+    /// against the majority time. That applies if `command` opens or cancels an action for which
+    /// doubts_rejection() is true.
     bool must_defer(const consensus::Command& command,
                     const consensus::StateMachine& machine) const;
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.
