@@ -18,9 +18,9 @@ struct Listeners {
 };
 
 /// Listens on `address`, which is HOST:PORT. Port 0 picks a free port. The host * means all IPv4
-/// addresses, [::] means all addresses, and localhost means both 127.0.0.1 and ::1. Any other name
-/// means its first local address, and its lookup blocks. Errors: bad_argument and cannot_bind,
-/// whose messages name the option --listen.
+/// addresses, [::] means all addresses, and localhost means both 127.0.0.1 and ::1. For any other
+/// name, does a blocking lookup and uses the first result that is an address of this machine.
+/// Errors: bad_argument and cannot_bind, whose messages name the option --listen.
 Result<Listeners> listen_on(const std::string& address);
 
 /// Returns true if `host` is a numeric loopback address, with or without brackets.

@@ -87,9 +87,9 @@ bool Reporter::redundancy_has_changed(Duration now) {
     if (assessment_.redundancy == alerted_) differs_since_ = now;
     if (now < differs_since_ + before_alert) return false;
     if (!was_good_ && now < started_at_ + boot_allowance) return false;
-    // A group that is deployed without a standby looks degraded after a member restarts, because
-    // this member expects a standby until `is_only_program_at_`. To avoid a false alert, count the
-    // `before_alert` delay from that time.
+    // Avoid a false alert in a group that is deployed without a standby. When a member rejoins, we
+    // assume until `is_only_program_at_` that it will run a standby, so the group looks degraded.
+    // Start the `before_alert` delay only when that grace period ends.
     if (assessment_.redundancy == Redundancy::degraded && is_only_program_at_ &&
         now < *is_only_program_at_ + before_alert) {
         return false;

@@ -39,9 +39,9 @@ private:
     standby::ProgramStatus program_;
     std::string program_text_;
     Duration changed_at_{};
-    /// The deadline for the other members to publish a ProgramStatus. After it, expects_standby()
-    /// concludes that no other member runs a program. Set only while all planned members have
-    /// joined and at most one has published a status.
+    /// The time at which to conclude that the group is deployed without a standby, unless a second
+    /// member has published a ProgramStatus by then. Set only while
+    /// standby::seems_to_have_one_program() is true.
     std::optional<Duration> is_only_program_at_;
     std::optional<standby::ProgramStatus> published_;
     std::optional<Duration> unpublished_since_;  ///< set while `program_` differs from `published_`

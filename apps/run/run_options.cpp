@@ -99,8 +99,8 @@ void fit_member(const Values& values, GroupOptions& group) {
     if (member.message_bytes < 64 << 10)
         refuse("message-bytes", "must be at least 64K for quorate run");
     member.keeps_lease = member.waits_for_resign = true;
-    // Keep the registry's contents when the group loses its majority and bootstraps again. The
-    // registry holds the settings of `quorate maintenance` and `quorate switchover`.
+    // The settings of `quorate maintenance` and `quorate switchover` are stored in the registry, so
+    // keep its contents when the group loses its majority and bootstraps again.
     member.keep_state_on_reset = true;
     if (!values.has("priority")) member.priority = priority_of_run;
     // Enable the component timeout by default. If the event loop of `quorate run` hangs, the guard

@@ -140,8 +140,8 @@ void RunSession::exit() {
 /// the program exits.
 void RunSession::extend_stop_timeout() {
     next_extension_at_ = boot_time() + std::chrono::seconds(1);
-    // A --warm program stops in two steps, each of which may take `shutdown_within`: it reads the
-    // command "standby" from QUORATE_FD, and then it exits.
+    // Count `shutdown_within` twice, because the guard may wait that long for a --warm program to
+    // read the "standby" command, and as long again for it to exit.
     manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 

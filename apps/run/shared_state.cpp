@@ -18,8 +18,8 @@ constexpr Duration before_retry = 200ms;
 /// connection and one retried registry write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
-/// The JSON key under which a member stores KnownNode::ordered_at when it rewrites the operator's
-/// settings. Without it, restored old settings would look like the operator's latest change.
+/// The JSON key that records when the operator originally wrote the settings. A member adds it when
+/// it rewrites them, so that restored old settings are not mistaken for the latest change.
 constexpr const char* ordered_at_field = "ordered_at";
 
 std::size_t count_deployed(const GroupStatus& status) {
@@ -108,8 +108,11 @@ bool SharedState::read(KnownNode& node) {
         node.is_outdated = !node.data.empty();
         return false;
     }
-    // A group reset can roll the registry back, so `found` may be older than the cached `node`. If
-    // so, keep the cached data, which update() will write back.
+    // A group reset can roll the registry back. If `found` is older than the cached `node`, keep
+    // the cached data, which update() will write back.
+    //
+    // If the node was recreated (`created_at` differs), it can count as older only if a member
+    // wrote it from its own cache (`is_copy`). A direct write by the operator is accepted.
     const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
                                                     ordered_at_field, found.changed_at());
     const bool is_copy = ordered_at != found.changed_at();
@@ -172,8 +175,8 @@ void SharedState::begin_wait_for_orders(Duration now, const GroupStatus& status)
     }
 }
 
-/// Clears `awaits_orders_`, which lets the program activate, once the operator's settings have been
-/// restored after a group reset or the wait has timed out. `has_new_data` is true if the settings
+/// Allows the program to activate again after a group reset, by clearing `awaits_orders_` once the
+/// operator's settings are restored or the wait times out. `has_new_data` is true if the settings
 /// or the switch-over history have just changed in the registry.
 void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data) {
     const bool was_activated = !history_.empty() && history_.back().token.epoch == status.epoch;
@@ -182,17 +185,17 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
     const bool has_node = control_node_.version || history_node_.version;
     if (!has_leader) has_leader_since_.reset();
     if (!has_leader || !is_complete) is_complete_since_.reset();
-    // Waiting is pointless once any member has activated its program since the reset.
-    //
-    // If all members have joined, treat new data as the awaited restore. A new history counts too,
-    // because a member always restores the settings before it writes the history.
+    // Stop waiting in either case:
+    // - Some member has already activated its program since the reset.
+    // - All members have joined, and one has just written the settings or the history. Members
+    //   restore the settings first, so a history write also shows that the settings are in place.
     if (was_activated || (has_new_data && is_complete)) {
         awaits_orders_ = false;
     } else if (has_leader) {
         if (!has_leader_since_) has_leader_since_ = now;
         if (is_complete && !is_complete_since_) is_complete_since_ = now;
-        // The wait times out at `until` + `election_max`. The margin is needed because members may
-        // be unable to join before the new leader has its lease.
+        // Give the other members `time_to_restore` to rejoin. They may be unable to join until the
+        // new leader has its lease, so the check below adds `election_max` for that delay.
         Duration until = *has_leader_since_ + time_to_restore;
         // If all members have joined and the registry holds the settings or the history, wait only
         // `election_max` from the last join. That lets the last member write back any newer data.

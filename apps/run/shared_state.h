@@ -87,9 +87,9 @@ private:
     IncarnationId incarnation_;
     Duration had_leader_at_{};
     MemberId leader_;
-    /// Whether to blame the next group reset on a partition, whose other side may have newer
-    /// operator settings. This is the default once this member has joined and has a leader. Cleared
-    /// if the quorum is lost because the leader crashed or left.
+    /// True if a group reset could mean that this member was partitioned from a majority, and so
+    /// missed newer operator settings. False until this member first joins, and while the quorum is
+    /// lost because the leader crashed or left.
     bool may_miss_orders_ = false;
     std::optional<Duration> has_leader_since_;
     std::optional<Duration> is_complete_since_;

@@ -18,8 +18,7 @@ constexpr Duration longest_signal_hold = std::chrono::milliseconds(500);
 constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
 
 enum class SignalSample {
-    /// The program handles, ignores or awaits the signal, or blocks it without blocking all
-    /// signals.
+    /// The program handles, ignores, awaits or selectively blocks the signal.
     safe,
     masked,   ///< every thread blocks all signals, perhaps only briefly
     exposed,  ///< the signal may terminate the program
@@ -29,7 +28,7 @@ constexpr std::uint64_t signal_bit(int number) {
     return std::uint64_t{1} << (number - 1);
 }
 
-/// Returns an empty string if the file cannot be read.
+/// Returns the file's text, or an empty string if the file cannot be read.
 std::string read_proc_file(const std::string& path) {
     std::string text;
     std::getline(std::ifstream(path), text, '\0');

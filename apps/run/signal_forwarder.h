@@ -27,13 +27,12 @@ public:
     void add(int number);
     /// Returns the time at which to call forward(), or Duration::max() if no signal is pending.
     Duration due_at() const { return held_.empty() ? Duration::max() : due_at_; }
-    /// Samples the signal masks of `process`, and sends each pending signal that would not
-    /// terminate it. The other signals stay pending for up to half a second. Returns the signals
-    /// that were discarded because that time ran out.
+    /// Sends `process` each pending signal that is safe to send (see the top of this file). Later
+    /// calls retry an unsafe signal for half a second, and then discard it. Returns the signals
+    /// that this call discarded.
     ///
-    /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` bounds
-    /// the duration of this call: a scan of the threads is abandoned at that time, and its signal
-    /// counts as unsafe to send.
+    /// `process` must be an unreaped child, so that its pid cannot have been reused. `limit` is the
+    /// deadline for reading the threads' masks. A signal whose check is cut short counts as unsafe.
     std::vector<int> forward(pid_t process, Duration limit);
 
 private:

@@ -34,10 +34,9 @@ struct ProgramStatus {
     std::string last_exit = {};  ///< how it last ended unasked, such as "exit status 3"; or empty
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
-    /// Whether this member expects another member to run a standby copy of the program. If so,
-    /// assess() reports a missing standby as a problem. False in a group of one, or once
-    /// seems_to_have_one_program() has been true for a grace period (for example, because the other
-    /// members are witnesses).
+    /// True if this member expects another member to run a standby copy of the program. assess()
+    /// then reports a missing standby as a problem. False if, for example, the group has one member
+    /// or all others are witnesses. Reporter::expects_standby() computes the value.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };

@@ -1,8 +1,9 @@
 // The C interface of Quorate, valid as C99 and C++11. Its ABI is stable across releases.
 // docs/how-to/c.md is the guide. Each function behaves like its C++ counterpart.
 //
-// Errors. A function that returns int returns QUORATE_OK or an error code, and quorate_error_message()
-// describes the failure. A pointer must not be NULL unless it is optional or its size is 0.
+// Errors. A function that returns int returns QUORATE_OK or an error code, and
+// quorate_error_message() describes the failure. Pass NULL only for an optional argument or for a
+// buffer of size 0.
 //
 // Ownership. The library copies what it needs from the arguments before a function returns. It keeps
 // only callbacks and their `context`, which it never reads or frees. The arguments of a callback are
@@ -122,7 +123,7 @@ typedef struct quorate_token {
 
 /// Returns true if the ids are equal. Any thread; lock-free.
 static inline bool quorate_id_equal(quorate_id a, quorate_id b) { return a.high == b.high && a.low == b.low; }
-/// Returns true if `a` belongs to an earlier leader's term than `b`. Any thread; lock-free.
+/// Returns true if token `a` is older than token `b`. Any thread; lock-free.
 static inline bool quorate_token_older(quorate_token a, quorate_token b) {
     return a.epoch != b.epoch ? a.epoch < b.epoch : a.term < b.term;
 }
@@ -163,8 +164,9 @@ enum quorate_event_kind {
     QUORATE_EVENT_LEFT = 4,
     /// The group has removed this member. The member rejoins automatically.
     QUORATE_EVENT_EVICTED = 5,
-    /// This member has abandoned the group's log, so that the group can bootstrap again with a new
-    /// one. Sets `member` (this member's new id) and `carries_state`.
+    /// This member has abandoned the group's log, for example because a majority restarted and lost
+    /// their in-memory copies. The group bootstraps again with a new log. Sets `member` (this
+    /// member's new id) and `carries_state`.
     QUORATE_EVENT_GROUP_RESET = 6,
     /// This member has installed a snapshot at log position `index`, and does not get the events
     /// that the snapshot covers. `count` is the number of members, and quorate_event_member() reads
@@ -205,8 +207,8 @@ enum quorate_event_kind {
     /// A message from quorate_publish() has arrived on a subscribed topic. Sets `member`, `topic`,
     /// `data`, `sent_ns` and `received_ns`.
     QUORATE_EVENT_NEWS = 21,
-    /// `member` has sent the request in `data` with quorate_ask(). To respond, pass `id` to
-    /// quorate_answer().
+    /// A request from quorate_ask() has arrived. Sets `member`, `data` and `id`. To respond, pass
+    /// `id` to quorate_answer().
     QUORATE_EVENT_QUESTION = 22,
     /// `count` messages from `member` to this member were lost in transit. Only messages that
     /// bypass the log can be lost in this way.
@@ -217,12 +219,12 @@ enum quorate_event_kind {
     /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0.
     QUORATE_EVENT_VOTE_REQUEST = 25,
     /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `index` and
-    /// `count` (how many members were entitled to vote). The event that an `on_result` callback
-    /// receives (see quorate_request_vote()) also sets `request` and `error`.
+    /// `count` (how many members were entitled to vote). Also sets `request` and `error` when
+    /// passed to an `on_result` callback (see quorate_request_vote()).
     QUORATE_EVENT_VOTE_RESULT = 26,
-    /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. The event is
-    /// queued within the action's `tolerance_ns` of the scheduled time, but does not expire in the
-    /// queue. A late quorate_dispatch() can therefore deliver it outside that tolerance.
+    /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. The action's
+    /// `tolerance_ns` bounds only the time at which this event is queued. If you call
+    /// quorate_dispatch() late, you still get the event, however overdue it is.
     QUORATE_EVENT_ACTION_DUE = 27,
     /// This member could not perform a timed action on time, and has skipped it. Sets `id`,
     /// `topic`, `scheduled_ns` and `text` (the reason).
@@ -272,8 +274,9 @@ typedef struct quorate_event {
     bool held;             ///< whether this member holds the lease
     bool from_leader;      ///< whether the sender was the leader; if so, `token` is its fencing token
     bool lost;             ///< true if `member` was evicted, false if it left voluntarily
-    /// For QUORATE_EVENT_GROUP_RESET: true if this member offers its state machines' contents as
-    /// the initial state of the new log. The group adopts the most up-to-date offer.
+    /// For QUORATE_EVENT_GROUP_RESET: true if this member keeps its replicated state across the
+    /// reset. The group restarts from the newest state that its members kept, which may lack recent
+    /// writes.
     bool carries_state;
     const void* internal;  ///< private to the library
 } quorate_event;
@@ -323,9 +326,9 @@ int quorate_join(quorate_coordinator* coordinator, const char* type, const char*
 /// Creates a group's handle without joining the group, and stores it in `*group`. The coordinator
 /// owns the handle, and a later quorate_join() uses the same one.
 ///
-/// Use this function to set the callbacks on the dispatch thread before another thread joins. The
-/// joining thread should call quorate_join() with `group` = NULL, because storing the handle in the
-/// same variable again would race with the dispatch thread's reads.
+/// Use it to call quorate_on() on the dispatch thread before another thread calls quorate_join().
+/// That thread should pass NULL for `group`, so that it does not write your handle variable while
+/// the dispatch thread reads it.
 /// Any thread; allocates.
 int quorate_prepare(quorate_coordinator* coordinator, const char* type, const char* instance, quorate_group** group);
 /// Starts to leave a group of this coordinator; QUORATE_EVENT_LEFT follows. Any thread; real-time.
@@ -346,17 +349,20 @@ int quorate_dispatch(quorate_coordinator* coordinator, int64_t timeout_ns, size_
 /// it: poll it, but do not read or close it. Dispatch thread; real-time.
 int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
 
-// ---- queries: they write to the caller's memory, and store zero or false on failure ----
+// ---- queries ----
+// These functions store their result in an output parameter. On failure they store zero or false,
+// unless their comment states otherwise.
 
 /// Gets the token of this member's lease, or fails with QUORATE_NOT_LEADER. Call it before each write to a
 /// device or service, and send the token with the write. Any thread; lock-free.
 int quorate_fencing_token(const quorate_group* group, quorate_token* token);
 /// Gets whether this member holds the lease. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
-/// Gets the CLOCK_MONOTONIC time at which this member's lease expires, or fails with
-/// QUORATE_NOT_LEADER. By default, a leadership transfer can end the lease earlier. With the option
-/// "keeps_lease", no other member gets the lease before `*time_ns`, unless this member resigns or
-/// leaves. Any thread; allocates.
+/// Gets the CLOCK_MONOTONIC time at which this member's lease expires. Fails with
+/// QUORATE_NOT_LEADER if this member holds no lease.
+///
+/// Another member can get the lease before that time through a leadership transfer. The option
+/// "keeps_lease" prevents this, unless this member resigns or leaves. Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);
@@ -425,8 +431,8 @@ int quorate_publish(quorate_group* group, const char* topic, const void* data, s
 int quorate_subscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
 /// Cancels a subscription. Any thread; allocates.
 int quorate_unsubscribe(quorate_group* group, const char* prefix, quorate_callback done, void* context);
-/// Sets this member's property `name`, which all members can read with quorate_property(), to a
-/// copy of `value` (up to 1 KiB). An empty value removes the property. Any thread; allocates.
+/// Sets this member's property `name` to a copy of `value` (up to 1 KiB). All members can read it
+/// with quorate_property(). An empty value removes the property. Any thread; allocates.
 int quorate_set_property(quorate_group* group, const char* name, const void* value, size_t size,
                          quorate_callback done, void* context);
 /// Completes when this member has applied everything that was committed before the call. Any thread; real-time.
@@ -546,8 +552,8 @@ typedef struct quorate_machine {
     int (*apply)(void* context, const quorate_command* command, quorate_buffer* reply);
     /// Writes the whole state. Equal states must give equal bytes, so leave out the padding of structs.
     int (*snapshot)(void* context, quorate_buffer* state);
-    /// Replaces the whole state with a snapshot. The pointer `state` may be unaligned, so copy the
-    /// bytes instead of casting it to a struct.
+    /// Replaces the whole state with the snapshot in `state`. The bytes may be unaligned, so read
+    /// them with memcpy() instead of casting the pointer.
     int (*restore)(void* context, const void* state, size_t size);
     /// Reports a change of quorate_replica_is_current().
     void (*on_current)(void* context, bool current);
@@ -576,8 +582,8 @@ enum quorate_machine_flag {
 /// Dispatch thread, in the callback that received `buffer`; allocates.
 int quorate_buffer_append(quorate_buffer* buffer, const void* data, size_t size);
 
-/// Creates this member's replica of the state machine `name`. All replicas must start from the same
-/// state, so do not modify your state machine's initial state before this call.
+/// Creates this member's replica of the state machine `name`. Your state machine must still be in
+/// its initial state, which must be the same on all members.
 ///
 /// `*machine` is copied. `context` is passed to its callbacks, and must outlive the replica. The
 /// caller must destroy the replica, either before or after the coordinator.
@@ -596,8 +602,8 @@ int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_ca
 /// Completes when this replica has applied every command that was committed before the call, so a
 /// read in `done` is linearizable. Any thread; real-time.
 int quorate_replica_sync(quorate_replica* replica, quorate_callback done, void* context);
-/// Deletes the state machine's snapshot and commands from the whole group, which stops all its
-/// replicas. The caller must still destroy `replica`. Any thread; allocates.
+/// Removes the state machine from the whole group: deletes its snapshot and commands, and stops all
+/// its replicas. The caller must still destroy `replica`. Any thread; allocates.
 int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void* context);
 /// Gets whether the replica has caught up, has no fault and is in contact with a quorum. Any thread; lock-free.
 int quorate_replica_is_current(const quorate_replica* replica, bool* current);

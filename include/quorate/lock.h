@@ -11,8 +11,8 @@
 //
 // A holder that is killed, stopped or partitioned loses the lock. Its held() becomes false before
 // another component is granted the lock, under the same conditions that make am_leader() safe
-// (docs/concepts/guarantees.md). Check held() immediately before you act. To guard a change to the
-// registry, add Transaction::held() to its transaction, which then fails if the lock is lost.
+// (docs/concepts/guarantees.md). Check held() immediately before you act. To make a registry
+// transaction fail if the lock is lost, add the condition Transaction::held().
 //
 // With MemberOptions::component_timeout, a component that stops calling dispatch() also loses the
 // lock, or its position in the queue. The component is queued again when it resumes.

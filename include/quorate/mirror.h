@@ -64,9 +64,8 @@ public:
     /// Returns nullopt if this member has no block yet, or if the newest block is larger than
     /// `into` or the Mirror's capacity. Never falls back to an older block. Lock-free.
     ///
-    /// If a newer block arrives during the copy, read() starts over. If that block does not fit,
-    /// read() returns nullopt with `into` already overwritten. To avoid this, make `into` as large
-    /// as the Mirror's capacity.
+    /// Make `into` as large as the Mirror's capacity. Otherwise read() may overwrite `into` and
+    /// still return nullopt, because a newer block that does not fit can arrive during the copy.
     std::optional<MirrorInfo> read(std::span<std::byte> into) const;
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;
@@ -83,10 +82,11 @@ public:
     /// lease between the two calls. Both checks would succeed, but your block would be outdated.
     bool is_current() const;
 
-    /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in
-    /// use or a witness; not_coordinated in a leaderless group; too_large if the last block that was
-    /// published here or offered by another member exceeds the capacity; left if the Coordinator is gone.
-    /// Otherwise returns nothing.
+    /// Returns the reason why this Mirror cannot work, or nullopt if it can:
+    /// - bad_argument: an argument is invalid, the name is in use, or this member is a witness.
+    /// - not_coordinated: the group is leaderless.
+    /// - too_large: the last block from publish() or from another member exceeds the capacity.
+    /// - left: the Coordinator has been destroyed.
     std::optional<Error> problem() const;
 
 private:
