@@ -9,9 +9,9 @@ namespace {
 
 /// Allows for the time that the peer's worker needs to wake up and respond.
 constexpr Nanos least_timeout_margin = std::chrono::milliseconds(1);
-/// A path is declared down once this many packets are unconfirmed (no PathReport covers them) and a
-/// timer has expired. The timer starts at Paths::doubtful_after unconfirmed packets, and runs for
-/// at least `least_outage`.
+/// The number of unconfirmed packets (not covered by a PathReport) at which a path is declared
+/// down. So that a burst of packets cannot cause this, the peer also gets at least `least_outage`
+/// to respond, counted from when Paths::doubtful_after packets were unconfirmed.
 constexpr std::uint32_t down_after = 2 * Paths::doubtful_after;
 constexpr Nanos least_outage = std::chrono::milliseconds(100);
 constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
@@ -21,7 +21,8 @@ constexpr double total_loss = 65535;
 /// The bytes that a packet adds to its data: Ethernet, IP and UDP headers (42), datagram_overhead,
 /// and a Packet header with one PathReport (61).
 constexpr std::size_t wire_overhead = 42 + datagram_overhead + 61;
-/// Each acknowledged byte lets a path send this many more, enough to retransmit under heavy loss.
+/// The number of bytes that a path may send for each byte that the peer acknowledges. It is above 1
+/// to allow for retransmissions under heavy loss.
 constexpr double tokens_per_delivered_byte = 3;
 constexpr double least_bytes_per_second = 2000;
 /// The bytes that Path::reserve gains per heartbeat interval: enough for a heartbeat, its

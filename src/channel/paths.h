@@ -58,27 +58,31 @@ public:
     void set_stream_path(std::size_t path) { stream_path_ = path; }
     /// Returns the path of the TCP connection, or fastest() if that path is not up.
     const Path& of_stream() const;
-    /// Returns whether any path that is not down has sent at least two packets since the last one
-    /// that the peer reported receiving (Path::confirmed).
+    /// Returns whether the peer has yet to confirm the last two packets sent on some path
+    /// (Path::confirmed). Ignores paths that are down.
     bool any_is_unconfirmed() const;
     /// Returns the timeout of the fastest path, preferring paths that are up.
     Nanos timeout() const;
     /// Returns the path that is up and has the shortest round trip, or else the first path.
     const Path& fastest() const;
 
-    /// Adds the tokens that accrue with time. Path::reserve gains a fixed amount per `heartbeat`.
+    /// Refills each path's token buckets for the time that has passed since the last call.
+    /// `heartbeat` is the heartbeat interval, which determines the refill rate of Path::reserve.
     void refill(Nanos heartbeat, Nanos now);
     /// Adds tokens to the paths' buckets for an acknowledged packet with `data_bytes` of data.
     void credit(std::size_t data_bytes);
     /// Returns whether any path that is up has tokens in `source`: Path::bucket or Path::reserve.
     bool has_tokens(TokenBucket Path::*source) const;
 
-    /// Adds a PathReport about each incoming path to `packet`, and sends a copy on each outgoing
-    /// path. While any path is up, a path that is down gets only an occasional copy. A path without
-    /// tokens gets none. If `only_path` is set, no other path gets a copy.
+    /// Adds a PathReport about each incoming path to `packet`, and sends a copy on every outgoing
+    /// path, or only on `only_path` if that is set.
+    ///
+    /// Skips a path that has reached its rate limit. While any path is up, the paths that are down
+    /// get only an occasional copy, as a probe.
     void send(Packet& packet, Carrier& carrier, Nanos now,
               std::optional<std::size_t> only_path = std::nullopt);
-    /// Returns the least lossy path that is up, has tokens and does not carry TCP, or nullopt.
+    /// Returns the least lossy path other than that of the TCP connection. Considers only paths
+    /// that are up and within their rate limit (Path::bucket). Returns nullopt if there is none.
     std::optional<std::size_t> beside_stream() const;
     /// Records the arrival of `packet` on its path, and applies its PathReports. Call it even if
     /// the same packet has already arrived on another path. Returns true if the path has reordered
@@ -89,7 +93,8 @@ private:
     struct Arrivals {
         std::uint64_t number = 0;  ///< Packet::number of the newest packet received
         std::uint32_t sequence = 0;
-        std::uint32_t clock_offset_us = 0;  ///< that packet's `sent_us` minus its arrival time
+        /// The newest packet's `sent_us` minus its arrival time.
+        std::uint32_t clock_offset_us = 0;
         double expected = 0;
         double missed = 0;
         /// A bitmap of the recent packets that were counted as lost, so that receive() can correct

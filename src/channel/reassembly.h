@@ -32,7 +32,7 @@ private:
 
     Position delivered_ = 0;
     base::RecyclingString partial_;                ///< the bytes from delivered_ to the first gap
-    base::RecyclingMap<Position, Payload> early_;  ///< the bytes after that gap
+    base::RecyclingMap<Position, Payload> early_;  ///< out-of-order bytes, by position
     Position skipped_begin_ = 0;
     Position skipped_end_ = 0;
 };

@@ -16,7 +16,7 @@ namespace quorate::channel {
 class SendQueue {
 public:
     Position acknowledged() const { return acknowledged_; }
-    /// Returns the position of the first kept frame. It exceeds acknowledged() after discard().
+    /// Returns the position of the first queued frame. It exceeds acknowledged() after discard().
     Position begin() const { return frames_.empty() ? end_ : frames_.front().position; }
     Position end() const { return end_; }
     /// Returns the end of the last frame that was passed to TCP.
@@ -28,12 +28,12 @@ public:
     /// start of the first frame that was discarded, is longer than max_repaired_frame, or ends
     /// beyond receive_window. Returns end() if there is no such frame.
     Position repairable_end() const;
-    /// Copies kept bytes, from `position` on, until `into` is full.
+    /// Fills `into` with the queued bytes that start at `position`.
     void read(Position position, std::span<char> into) const;
 
     void push(base::OutgoingFrame frame);
     void acknowledge(Position position);
-    /// Passes to TCP each kept frame that has not been passed yet.
+    /// Passes to TCP each queued frame that has not been passed yet.
     void stream_all(Carrier& carrier, Nanos now);
     /// Drops all frames without waiting for their acknowledgement, leaving their delivery to TCP
     /// alone. The caller must have called stream_all().
@@ -42,9 +42,9 @@ public:
     /// stream_all() assumes that the peer knows this position, so the caller must send it with
     /// Carrier::stream_marker().
     Position take_marker();
-    /// Prepares to pass all kept frames to a new connection. `unsent` lists the last frames that
-    /// were passed to the old connection but never written to its socket. If discard() dropped any
-    /// of them, they are put back into this queue, unless they are acknowledged.
+    /// Prepares to resend all queued frames on a new connection. `unsent` holds the frames that the
+    /// old connection accepted but never wrote to its socket. This function uses them to recover
+    /// unacknowledged frames that discard() has dropped.
     void rewind(std::span<base::OutgoingFrame> unsent);
 
 private:

@@ -1,6 +1,8 @@
-// Estimates the loss on a slow link's paths from TCP's retransmissions. While TCP carries the
-// frames, its path gets only a few datagrams a second, so Path::loss can take ten seconds to show a
-// loss of 5%. TCP's congestion window collapses sooner than that.
+// Estimates a path's packet loss from TCP's retransmission counts.
+//
+// Path::loss is measured with datagrams. On a slow link, TCP carries the frames and only a few
+// datagrams are sent per second, so Path::loss can take ten seconds to show a loss of 5%. By then
+// TCP's congestion window has collapsed.
 #pragma once
 
 #include <array>
@@ -33,8 +35,8 @@ private:
     struct Sums {
         double sent = 0;
         double retransmitted = 0;
-        /// Shows whether the loss is persistent. Counts retransmissions, but only a few per
-        /// update(), so that a single burst adds little.
+        /// Like `retransmitted`, but the increase per update() is capped. A high value therefore
+        /// indicates persistent loss rather than a single burst.
         double evidence = 0;
         Nanos expires_at = base::long_ago;
     };

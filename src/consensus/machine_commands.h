@@ -105,7 +105,8 @@ struct ReplicaNote {
     MemberId replica;
     std::uint32_t version = 0;
     bool current = false;
-    bool restoring = false;  ///< true if the replica needs the stored commands to catch up
+    /// True while the replica restores the snapshot and replays the commands stored after it.
+    bool restoring = false;
     /// The offset in UserMachine::commands of the next command that the replica will apply. Nullopt
     /// unless the replica lags.
     std::optional<std::uint64_t> cursor = {};
@@ -122,9 +123,9 @@ struct ReplicaNote {
 /// A digest of the replies that a member (the submitter) has received for its own commands since
 /// the stored snapshot.
 ///
-/// Before another replica replaces those commands with its snapshot, it checks that it computed the
-/// same replies as the submitter. It normally finds the digest in the submitter's
-/// SnapshotReport::own_replies. A ReplyClaim is the fallback if the submitter sends no such report.
+/// A snapshot must not contradict replies that the application has already seen. So before a
+/// replica uploads its snapshot, it compares the replies that it computed with the submitter's
+/// digest. It uses SnapshotReport::own_replies, or this claim if the submitter sent no such report.
 struct ReplyClaim {
     MemberId submitter;
     std::uint64_t digest = 0;
@@ -164,8 +165,8 @@ struct ControlMachine {
     std::uint64_t waived_from = 0;
     /// If nonzero, the sender's new digest of the replies to its own commands (ReplyClaim::digest).
     std::uint64_t claim = 0;
-    /// The id of the snapshot after which the commands covered by `claim` begin. The group ignores
-    /// `claim` if the stored snapshot has a different id.
+    /// `claim` covers the commands since the snapshot with this id. The group ignores `claim`
+    /// unless that snapshot is still the stored one.
     std::uint64_t claim_snapshot = 0;
     /// Makes the group forget replicas that are no longer expected to start, so that their versions
     /// do not block an upgrade. If set, UserMachine::Control::absent keeps only its `max_absent`
@@ -173,10 +174,9 @@ struct ControlMachine {
     std::optional<std::uint16_t> max_absent = {};
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
-    /// Returns whether this entry creates the machine if it is missing. Only the steps that can
-    /// begin a machine's life do so (`checkpoint` is 0 until the first checkpoint). Otherwise a
-    /// delayed step, such as an upload, could recreate a removed machine. This rule applies from
-    /// protocol level 5.
+    /// Returns whether this entry creates the machine if it is missing. From protocol level 5 on,
+    /// only an `attach` or `open` before the first checkpoint does. This keeps a delayed step, such
+    /// as an upload, from recreating a removed machine.
     bool creates_machine() const {
         return checkpoint == 0 && (step == Step::attach || step == Step::open);
     }

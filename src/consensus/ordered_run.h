@@ -39,7 +39,9 @@ struct OrderedRun {
 
     base::RecyclingVector<OrderedMessage> messages;
     std::uint64_t first_index = 0;
-    std::uint64_t settled_below = 0;  ///< the highest `settled_below` in `messages`
+    /// The sender no longer waits for requests with lower numbers. This is the maximum of
+    /// OrderedMessage::settled_below over `messages`.
+    std::uint64_t settled_below = 0;
     std::size_t data_bytes = 0;
 };
 

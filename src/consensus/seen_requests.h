@@ -33,7 +33,8 @@ public:
     };
     /// Requests with consecutive serial numbers that were applied at consecutive log indexes.
     struct Range {
-        std::uint64_t serial = 0;  ///< of the first request
+        /// The serial number of the first request.
+        std::uint64_t serial = 0;
         /// The log index of the first request. A request that was rejected and changed nothing gets
         /// a Range of its own, with the `refused` bit set in this field.
         std::uint64_t index = 0;

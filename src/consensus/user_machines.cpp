@@ -59,9 +59,8 @@ void finish_if_uploaded(UserMachine& machine) {
     control.snapshot = std::exchange(machine.upload, {}).whole();
     machine.commands.drop_before(control.checkpoint.offset);
     control.before_checkpoint = {};
-    // `absent` lists the versions of stopped replicas, so that the group can avoid storing a
-    // snapshot that is too new for them to restore. The snapshot just stored is already too new for
-    // the lower versions, so stop tracking those.
+    // Forget the stopped replicas (`absent`) whose version is too old to restore this snapshot. The
+    // group tracks them to keep its snapshot readable for them, which is no longer possible.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
@@ -389,8 +388,8 @@ void UserMachines::control(std::uint64_t index, std::uint16_t level, ControlMach
                            std::uint32_t full_members) {
     const bool is_new = find(command.machine) == nullptr;
     if (level < level_of_machine_versions) {
-        // Members of protocol level 4 ignore machine versions. Ignore them here too, because all
-        // members must choose the same snapshot.
+        // All members must choose the same snapshot. Members of protocol level 4 choose without
+        // regard to the reported version, so this member must ignore the version too.
         command.report.version = 0;
     } else if (!command.creates_machine() && is_new) {
         return;

@@ -34,7 +34,7 @@ struct Checkpoint {
 
     bool is_running() const { return phase == Phase::collecting || phase == Phase::uploading; }
     bool has_report_of(MemberId replica) const;
-    /// Returns null if the replica has not reported.
+    /// Returns the report of `replica`, or null if it has not reported.
     const SnapshotReport* report_of(MemberId replica) const;
 };
 
@@ -83,16 +83,16 @@ struct UserMachine {
         /// The latest ReplyClaim of each submitter, oldest first. It is kept if the submitter
         /// leaves, and dropped when the next snapshot is stored.
         std::vector<ReplyClaim> claims = {};
-        /// The versions of the replicas that have stopped and may return, in ascending order.
-        /// Observers do not count. A restarted member may have a new id, so the group assumes that
-        /// each new replica is a returning one, and removes one version from this list.
+        /// The versions of the replicas that have stopped and may return, in ascending order and
+        /// excluding observers. A restart can change a member's id, so the group cannot recognize a
+        /// returning replica. Instead, each replica that starts removes one element.
         std::vector<std::uint32_t> absent = {};
         /// The number of full members (neither witnesses nor observers) that are expected to run a
         /// replica, but have not announced one since the machine was created.
         std::uint32_t unseen = 0;
 
         bool has_replica(MemberId id) const;
-        /// Returns null if the member has announced no replica.
+        /// Returns the note of member `id`, or null if that member has announced no replica.
         const ReplicaNote* note_of(MemberId id) const;
         /// Returns the lowest version among the replicas that are missing but may still start, or
         /// UINT32_MAX if there are none. A replica that has never started (`unseen`) counts as

@@ -100,10 +100,9 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // If the application does not call dispatch() within component_timeout, all its locks are
-    // revoked. Do not create a lock node then, because LockRevoker would remove it at once. This
-    // case arises if the application calls only next_event(), which runs this code but does not
-    // reset the timeout.
+    // Do not create a lock node while all locks are revoked, because LockRevoker would remove it at
+    // once. Locks are revoked when the application has not called dispatch() for component_timeout.
+    // Such an application can still reach this code through next_event().
     if (how_.lifetime == registry::Lifetime::lock && backend_->session().revoked() == io::all_locks)
         return false;
     // If another component holds the path, wait until its node is removed.

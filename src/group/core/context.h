@@ -53,8 +53,8 @@ struct Context {
     /// True once the group has accepted this process: the roster (the agreed member list) has
     /// contained this member's current id together with the run number and token of start().
     bool admitted = false;
-    /// Returns the offset that this process adds to its request and sync query numbers, to make
-    /// them unique across restarts.
+    /// Returns the base from which this process numbers its requests and its Sync queries. Each run
+    /// has a different base, so a restarted member never reuses a number.
     std::uint64_t numbers_before_run() const { return run << 40; }
     /// The group size that this member was configured with. Every recovery from a data directory
     /// saves it here, and then overwrites options.spec.size with the stored size, which may be the
@@ -78,8 +78,8 @@ struct Context {
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;
-    /// When a HelloReply last arrived late, which indicates a congested network
-    /// (discovery_rules.h).
+    /// The last time that a HelloReply arrived late. A late reply is taken as a sign of network
+    /// congestion (discovery_rules.h).
     Nanos congested_at = base::long_ago;
     Nanos uses_hubs_until = base::never;  ///< when this member stops using hubs (hubs.h)
     struct {
@@ -88,9 +88,9 @@ struct Context {
         /// wait for its first measurement, but only until this deadline. The deadline is
         /// base::never while no leader is known, and long_ago if there is nothing to wait for.
         Nanos pending_until = base::never;
-        /// When this member first requested or saw a timed action. Under a seccomp filter, the
-        /// worker avoids adjtimex() until then: the filter might kill the process for that call,
-        /// and only timed actions need the call.
+        /// The time at which this member first requested or saw a timed action. Only timed actions
+        /// need adjtimex(), and a seccomp filter might kill the process for calling it. So under
+        /// such a filter, the worker does not call adjtimex() before this time.
         Nanos first_action_at = base::never;
 
         void note_action(Nanos now) { first_action_at = std::min(first_action_at, now); }
@@ -102,10 +102,10 @@ struct Context {
     /// The state of run-time changes to the heartbeat interval and timeouts. The RetimingTracker
     /// class (reconfiguration/retiming_tracker.h) maintains it.
     struct Retimed {
-        /// The longest lease that a leader of an earlier incarnation may have granted. A lease
-        /// lasts at most election_min, and that leader may have used a different value than this
-        /// member. So this field starts as this member's configured election_min, and
-        /// RetimingTracker::consider() raises it if a peer reports a greater one.
+        /// The longest lease that may be left over from an earlier incarnation. A lease lasts at
+        /// most election_min, which can differ between members. So this is the greatest
+        /// election_min that was configured here or reported by a peer
+        /// (RetimingTracker::consider()).
         Nanos configured_lease{};
         /// The number of timing changes that led to timing() (consensus::Founding::retimings).
         std::uint32_t count = 0;

@@ -64,10 +64,9 @@ bool FrameSender::has_bulk_for(MemberId to) const {
 bool FrameSender::weigh_against_bulk(MemberId to, const raft::Append& append) {
     const auto found = bulk_bytes_.find(to);
     if (found == bulk_bytes_.end()) return false;
-    // `queued` estimates the bulk data that is still unsent. forget_sent_bulk() resets it only when
-    // the send queue drains, which may never happen on an overloaded link. To keep the estimate
-    // from growing forever, assume that the link sends as much bulk data as log data, and subtract
-    // the size of this Append's entries.
+    // Lower the estimate of unsent bulk data, assuming that the link sends one byte of bulk data
+    // per byte of log entries. Without this, the estimate would grow forever on an overloaded link,
+    // because forget_sent_bulk() resets it only when the send queue drains.
     std::uint64_t& queued = found->second;
     for (const raft::Entry& entry : append.entries)
         queued -= std::min<std::uint64_t>(queued, entry.data.size());

@@ -45,9 +45,9 @@ struct CompactionLimits {
     std::size_t keep_entries_needed = 1'000'000;
     std::size_t keep_bytes_needed = 256 << 20;
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
-    /// How long a state machine's compaction waits for a submitter that has disappeared before its
-    /// replies were compared with those of the other replicas. Compacting at once could lose the
-    /// effect of an acknowledged command (machines/compaction_pin.h).
+    /// How long to defer a state machine's compaction after a submitter disappears. This applies if
+    /// its replies were never compared with those of the other replicas, whose snapshots might then
+    /// lack the effect of an acknowledged command (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
 };
 

@@ -41,9 +41,9 @@ struct Peer {
     /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
     /// `size` come from that reply.
     Nanos answered_at = base::long_ago;
-    /// When another member's HelloReply last listed this peer as a contact, which shows that the
-    /// peer is alive. Only a sender outside any incarnation counts, because such a sender lists
-    /// just the peers that respond to it.
+    /// The last time that another member's HelloReply showed this peer to be alive, by listing it
+    /// as a contact. Replies from members of an incarnation do not count, because their lists may
+    /// include unresponsive peers.
     Nanos heard_indirectly_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;
@@ -83,8 +83,9 @@ struct HelloTarget {
     /// True if the endpoint is known only from beacon announcements. It gets no periodic Hellos,
     /// and each announcement causes at most one connection attempt.
     bool hinted = false;
-    /// True if the peer sent the first Hello, and so probably uses this member as its seed. Cleared
-    /// when PeerDiscovery::share_founders() has sent the peer the other members' endpoints.
+    /// True if PeerDiscovery::share_founders() has yet to send this peer the other members'
+    /// endpoints. It is set if the peer made contact first: such a peer probably uses this member
+    /// as its seed, and may know no other member.
     bool needs_founders = false;
     struct Sent {
         std::uint64_t nonce = 0;

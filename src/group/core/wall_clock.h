@@ -25,7 +25,7 @@ struct Deviation {
     base::Nanos majority_time{};
     base::Nanos offset{};  ///< the wall clock minus `majority_time`
     base::Nanos error{};   ///< the error bound of `majority_time` and of `offset`
-    base::Nanos proven{};  ///< a lower bound on the wall clock's error
+    base::Nanos proven{};  ///< the wall clock is off by at least this much
 
     base::Nanos bound() const { return std::chrono::abs(offset) + error; }
 };
@@ -56,8 +56,9 @@ struct WallClock {
     /// - For an action at an absolute time, returns true only if this clock is synchronised (by
     ///   NTP, for example), because the voters' clocks can agree and all be wrong.
     bool may_use_agreement(bool is_relative) const;
-    /// Returns the clock's error bound for an action, or nullopt if it is unknown. The bound is at
-    /// least Deviation::proven.
+    /// Returns an upper bound on how far off the wall clock is, or nullopt if none is known. Uses
+    /// reported_error(), or Deviation::bound() if that is smaller and may_use_agreement() allows
+    /// it. The result is never below Deviation::proven.
     std::optional<base::Nanos> error(bool is_relative) const;
 };
 

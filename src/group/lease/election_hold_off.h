@@ -6,9 +6,9 @@
 // members keep these promises, even after they leave the incarnation. So this class stores the
 // promise outside the Raft replica. Times are Moment::raw, which no time daemon slews.
 //
-//   hold_off.accept(founding, end);   // support only this founding until `end`
-//   hold_off.back(incarnation, end);  // on leaving: keep the promise that Raft made
-//   hold_off.withheld_in(incarnation, own);  // on entering: when Raft may first vote
+//   hold_off.accept(founding, end);          // support only this founding until `end`
+//   hold_off.back(incarnation, end);         // leaving an incarnation: keep Raft's promise
+//   hold_off.withheld_in(incarnation, own);  // entering one: returns when Raft may first vote
 #pragma once
 
 #include <algorithm>

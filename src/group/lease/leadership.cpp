@@ -18,8 +18,8 @@ Nanos Leadership::hung_at() const {
 /// - replicas_current_: each replica is caught up right now, as confirmed by a sync with the
 ///   leader. Once elected, the member needs this to get the lease.
 ///
-/// An election does not wait for replicas_current_, because after a loss of quorum that flag is
-/// false on every member.
+/// Requiring replicas_current_ for an election would deadlock: after a loss of quorum, that flag is
+/// false on every member until there is a leader to sync with.
 void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
     replicas_ready_ = replicas_current_ = true;
     for (const io::LocalReplica& replica : replicas) {

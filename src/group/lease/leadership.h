@@ -22,10 +22,10 @@ public:
     /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
     /// enough for this member to lead and to hold the lease.
     ///
-    /// `synced` identifies this member's current period of unbroken contact with the group, and is
-    /// 0 until the member has synced with the leader (io::MachineView::synced). A replica that
-    /// caught up in an earlier period may have missed commands, so it must catch up again before
-    /// this member gets the lease.
+    /// `synced` is a generation number (io::MachineView::synced). It drops to 0 when this member
+    /// loses contact with the group, and gets a new value after the next sync with the leader. A
+    /// replica that caught up in an earlier generation may have missed commands, so it must catch
+    /// up again before this member gets the lease.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
     void on_turn();
     Nanos next_deadline() const;
@@ -59,9 +59,8 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    // Both flags describe the replicas that have `required_for_lease` set:
-    // - ready: each replica has caught up at least once since its last fault or restore;
-    // - current: each replica is caught up now.
+    // Whether the state machine replicas have caught up enough for this member to be elected
+    // (`replicas_ready_`) and to hold the lease (`replicas_current_`). See follow_replicas().
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
     /// True if the component is hung or has resigned, or if `replicas_ready_` is false.

@@ -57,8 +57,8 @@ private:
     std::pair<raft::Term, raft::Index> progress_;
     /// The last time that the term or commit index changed, or that the whole log was committed.
     Nanos progressed_at_ = base::never;
-    /// The times of the first and last call in the current series of on_leaderless_voter() calls. A
-    /// pause of more than 4 * election_max + peer_timeout starts a new series.
+    /// The first and the latest time that a voter reported having no leader during the current
+    /// outage. A gap of more than 4 * election_max + peer_timeout between reports ends an outage.
     Nanos first_reported_at_{};
     Nanos reported_at_ = base::long_ago;
     Nanos ignores_until_ = base::long_ago;

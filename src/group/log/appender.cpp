@@ -76,12 +76,10 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// Keeps application data out of a durable group's log until the first commit shows that the
-/// founding has succeeded. To retry a failed founding, the members must discard their logs, and
-/// they refuse to discard a log that contains application data.
-///
-/// After the first commit, new commands still queue behind those in `early_`, to preserve their
-/// order.
+/// Commands are deferred in two cases:
+/// - A durable group has not committed anything yet, so its founding may still fail. Application
+///   data in the log would prevent a retry, because members refuse to discard such a log.
+/// - Earlier commands are still queued in `early_`, and new ones must not overtake them.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
@@ -153,9 +151,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
             return std::holds_alternative<consensus::OpenPoll>(each);
         }));
     };
-    // Limit the open polls, and the commands that wait for a timestamp (`unstamped_`). The second
-    // limit is two commands per poll, because a follower may send a request to cancel a timed
-    // action twice (Forwarder::send_copy_ahead()).
+    // Reject the command if too many polls are open, or if the queue of commands that wait for a
+    // timestamp is full. That queue has room for two commands per poll, because a follower may send
+    // a cancellation twice (Forwarder::send_copy_ahead()).
     if ((asks && polls_.is_full(queued_polls())) ||
         (waits_for_clocks && unstamped_.size() >= 2 * context_.options.member.open_polls)) {
         return Error{ErrorCode::would_block,
@@ -192,13 +190,13 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     return error;
 }
 
-/// Appends a RaiseLevel entry, unless already done in this term, so that later entries are applied
-/// at protocol level `level` or higher. Returns `unsupported` if a member does not support `level`.
-/// Members whose Join is appended but not yet applied count too, because RaiseLevel takes effect
-/// only if all members at its position in the log support the level.
+/// Raises the group's protocol level to `level` by appending a RaiseLevel entry, unless this leader
+/// has already done so in this term. Returns `unsupported` if a member does not support `level`.
 std::optional<Error> Appender::raise_level(std::uint16_t level, const Error& unsupported) {
     if (raised_in_ == group_.term() && raised_to_ >= level) return std::nullopt;
     bool supported = group_.machine->level_of_all() >= level;
+    // Also check the Joins that are not applied yet. They precede the RaiseLevel entry, which has
+    // no effect if any member at that point in the log lacks support.
     group_.for_each_unapplied([&](const consensus::Command& command) {
         const auto* join = std::get_if<consensus::Join>(&command);
         if (join != nullptr && join->member.level < level) supported = false;

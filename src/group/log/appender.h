@@ -92,8 +92,10 @@ public:
     /// `request`, unless `request` is 0.
     void add(std::uint64_t request, Payload command);
     /// If the link to the leader is congested, sends a copy of `command` ahead of the queued
-    /// frames. Returns whether it sent a copy. The caller must also pass the command to add(),
-    /// because the copy may be lost, so the command must be idempotent.
+    /// frames. Returns whether it sent a copy.
+    ///
+    /// The copy may be lost, so the caller must also call add(). The leader may then receive the
+    /// command twice, so use this only for idempotent commands.
     bool send_copy_ahead(const Payload& command);
     /// Calls flush() if the queued commands fill at least one frame. Returns false if that flush
     /// fails.

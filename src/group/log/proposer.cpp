@@ -41,19 +41,18 @@ void Proposer::left() {
 
 std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
-    // While a leader is known, try the request even if the connection to it seems broken, because
-    // the fault may be intermittent. Otherwise use the stricter has_usable_quorum(), which is also
-    // false if the other voters follow a leader that this member cannot reach.
+    // If this member knows a leader, it only needs to hear a quorum of voters. Even if the leader
+    // seems unreachable, the request may get through. If this member knows no leader, also report
+    // no_quorum when the other voters follow a leader that it cannot reach.
     if (group_.leader() ? !watch_.has_quorum() : !watch_.has_usable_quorum()) {
         return Error{
             ErrorCode::no_quorum,
             "too few members are reachable for a quorum: wait for the quorum_regained event"};
     }
     if (!group_.leader()) return no_leader();
-    // Reject the requests of a restarted durable member until its Join entry commits. Request
-    // numbers are unique because they contain the member's start count (`run`). But until the Join
-    // commits, a process on a copy of the data directory could be using the same count. A leaving
-    // member is exempt, because it never asks to join and so would wait forever.
+    // A restarted durable member must not propose until its Join entry commits. Until then, a
+    // process on a copy of the data directory could have the same run number, and so generate the
+    // same request numbers. A leaving member is exempt, because it never sends a Join.
     if (context_.run > 0 && !context_.admitted && !context_.leaving) {
         return Error{ErrorCode::no_leader,
                      "the leader has not yet admitted this restarted member: retry shortly"};
@@ -350,11 +349,11 @@ void Proposer::failed(MemberId requester, RequestId request, const Error& error)
 void Proposer::applied(RequestDone done, bool is_repeated) {
     const RequestId serial = done.request;
     if (const auto ended = requests_.end(serial)) {
-        // Do not report the success of a clone's request as this member's own. A clone (a process
-        // on a copy of the data directory) can use the same request numbers, and older Quorate
-        // versions do not detect it. Unless this request is a retry, either sign reveals a clone:
-        // - the request number is in the log twice (`is_repeated`);
-        // - only one of the request and the outcome has registry operations (`parts`).
+        // Check that the applied entry is this member's own. A clone (a process on a copy of the
+        // data directory) can use the same request numbers, and older Quorate versions do not
+        // detect clones. If this member has not retried the request, a clone must be involved if:
+        // - the request number is in the log twice (`is_repeated`), or
+        // - the request has registry operations (`parts`) but the result has none, or vice versa.
         const bool is_foreign = ended->component_request == serial && done.ok() &&
                                 (is_repeated || ended->has_parts == done.parts.empty());
         if (is_foreign)

@@ -57,8 +57,8 @@ public:
     /// many it has consumed. Returns 0 if fewer than two qualify; the caller must then handle the
     /// first command alone.
     ///
-    /// This function adds EventOutbox::requests_before() to each request number, so the caller must
-    /// not add it.
+    /// Pass the request numbers as the component assigned them. This function adds the offset that
+    /// makes them unique across restarts (EventOutbox::requests_before()).
     std::size_t send_run(std::span<io::Command> commands);
     /// Proposes a registry change. If this member is still joining for the first time, or no leader
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually

@@ -36,9 +36,9 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       applied_index_(group.raft->handed_out()) {}
 
 void RaftDriver::process_output() {
-    // Free some compacted entries if carry_out() is not keeping up. carry_out() frees them only as
-    // fast as it applies new entries, so that malloc reuses the memory. Freeing them all at once
-    // would return the memory to the system, and cause page faults later.
+    // Compacted entries are freed gradually, so that malloc reuses their memory instead of
+    // returning it to the system, which would cause page faults later. Normally carry_out() frees
+    // about as many as it applies. Free some here too if the log is idle or a backlog has built up.
     constexpr std::size_t freed_per_call = 512;
     constexpr Nanos idle_after = std::chrono::milliseconds(10);
     if (context_.now() >= applied_at_ + idle_after || compacted_.size() > 1) {
@@ -46,9 +46,9 @@ void RaftDriver::process_output() {
     }
     while (may_send_ > 0) {
         steps_.before_output();
-        // Take only as many bytes of committed entries as this loop iteration may still apply
-        // (`may_apply_`). Unbatched entries use up that budget `cost_outside_runs` times as fast as
-        // batched ones. Assume that the next entries will be batched if the last one was.
+        // Convert this loop iteration's remaining budget (`may_apply_`) into bytes of committed
+        // entries. A byte costs 1 if its entry is applied in a batch, and `cost_outside_runs`
+        // otherwise. The next entries are not known yet, so assume that they are like the last one.
         const std::size_t slice = was_in_run_
                                       ? std::min(may_apply_, context_.options.applied_a_turn)
                                       : (may_apply_ + cost_outside_runs - 1) / cost_outside_runs;
@@ -195,7 +195,7 @@ void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {
     std::size_t freed = 0;
     for (auto entry = oldest.end(); freed < most && (freed < count || bytes > 0); ++freed) {
         const Payload& data = (--entry)->data;
-        // Freeing the entry updates its payload's reference count, which is probably not cached.
+        // Prefetch the payload's reference count, which shorten_to() will decrement.
         __builtin_prefetch(data.owner().get());
         bytes -= std::min(bytes, data.size());
     }
