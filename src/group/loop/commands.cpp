@@ -394,17 +394,15 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
 
 /// Returns whether this member is likely to join the group soon for the first time, so that
 /// requests should wait instead of failing.
-/// - Before the member has entered an incarnation, that is likely while any peer answers Hellos,
-///   and during the wait after startup in which the member must not vote (`hold_off_`).
-/// - In an incarnation, it is likely only if there is a quorum. Without one the wait could be
-///   endless, because the other members may stay down.
-///
-/// A member that is already leaving may still wait, so that its requests get into the log before
-/// its Leave entry.
 bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_) return false;
+    // If this member is going to propose a Leave entry, its requests may still wait, so that they
+    // get into the log before that entry.
     if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;
+    // Without a quorum the wait could be endless, because the other members may stay down.
     if (inside_) return watch_.has_quorum();
+    // Outside an incarnation, expect to join if this member has just started (`hold_off_`), or if
+    // any peer answers Hellos.
     const auto& others = peers_.all();
     return hold_off_.withholds(context_.time) ||
            std::any_of(others.begin(), others.end(), [this](const auto& other) {

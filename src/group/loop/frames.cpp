@@ -245,12 +245,12 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
             const std::string reason = *why +
                                        ". This member's data is intact: run `quorate repair` on "
                                        "its data directory to join that incarnation";
-            // Mark the data directory as unusable, so that this member cannot restart into the
-            // losing incarnation. Otherwise a supervisor could restart each member before the next
-            // one exits, and the incarnation would keep its quorum.
+            // The losing incarnation must end. Exiting is not enough: a supervisor could restart
+            // its members so quickly that it never loses its quorum. So mark the data directory as
+            // unusable.
             //
-            // The mark is permanent, so the two incarnations must never both set it. yields_to()
-            // ensures that: its ranking does not depend on which of them has a leader right now.
+            // The mark is permanent, so only one of the two incarnations may set it. yields_to()
+            // picks the same loser on both sides, whichever of them has a leader right now.
             if (inside_->rivals.yields_to(theirs)) store_refusal({reason});
             return refuse(reason, from.sender);
         }

@@ -239,9 +239,9 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     questions_.end_all(
         ErrorCode::lost,
         "the group was reset before the question was answered, and this member has a new id");
-    // If this member has acknowledged no write, its new id keeps the last 32 bits of the former id
-    // (derive_id()). Peers use that mark to decide whether replacing the abandoned incarnation
-    // could lose data (may_have_committed_data()).
+    // Before peers abandon this incarnation too, they need to know whether it may have committed
+    // data (may_have_committed_data()). A member that has acknowledged no write signals this by
+    // keeping the last 32 bits of its id (derive_id()).
     //
     // Having no application data proves that no write was acknowledged, except on:
     // - a witness, which acknowledges writes without storing their data;

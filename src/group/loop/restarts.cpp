@@ -21,9 +21,8 @@ constexpr const char* copied_directory =
     "data directory, or run `quorate repair` on this one. If most members are refused, run "
     "`quorate recover` on the newest directory first";
 
-/// Returns whether the process with the start history `copy` appears to be a clone of `original`,
-/// which must still be running. A clone's history looks as if `original` had restarted: it has a
-/// higher run number, and no conflicting token for the run of `original`.
+/// Returns whether the start history `copy` could result from restarting the process `original`. If
+/// `original` is in fact still running, then `copy` belongs to a clone.
 bool descends_from(const base::Lineage& copy, base::Start original) {
     return copy.run > original.run && !copy.excludes(original);
 }
@@ -31,10 +30,9 @@ bool descends_from(const base::Lineage& copy, base::Start original) {
 /// Decides which of two processes with the same member id keeps running. Returns true if this
 /// process, the group's sole voter, wins against the sender of `reply`.
 ///
-/// The other process may make the same comparison, and the two must never both stop. That holds
-/// even if the replies are stale. A process only gets stronger in this comparison, for example by
-/// being admitted, so a stale reply can only underrate its sender. At worst, both processes keep
-/// running until a newer reply arrives.
+/// Both processes may run this comparison, and they must never both lose. Stale replies cannot
+/// cause that: a process's rank only rises (for example when it is admitted), so a stale reply
+/// favours its receiver. At worst, both processes win until a newer reply arrives.
 bool outranks(const Context& context, raft::Index commit, const wire::Header& from,
               const wire::HelloReply& reply) {
     const wire::Provenance& theirs = reply.provenance;
@@ -89,10 +87,10 @@ bool GroupLoop::Impl::is_of_accepted_start(const io::FrameArrived& arrived,
 void GroupLoop::Impl::notice_start(MemberId id, base::Start start) {
     if (id == context_.self || start.run == 0) return;
     const base::Start known = peers_.start_of(id);
-    // If `start` and `known` have the same run number but different tokens, two processes are using
-    // copies of one data directory. Switch to `start` only if this member is durable (`run > 0`). A
-    // volatile member does not verify starts with RestartGuard, so it would keep switching between
-    // the two processes.
+    // The same run number with a different token means that two processes are using copies of one
+    // data directory. A durable member (`run > 0`) switches to `start`, and relies on RestartGuard
+    // to reject the wrong process. A volatile member has no such check and would switch back and
+    // forth, so it keeps `known`.
     const bool has_other_token = start.run == known.run && start.token != 0 && context_.run > 0;
     if (start.run > known.run || has_other_token) accept_start(id, start);
 }
@@ -131,11 +129,11 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = discovery_.asked_at(reply);
     if ((is_led && group_.leader()) || asked_at == base::long_ago) return;
-    // Rule out a delayed reply from a process that has exited. The reply must answer a Hello sent
-    // after `run_known_at`, when this member accepted the other process with the sender's id.
+    // At `run_known_at`, this member accepted a different process under the sender's id. As proof
+    // that the sender was still running then, require a reply to a Hello that was sent later.
     //
-    // This member no longer has that timestamp if the sender left the roster long ago. Then require
-    // only a start token, so that the sender's starts can be checked against the log below.
+    // `run_known_at` is unknown if the sender left the roster long ago. Then require only a start
+    // token, so that the sender's starts can be checked against the log below.
     const bool is_in_log_only = peer == nullptr || peer->run_known_at == base::never;
     const bool is_recent = is_in_log_only ? from.token != 0 : asked_at > peer->run_known_at;
     if (!is_led && is_recent && theirs.leader == from.sender && theirs.lease) {
@@ -191,11 +189,9 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     Raft& raft = *group_.raft;
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
-    // The peer objects that this member's data directory is a copy. In two cases, giving up the
-    // directory could lose acknowledged writes, so the objection counts only if the peer reports a
-    // leader lease:
-    // - The group has admitted this process.
-    // - This member's committed entries conflict with the peer's.
+    // The peer objects that this member's data directory is a copy. But the directory may hold
+    // acknowledged writes if this process was admitted, or if its committed entries conflict with
+    // the peer's. In those cases, ignore the objection unless the peer reports a leader lease.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);
@@ -291,9 +287,9 @@ void GroupLoop::Impl::retire_copied_directory(MemberId detected_by) {
     auto_repair_.begin(std::move(remains));
 }
 
-/// Returns whether the leader's log has conflicted with this member's committed entries for twice
-/// election_max. Appends can be forged, so this member keeps sending Hellos to the leader during
-/// that time, and the replies must confirm that the leader holds its lease.
+/// Returns whether the leader's log has conflicted with this member's committed entries for 2 *
+/// election_max, while that leader held its lease. The lease must be confirmed by HelloReplies
+/// throughout: an Append can be forged, whereas a HelloReply must echo a fresh nonce.
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;

@@ -193,9 +193,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
         if (!checkpoint.has_report_of(context_.self)) {
             if (has_snapshot) {
                 // If apply() threw for a command, this replica may offer its snapshot only once the
-                // command's submitter has promised never to report the command as successful
-                // (Control::waived). That promise may still arrive, so wait for the submitter's
-                // checkpoint report, for at most `checkpoint_timeout`.
+                // submitter has waived that command. A submitter proposes its waivers before its
+                // checkpoint report, so keep waiting for the waiver until that report arrives or
+                // `checkpoint_timeout` passes.
                 const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
                 const bool may_waive =
                     group_.has(submitter) && !checkpoint.has_report_of(submitter);
@@ -241,14 +241,11 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
-    // `new_bytes` is the size of the commands that count towards the next checkpoint. Normally all
-    // stored commands count.
-    //
-    // But the last checkpoint may have been abandoned on purpose, to defer compaction
-    // (CompactionPin). An immediate retry would be abandoned too, so count only the commands after
-    // that checkpoint. The deferral ends when the stored commands exceed `max_bytes`, so a
-    // checkpoint is then due at once.
+    // The size of the commands that count towards the next checkpoint.
     std::uint64_t new_bytes = machine.commands.size();
+    // If CompactionPin blocked the last checkpoint, it would block an immediate retry too. So count
+    // only the commands since that checkpoint. The pin ends when the stored commands exceed
+    // `max_bytes`, and a checkpoint is then due at once.
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {
         if (machine.commands.size() > CompactionPin::max_bytes) return true;

@@ -36,7 +36,8 @@ inline bool supports_machine_versions(const GroupState& group, const Peers& peer
 
 class CheckpointDriver {
 public:
-    /// Returns false if the command could not be appended or forwarded.
+    /// Proposes a command. Returns false if it could be neither appended to the log nor forwarded
+    /// to the leader.
     using Propose = std::function<bool(consensus::Command)>;
 
     CheckpointDriver(Context& context, const GroupState& group, const Peers& peers, Propose propose)

@@ -49,8 +49,8 @@ std::size_t count_waived(const consensus::UserMachine& machine, MemberId submitt
     return count;
 }
 
-/// Returns whether the replica of `member` is verified and has offered, or may still offer, a
-/// snapshot for the latest checkpoint. A replica is *verified* unless its snapshot() failed to
+/// Returns whether the replica of `member` has offered, or may still offer, a reliable snapshot for
+/// the latest checkpoint. Returns false for an *unverified* replica: one whose snapshot() did not
 /// reproduce the bytes that it had just restored (io::RoundTrip).
 bool is_verified_replica(const consensus::UserMachine& machine, MemberId member) {
     const consensus::UserMachine::Control& control = *machine.control;
@@ -98,10 +98,11 @@ std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
         if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
         if (other.checksum == own.report.checksum) ++agreeing;
     }
-    // No current report contradicts `own`. But a dispute from an earlier checkpoint stays open
-    // until the replica that raised it (`claimant`) has been checked again. Close the dispute if:
-    // - the claimant has offered a snapshot, so the loop above has checked its report; or
-    // - as many replicas agree with `own` as took part in the earlier checkpoint. One of them is
+    // No current report contradicts `own`, but a replica (`claimant`) may have done so at an
+    // earlier checkpoint. That dispute stays open until the claimant is back, which shows in one of
+    // two ways:
+    // - The claimant has reported a snapshot for this checkpoint.
+    // - As many replicas agree with `own` as took part in the earlier checkpoint. One of them is
     //   then presumably the claimant, restarted under a new id.
     if (!own.dispute || agreeing >= own.dispute->reports) return std::nullopt;
     const consensus::SnapshotReport* const claim = checkpoint.report_of(own.dispute->claimant);
@@ -192,10 +193,9 @@ bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& mach
     // or to free space once the stored commands exceed half of their limit.
     const auto needs_stored_snapshot = [&](const consensus::ReplicaNote& other) {
         const consensus::SnapshotReport* const report = control.checkpoint.report_of(other.replica);
-        // The stored snapshot is useless to a replica that cannot apply the commands after it. The
-        // comparison with required_version() below detects most such replicas. But Quorate 0.2.0
-        // (`awaits_absent` is false) may refuse the commands despite a sufficient version, and only
-        // its error message shows that.
+        // A replica that cannot apply the stored commands has no use for the stored snapshot. On
+        // Quorate 0.2.0 (`awaits_absent` is false), recognize such a replica by its error message,
+        // because it may refuse the commands even if it has the required_version().
         if (!other.awaits_absent &&
             other.problem.find("stored commands need version") != std::string::npos)
             return false;

@@ -18,17 +18,17 @@ namespace quorate::group {
 /// Returns whether the stored commands are so close to their limit that a checkpoint must not wait.
 bool is_urgent(const consensus::UserMachine& machine);
 
-/// Returns whether `own` comes from a state machine version that is too old to replace the stored
-/// commands or the stored snapshot.
+/// Returns whether `own` may lack data because this replica's state machine version is too old: a
+/// newer version wrote the stored snapshot (`own.downgraded`), or submitted a command before the
+/// checkpoint.
 bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Control& control);
 
-/// Returns whether `own` must not become the stored snapshot because it may lack data. After a
-/// restore, the replica compares the output of snapshot() with the restored bytes (io::RoundTrip):
-/// - If the bytes were equal, the result is false.
-/// - If snapshot() returned fewer bytes, the result is true.
-/// - After any other difference, the result is true only if another replica, whose own comparison
-///   showed no difference, can supply the snapshot.
-/// `self` is the member that took `own`.
+/// Returns whether member `self` must withhold its snapshot `own`, because its last restore() may
+/// have lost data. That depends on what snapshot() returned right after the restore
+/// (io::RoundTrip):
+/// - Exactly the restored bytes: do not withhold.
+/// - Fewer bytes: withhold.
+/// - Anything else: withhold if another replica, whose restore was exact, can supply a snapshot.
 bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::UserMachine& machine);
 
 /// Returns evidence that the snapshot `own` lacks the effect of a command that was reported to a

@@ -62,10 +62,9 @@ void CompactionPin::update(const Context& context, const GroupState& group, cons
         until_ = context.now() + context.options.compaction.unconfirmed_commands_for;
     }
     submitters_ = std::move(submitters);
-    // Compaction waits for `submitters_` to return and apply the stored commands again. They may
-    // return under new ids, so count the checkpoint's reports instead of matching ids. All full
-    // members must have reported. Observers can submit commands too, so the number of reports must
-    // also reach the peak number of replicas.
+    // Check whether `submitters_` have returned and applied the stored commands again. They may
+    // have new ids, so require a report from every replica. The planned size does not include
+    // observers, so the comparison with `max_replicas_` covers those.
     const bool all_have_replayed = checkpoint.reports.size() >= max_replicas_ &&
                                    all_members_have_reported(context, group, checkpoint);
     // Stop deferring compaction if a replica needs a new snapshot to recover. That is the case if

@@ -281,10 +281,9 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // A replica is *unverified* if its snapshot() does not reproduce the restored bytes. Its
-    // checksum rarely matches that of the chosen snapshot, so checkpoints routinely invalidate its
-    // state. If that has just happened, restore the state within this dispatch(), so that the user
-    // does not see is_current() return false.
+    // If snapshot() does not reproduce the restored bytes (is_unverified()), almost every
+    // checkpoint finds a checksum mismatch and invalidates the state. Restore the state at once, so
+    // that the user does not see is_current() turn false at each checkpoint.
     if (was_valid && !status_.valid && status_.is_unverified()) {
         advance(budget);
     } else if (machine_ != nullptr) {
@@ -310,9 +309,8 @@ void MachineReplica::restore(const UserMachine& stored) {
     std::optional<std::string> failure;
     if (control.snapshot_id != 0) {
         failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
-        // The state now includes the snapshot's commands. Record that in `furthest_`, which
-        // is_carried_over() uses to detect commands lost in a group reset. Do so before
-        // verify_restore(), because the state has been replaced even if that check fails.
+        // Record that the state now includes the snapshot's commands, even if verify_restore()
+        // fails below. After a group reset, is_carried_over() needs this to detect lost commands.
         if (!failure && stored.commands.begin() > 0 && control.snapshot_id > furthest_.index) {
             furthest_ = {control.snapshot_id, {}};
         }
@@ -449,9 +447,9 @@ void MachineReplica::update_status(const UserMachine& stored) {
 /// Passes this member's *claim*, a digest of the replies to its commands, to the worker, which
 /// writes it to the log (consensus::ReplyClaim).
 ///
-/// The claim keeps a replica with older code from compacting commands that it has misapplied: that
-/// replica sees that its own replies differ. A machine that declares a version needs no claim,
-/// because is_outdated() detects older code.
+/// A replica with older code may apply a command differently. It notices that when its replies
+/// differ from the claim, and then delays compaction. A machine that declares a version needs no
+/// claim, because is_outdated() detects older code.
 void MachineReplica::publish_claim() {
     if (!has_submitted_ || status_.version != 0) return;
     if (signals().claim_snapshot != digests_.snapshot()) {

@@ -173,13 +173,15 @@ private:
     /// True if `dispute_` has been set at two checkpoints in a row. A dispute is evidence that this
     /// replica's state lacks the effect of a command that another member reported as successful.
     bool is_disputed_ = false;
-    bool has_unmet_claim_ = false;  ///< see io::LocalSnapshot
-    /// True once this replica has applied one of this member's commands. Commands that an earlier
-    /// replica or process of this member may have applied do not count. Enables publish_claim().
+    /// True if, at the last checkpoint, a submitter's claim differed from this replica's replies.
+    bool has_unmet_claim_ = false;
+    /// True once this replica has applied a command that this member submitted. Replaying a command
+    /// of an earlier replica or process does not count. While false, publish_claim() does nothing.
     bool has_submitted_ = false;
     /// True while snapshot() has only ever returned the initial state.
     bool inert_ = true;
-    bool downgraded_ = false;  ///< see io::LocalSnapshot
+    /// True if the state may lack data from a snapshot that a newer version of the machine wrote.
+    bool downgraded_ = false;
     /// True on an observer whose restore() discards the snapshot. Such a replica can submit
     /// commands, but is never current.
     bool is_placeholder_ = false;
@@ -189,8 +191,8 @@ private:
     /// - `recurred`: after that repair, its state still differed from the chosen snapshot.
     enum class Difference : std::uint8_t { none, replayed, recurred };
     Difference difference_ = Difference::none;
-    /// True if this replica cannot diverge unnoticed because of a different initial state (see
-    /// adopt_first_snapshot()). Any one of these conditions ensures that:
+    /// Replicas may start from different initial states (see adopt_first_snapshot()). This flag is
+    /// true once such a difference is ruled out or would be detected, because:
     /// - this replica has restored a stored snapshot;
     /// - the stored snapshot equals a state that this replica has had; or
     /// - this replica compares checksums at every checkpoint.
@@ -199,7 +201,8 @@ private:
     /// own. Holds the checkpoint id and checksum of this replica's latest snapshot. Updated only
     /// while `has_common_origin_` and `compares_snapshots_` are both false.
     std::pair<std::uint64_t, std::uint64_t> first_snapshot_;
-    std::uint64_t snapshots_taken_ = 0;  ///< in this incarnation
+    /// The number of snapshots that this replica has taken in the current incarnation.
+    std::uint64_t snapshots_taken_ = 0;
     /// To repair a fault, the replica *replays*: it restores the stored snapshot and applies the
     /// commands again. These are the earliest time of the next replay for the same fault, and the
     /// current backoff interval.

@@ -25,8 +25,8 @@ std::string_view stored_state(const consensus::UserMachine::Control& control) {
         0, static_cast<std::size_t>(control.snapshot_report.state_bytes));
 }
 
-/// Returns false if `report` comes from a replica with compare_snapshots off. Such a replica sets
-/// `checksum` to the number of commands for which apply() threw.
+/// Returns whether `report.checksum` is a real checksum of the state. A replica with
+/// compare_snapshots off fills that field with a copy of `failures` instead.
 bool has_checksum(const consensus::SnapshotReport& report) {
     return report.checksum != report.failures;
 }
@@ -158,10 +158,11 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     snapshot.round_trip = status_.round_trip;
     snapshot.report.version = status_.version;
     snapshot.report.failures = failed_.size();
-    // If apply() threw, the fault may be transient and local to this replica. So the group may
-    // choose this snapshot only if a second replica reports the same checksum. Drop that
-    // requirement once this replica has retried the failed commands (`has_replayed_`), even if more
-    // have thrown since. Otherwise a machine with only one replica might never store a snapshot.
+    // If apply() threw, the fault may be transient and local to this replica, so a second replica
+    // must confirm the checksum.
+    //
+    // But a machine with only one replica must be able to store a snapshot too. So after one replay
+    // no confirmation is needed, even if apply() has since thrown for further commands.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
@@ -311,12 +312,11 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     invalidate();
 }
 
-/// Clears `failed_`, the commands for which apply() threw, if each of them threw again on a retry
-/// and has been waived by its submitter (Control::waived).
+/// Lets a replica recover from exceptions in apply() without a completed checkpoint. Clears
+/// `failed_` if each of its commands threw again on a retry and has been waived by its submitter.
 ///
-/// This applies only to a replica whose restore() seems to have lost data (RoundTrip::shorter).
-/// Normally a completed checkpoint clears `failed_`. But such a replica never uploads a snapshot,
-/// so no checkpoint might complete, and is_trusted() would stay false forever.
+/// This applies only if restore() seems to have lost data (RoundTrip::shorter). Such a replica
+/// never uploads a snapshot, so it could wait forever for a checkpoint to complete.
 void MachineReplica::accept_waived_failures(const UserMachine::Control& control) {
     const auto is_waived = [&](const io::FailedCommand& command) {
         return command.index <= replayed_through_ &&

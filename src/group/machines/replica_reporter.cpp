@@ -87,14 +87,13 @@ void ReplicaReporter::on_leave(std::span<const io::LocalReplica> replicas,
     for (const io::LocalReplica& replica : replicas) {
         if (!replica.closed || replica.signals->removed || machines.find(replica.name) == nullptr)
             continue;
-        // The proposal below promises that this member's unapplied commands will never be reported
-        // as successful. It must exclude the commands from before a restart (up to `restarted_at`),
-        // because the previous process may have reported them. `restarted_at` is reliable only once
-        // the replica has caught up (`ready`), so propose nothing before then.
+        // After a restart, `restarted_at` is reliable only once the replica has caught up.
         if (restarted_at != 0 && !replica.ready) continue;
         if (replica.signals->rest_taken.exchange(true)) continue;
         const std::uint64_t last_own = replica.member == context_.self ? replica.last_own : 0;
         consensus::ControlMachine command = annotation(replica.name);
+        // Waive the commands that the destroyed replica left unapplied. Exclude those up to
+        // `restarted_at`, which the previous process may have reported as successful.
         command.waived_from = std::max(last_own, machines.index_base() + restarted_at) + 1;
         propose_(std::move(command));
     }
@@ -155,15 +154,13 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
 
 /// Proposes the waivers in `replica.waived` that are not yet replicated (`control.waived`). A
 /// waiver is the index of a command that this member will never report as successful.
-///
-/// Each proposal starts at the first missing waiver, so replication leaves no gaps. Checking the
-/// last waiver therefore shows whether any is missing.
 void ReplicaReporter::propose_waivers(const io::LocalReplica& replica,
                                       const consensus::UserMachine::Control& control,
                                       Tracked& tracked) {
     const auto is_missing = [&](std::uint64_t index) {
         return index >= control.snapshot_id && !std::ranges::binary_search(control.waived, index);
     };
+    // Waivers are proposed in order and without gaps, so if the last one is replicated, all are.
     if (replica.waived.empty() || !is_missing(replica.waived.back())) return;
     if (!take_attempt(tracked.waivers_due) && tracked.last_waived == replica.waived.back()) return;
     tracked.last_waived = replica.waived.back();
@@ -204,9 +201,9 @@ void ReplicaReporter::propose_claim(const io::LocalReplica& replica,
 /// Keeps a replica that has stopped for good from blocking an upgrade. The machine's common version
 /// cannot rise while the group expects a replica of an older version to return (Control::absent).
 ///
-/// Running members get `time_to_announce` to announce their replicas. After that, this function
-/// proposes to expect at most one replica per member that is missing from the roster. For example,
-/// if two replicas have stopped but only one member is missing, the group then waits for only one.
+/// A running member that announces no replica within `time_to_announce` is assumed to have none.
+/// Only the members that are missing from the roster can then bring a replica back. So this
+/// function proposes to cap the number of awaited replicas at the number of missing members.
 void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracked& tracked) {
     const consensus::UserMachine::Control& control = *machine.control;
     const Nanos since = std::exchange(tracked.expects_too_many_since, base::never);

@@ -45,7 +45,9 @@ private:
         std::string problem;          ///< note.problem before it was made printable
         bool is_closed = false;
         Nanos note_due = base::long_ago;
-        std::uint64_t last_waived = 0;  ///< the last index in the last proposal of waivers
+        /// The highest waived index when waivers were last proposed. A newer waiver is proposed at
+        /// once, without waiting for `waivers_due`.
+        std::uint64_t last_waived = 0;
         Nanos waivers_due = base::long_ago;
         /// The offset at which the stored commands ended when restore() returned. `note.restoring`
         /// stays true until the replica has applied the commands up to this offset.
@@ -59,9 +61,9 @@ private:
         /// The start of limit_absent()'s timer, or `never` if the timer is not running. The timer
         /// bounds how long an upgrade of the machine waits for replicas that are not running.
         Nanos expects_too_many_since = base::never;
-        /// The number of stopped replicas with an older version than this one, minus the number of
-        /// members missing from the roster. limit_absent() restarts its timer when this value
-        /// grows.
+        /// The number of stopped older-version replicas that missing members do not account for.
+        /// For example, it is 2 if three such replicas have stopped and one member is missing from
+        /// the roster. limit_absent() restarts its timer when this value grows.
         std::int64_t surplus = 0;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;
@@ -88,8 +90,8 @@ private:
     const Peers& peers_;
     const CheckpointDriver::Propose propose_;
     std::map<std::string, Tracked> tracked_;
-    /// The next time to run withdraw_notes(), or `never` until this member has had a replica. That
-    /// function removes the notes of this member's destroyed replicas from the replicated state.
+    /// The next time to remove the notes of destroyed replicas from the replicated state
+    /// (withdraw_notes()). The value is `never` if this member has not had a replica yet.
     Nanos withdrawal_due_ = base::never;
 };
 

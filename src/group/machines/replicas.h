@@ -54,11 +54,10 @@ private:
     MachineReplica* find(std::string_view name) const;
     void publish();
     void prune_closed();
-    /// Reserves this member's commands that the destroyed replica `closed` left unapplied, so that
-    /// the machine's next replica can report their results.
-    ///
-    /// This races with the worker, which waives those commands when the member leaves. If the
-    /// worker was first, adds the machine to `waived_on_leave_`.
+    /// Keeps the worker from waiving this member's commands that the destroyed replica `closed`
+    /// left unapplied, so that the machine's next replica can report their results. If the worker
+    /// has already waived them, because the member is leaving, adds the machine to
+    /// `waived_on_leave_`.
     void take_rest(const io::LocalReplica& closed);
     /// Records that this member will never acknowledge a command to its user, because the replica
     /// that would have supplied the reply has been destroyed. `tagged` is the command's completion

@@ -32,12 +32,11 @@ public:
     void rebase(std::uint64_t snapshot);
     /// Clears the digests. Call it when the replica has restored the snapshot with id `snapshot`.
     void restart(std::uint64_t snapshot);
-    /// Returns the digest of the replies to this member's commands, or 0 if there are none. The
-    /// member writes this digest to the log. A replica that computed different replies then delays
-    /// compaction, so that the commands remain available to be applied again.
-    ///
-    /// Returns 0 if applying the commands again on this replica gave different replies. The
-    /// original replies are then not reproducible, so keeping the commands would not help.
+    /// Returns the digest of the replies to this member's commands, against which the other
+    /// replicas check their own replies before compaction. Returns 0 (no claim) if:
+    /// - there are no such commands; or
+    /// - applying them again on this replica gave different replies. Delaying compaction would not
+    ///   help then, because the original replies cannot be reproduced.
     std::uint64_t claim() const;
     /// Returns the sum of all digests, or 0 unless is_complete().
     std::uint64_t total() const;

@@ -36,13 +36,12 @@ Nanos Founding::random_backoff() {
                                    2 * context_.timing().election_max);
 }
 
-/// Returns whether the application may still rely on a leader lease that this member held before it
-/// restarted. That is possible only with the keeps_lease option, and only during the startup wait,
-/// in which a restarted member lets earlier leases expire (election_hold_off.h).
+/// Returns whether a leader lease from before this member's restart may still be in use
+/// (MemberOptions::keeps_lease).
 ///
-/// While this returns true, the member must take no part in a founding. If all members accepted the
-/// founding, they would skip the rest of the startup wait, and the new leader's lease could overlap
-/// with the old one.
+/// If so, this member must take no part in a founding. Members normally wait after startup for old
+/// leases to expire (election_hold_off.h). But a founding that all members accept ends that wait
+/// early, so the new leader's lease could overlap with the old one.
 bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && hold_off_.withholds(context_.time);
 }
