@@ -396,8 +396,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
 /// requests should wait instead of failing.
 bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_) return false;
-    // If this member is going to propose a Leave entry, its requests may still wait, so that they
-    // get into the log before that entry.
+    // If this member has joined and is leaving for good, its requests may still wait, so that they
+    // get into the log before its Leave entry.
     if (context_.leaving && (!context_.joined || leaving_.stays_member())) return false;
     // Without a quorum the wait could be endless, because the other members may stay down.
     if (inside_) return watch_.has_quorum();

@@ -30,9 +30,9 @@ public:
     /// Call it when this member's command with the number `request` is stored at log index `index`.
     /// Remembers the index of the first command that this process submitted, for restarted_at().
     void on_own_command(std::uint64_t request, std::uint64_t index);
-    /// Returns the log index that separates this member's commands from before and after its last
-    /// restart: those above the index come from the current process. Returns 0 if the member has
-    /// not restarted. `applied` is the last applied log index.
+    /// Returns the log index up to which this member's commands may predate its last restart, or 0
+    /// if it has not restarted. Until a command of the current process is stored, the result is
+    /// `applied`, the last applied log index, and older commands may still follow it in the log.
     std::uint64_t restarted_at(std::uint64_t applied) const;
 
 private:

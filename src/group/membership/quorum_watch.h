@@ -39,7 +39,7 @@ public:
     void greet_members();
 
     void entered();
-    /// Makes this member presume a quorum until it hears a leader or times out waiting for one.
+    /// Marks the quorum as unconfirmed until this member hears a leader or times out waiting.
     /// Call it after entered() if the incarnation was read from the data directory.
     void recovered() { seen_.is_presumed = true; }
     void left();

@@ -18,10 +18,10 @@ bool prevails(const wire::Standing& one, const wire::Standing& other);
 
 /// Returns the id `fresh` with its last 32 bits replaced by those of the id `former`.
 ///
-/// A durable member takes a new id when it abandons an incarnation. If it stored no application
-/// data, it derives the new id with this function. The matching bits signal to peers that the
-/// member acknowledged no write. Without a match, peers must assume that the member acknowledged
-/// writes and then lost its disk.
+/// A durable member takes a new id when it abandons an incarnation. It uses this function only if
+/// it stored no application data and is neither a witness nor a clone. The matching bits signal to
+/// peers that the member acknowledged no write. Without a match, peers must assume that the member
+/// acknowledged writes and then lost its disk.
 MemberId derive_id(MemberId fresh, MemberId former);
 
 /// Returns whether application data may have committed without this member knowing, that is,

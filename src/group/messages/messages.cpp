@@ -315,8 +315,8 @@ void Messages::on_member_left(const consensus::RosterLeft& left) {
     const bool is_own_entry = left.reason == Departure::left || !left.sent.empty();
     if (!is_own_entry || restarted) return;
     // If this member has not joined, report losses only if the entry lists this process as a
-    // receiver, as it can after an eviction. Otherwise this member is a newcomer that is replaying
-    // an old Leave entry, and has missed no messages.
+    // receiver, as it can after an eviction. Otherwise this member may be a newcomer that is
+    // replaying an old Leave entry and has missed no messages.
     const auto is_for_self = [this](const consensus::SentCount& sent) {
         return sent.receiver == context_.self && sent.receiver_run == context_.run;
     };

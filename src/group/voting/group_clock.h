@@ -53,7 +53,7 @@ public:
 
     explicit GroupClock(std::int64_t drift_ppm) : drift_ppm_(drift_ppm) {}
 
-    /// Call when this member joins `incarnation`. The clock keeps running, but its error bound is
+    /// Call when this member enters `incarnation`. The clock keeps running, but its error bound is
     /// unknown until the next measurement.
     void enter(IncarnationId incarnation, const Moment& now);
 
