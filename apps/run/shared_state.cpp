@@ -13,9 +13,9 @@ constexpr const char* ending_topic = "quorate.run.ended";
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
-/// After a group reset, this member waits about this long before it activates the program, so that
-/// other members can rejoin and restore the operator's settings. The time allows for one retried
-/// connection and one retried registry write.
+/// A group reset can lose the operator's settings. This constant limits how long the program's
+/// activation waits for other members to rejoin and restore them (see end_wait_for_orders()). The
+/// time allows for one retried connection and one retried registry write.
 constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
 /// The JSON key that records when the operator originally wrote the settings. A member adds it when

@@ -35,8 +35,9 @@ struct ProgramStatus {
     std::string reason = {};     ///< why the state is `starting` or `failed`; or empty
     Duration preempt_after{};    ///< the member's --preempt-after
     /// True if this member expects another member to run a standby copy of the program. assess()
-    /// then reports a missing standby as a problem. False if, for example, the group has one member
-    /// or all others are witnesses. Reporter::expects_standby() computes the value.
+    /// then reports a missing standby as a problem. False in a group of one. Becomes false after a
+    /// grace period if all members have joined and no other runs a program, for example because
+    /// they are witnesses. Reporter::expects_standby() computes the value.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };

@@ -274,9 +274,9 @@ typedef struct quorate_event {
     bool held;             ///< whether this member holds the lease
     bool from_leader;      ///< whether the sender was the leader; if so, `token` is its fencing token
     bool lost;             ///< true if `member` was evicted, false if it left voluntarily
-    /// For QUORATE_EVENT_GROUP_RESET: true if this member keeps its replicated state across the
-    /// reset. The group restarts from the newest state that its members kept, which may lack recent
-    /// writes.
+    /// For QUORATE_EVENT_GROUP_RESET: true if this member offers to carry its replicated state
+    /// across the reset. The group restarts from the newest state offered, which may be another
+    /// member's and may lack recent writes.
     bool carries_state;
     const void* internal;  ///< private to the library
 } quorate_event;

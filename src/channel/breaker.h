@@ -25,7 +25,8 @@ public:
     void note_losses(int count, base::Nanos now);
     /// Reports the end of an outage that lasted for `length`. Several outages in quick succession
     /// trip the breaker if `is_lossy` is true, meaning that all working paths have heavy loss. This
-    /// detects a congestion collapse whose loss rate is too low for note_losses().
+    /// detects a congestion collapse whose loss rate is too low for note_losses(). An outage counts
+    /// as several if it lasts for the leader's `lease` and for at least 150 ms.
     void note_outage(base::Nanos length, base::Nanos lease, bool is_lossy, base::Nanos now);
     /// Opens the breaker for long enough that the network's backlog drains and an election ends.
     void note_collapse(base::Nanos now);

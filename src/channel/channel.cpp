@@ -20,8 +20,8 @@ constexpr std::size_t max_sent_packets = 512;
 constexpr std::size_t segments_per_batch = 2;
 constexpr Nanos oldest_repeated_heartbeat = std::chrono::milliseconds(100);
 constexpr std::uint64_t kept_in_an_outage = 1 << 20;
-/// The loss rate at which report_no_progress() suspects an overloaded network and falls back to
-/// TCP. Each link that falls back reduces the load, and once the loss is just below this rate, no
+/// report_no_progress() falls back to TCP only if every path that is up has at least this loss
+/// rate. Each link that falls back reduces the load, and once the loss is just below this rate, no
 /// more links follow. An election over TCP must therefore be able to succeed at this loss rate.
 constexpr double overload_loss = 0.1;
 

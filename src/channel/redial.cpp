@@ -9,7 +9,8 @@ namespace quorate::channel {
 
 namespace {
 /// How long a connection stays on a fallback path before it may return to a preferred
-/// (lower-numbered) one. The wait limits redials if the preferred path flaps.
+/// (lower-numbered) one. The wait limits redials if the preferred path flaps. This value also caps
+/// DialHistory::lossy_hold_off.
 constexpr Nanos least_time_on_spare = std::chrono::seconds(10);
 /// The initial DialHistory::lossy_hold_off. It is short because a move can fail by chance: if the
 /// SYN on the better path is lost, the link reconnects on the lossy path, and should retry soon.
