@@ -32,8 +32,8 @@ constexpr std::size_t rounds_a_long_dial = 64;
 constexpr std::size_t rounds_without_tcp = 16;
 /// An upper bound on the bytes in the kernels' buffers at both ends of a connection.
 constexpr std::uint64_t most_in_transit = 64 << 20;
-/// A channel keeps copies of the frames in flight, so that it can resend them. push() limits these
-/// copies to `limits_.link_bytes`, but always allows at least this many bytes.
+/// A channel may keep this many bytes of sent frames for retransmission even beyond `link_bytes`.
+/// Otherwise a link with a small limit would lose frames if its LAN failed during a short burst.
 constexpr std::size_t least_kept_in_transit = 128 << 10;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
@@ -82,11 +82,11 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
         link.stream.push(std::move(frame));
         return true;
     }
-    // The channel keeps a copy of each unacknowledged frame. If the peer stalls, the kernel's
-    // socket buffers still accept megabytes of frames, so the copies pile up although the link's
-    // queue stays short. To bound memory, free the copies and leave retransmission to TCP.
+    // The channel keeps a copy of each unacknowledged frame, so kept_bytes() covers both the link's
+    // queue and the frames that the kernel has accepted. If together they exceed `link_bytes`, free
+    // the copies and leave retransmission to TCP.
     if (channel->kept_bytes() >
-        link.stream.waiting_bytes() + std::max(limits_.link_bytes, least_kept_in_transit))
+        std::max(limits_.link_bytes, link.stream.waiting_bytes() + least_kept_in_transit))
         channel->stop_keeping(channels_->now());
     // Bound the copies even if `link_bytes` is very large. If more bytes are unacknowledged than
     // the socket buffers can hold, the peer is reading frames without acknowledging them. Treat the

@@ -92,6 +92,26 @@ TEST(Channels, SendShortFramesAsDatagramsToEveryEndpoint) {
     }));
 }
 
+TEST(Channels, CountSentAndQueuedFramesTowardsOneLimit) {
+    constexpr std::size_t limit = 512 << 10;
+    constexpr std::size_t frame_bytes = 32 << 10;
+    Node anna(with_channels({.link_bytes = limit})), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    // Each frame holds one reference to `bytes`, so the use count shows how many are in memory.
+    const auto bytes = std::make_shared<const std::string>(frame_bytes, 'x');
+    const auto frame = [&] { return Payload(*bytes, std::make_shared<decltype(bytes)>(bytes)); };
+    std::size_t sent = 0;
+    for (int burst = 0; burst < 3; ++burst) {
+        // The first burst stays below the limit, and the others fill the queue.
+        while ((burst > 0 || sent < 12) && anna.transport->send(bert.endpoint(), frame())) ++sent;
+        EXPECT_LE(static_cast<std::size_t>(bytes.use_count() - 1) * frame_bytes,
+                  limit + (128 << 10));
+        anna.turn({});  // The kernel accepts frames, but bert acknowledges none.
+    }
+    EXPECT_GT(sent * frame_bytes, limit);
+    EXPECT_TRUE(eventually({&anna, &bert}, [&] { return bert.frames.size() == sent; }));
+}
+
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
     Node anna(with_channels()), older;
     ASSERT_TRUE(eventually({&anna, &older},
