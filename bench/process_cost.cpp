@@ -136,17 +136,17 @@ void reset_peak_resident(pid_t pid) {
     if (!(file << "5" << std::flush)) throw Failed("cannot reset peak memory usage in " + path);
 }
 
-std::uint64_t segments_sent_to(const std::vector<Port>& ports) {
+SegmentCounts segments_sent_to(const std::vector<Port>& ports) {
     SocketDiagnosis diagnosis;
     diagnosis.ask();
-    std::uint64_t sum = 0;
+    SegmentCounts counts;
     diagnosis.read_answers([&](const inet_diag_msg& about, const tcp_info& info) {
         const Port to = ntohs(about.id.idiag_dport);
         if (std::find(ports.begin(), ports.end(), to) != ports.end()) {
-            sum += info.tcpi_data_segs_out;
+            counts[{about.id.idiag_cookie[0], about.id.idiag_cookie[1]}] = info.tcpi_data_segs_out;
         }
     });
-    return sum;
+    return counts;
 }
 
 std::uint64_t datagrams_sent() {

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "bench/ports.h"
@@ -20,9 +21,11 @@ double resident_kib(pid_t pid);
 /// called.
 double peak_resident_kib(pid_t pid);
 void reset_peak_resident(pid_t pid);
+/// One count per connection. The key is the socket's cookie, which the kernel never reuses.
+using SegmentCounts = std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t>;
 /// TCP segments with data that were sent to any of these ports, over connections that are open now.
 /// An idle group sends each frame in a segment of its own.
-std::uint64_t segments_sent_to(const std::vector<Port>& ports);
+SegmentCounts segments_sent_to(const std::vector<Port>& ports);
 /// Returns the number of IPv4 datagrams that all processes in this network namespace have sent.
 std::uint64_t datagrams_sent();
 

@@ -76,11 +76,11 @@ std::pair<QuietCost, QuietCost> watch_both(const QuietGroup& ours, const QuietGr
     struct Watched {
         const QuietGroup& group;
         QuietCost cost = {};
-        std::uint64_t frames = 0;
+        SegmentCounts segments = {};
         std::vector<std::int64_t> used = {};
     } both[] = {{ours}, {theirs}};
     for (Watched& each : both) {
-        each.frames = segments_sent_to(each.group.ports);
+        each.segments = segments_sent_to(each.group.ports);
         for (const Process& process : each.group.processes) {
             each.used.push_back(processor_ns(process.pid()));
         }
@@ -98,7 +98,10 @@ std::pair<QuietCost, QuietCost> watch_both(const QuietGroup& ours, const QuietGr
     }
     const double elapsed_s = static_cast<double>(monotonic_ns() - begin) / 1e9;
     for (Watched& each : both) {
-        std::uint64_t frames = segments_sent_to(each.group.ports) - each.frames;
+        // Subtract per connection, because the total falls when a connection closes.
+        std::uint64_t frames = 0;
+        for (const auto& [connection, sent] : segments_sent_to(each.group.ports))
+            frames += sent - each.segments[connection];
         if (&each.group == &ours) frames += datagrams_sent() - datagrams;
         each.cost.frames_a_second = static_cast<double>(frames) / elapsed_s;
         for (const Process& process : each.group.processes) {
