@@ -52,11 +52,11 @@ void expect_forming_over_packets(const Timing& timing, Nanos round_trip, Node si
 TEST(LongLinks, AGroupFormsInTimeOverTcpWithEveryTiming) {
     for (const Timing& timing : {Timing::rt(), Timing::lan(), Timing::wan(), Timing::riaps()}) {
         for (const int divisor : {50, 20, 10, 5}) {
-            for (const Node size : {3, 7, 16})
+            for (const Node size : {3, 7, 16, 25})
                 expect_forming_over_packets(timing, timing.election_min / divisor, size);
         }
     }
-    expect_forming_over_packets(Timing::wan(), 200ms, 25);
+    expect_forming_over_packets(Timing::riaps(), 300ms, 70);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "group/membership/peer_discovery.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/ids.h"
 #include "group/membership/carried_state.h"
@@ -204,7 +205,7 @@ void PeerDiscovery::send_hellos() {
 }
 
 Nanos PeerDiscovery::next_deadline() const {
-    Nanos next = announce_at_;
+    Nanos next = deferred_beacon_ ? std::min(announce_at_, next_dial_at()) : announce_at_;
     for (const auto& [endpoint, greeting] : peers_.greetings()) {
         next = std::min(next, greeting.next_at);
     }
@@ -476,17 +477,25 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
 /// Speeds up a founding on a high-latency network. Once all members have replied, sends all their
 /// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
 /// peer to peer, with a connection handshake at each hop.
-///
-/// Does nothing in a group that uses hubs, whose members must not all connect to each other.
 void PeerDiscovery::share_founders() {
-    if (group_.raft || context_.is_leaderless() || uses_hubs(context_) ||
+    if (group_.raft || context_.is_leaderless() ||
         visible_outsiders(context_, peers_).size() + 1 != context_.options.spec.size)
         return;
+    const auto all = peers_.contacts(context_.now(), fresh_for(context_, peers_), SIZE_MAX);
+    const auto hubs = hub_contacts(context_, peers_);
     for (auto& [endpoint, greeting] : peers_.greetings()) {
         if (!std::exchange(greeting.needs_founders, false)) continue;
+        // The members of a large group must not all connect to each other. Only the peer with the
+        // smallest id, which is the likely founder, gets all endpoints. The others get the hubs'.
+        const bool is_smallest = !hubs.empty() && hubs.front().id == greeting.owner;
+        std::span rest(uses_hubs(context_) && !is_smallest ? hubs : all);
         wire::Hello hello = hello_for(greeting);
-        hello.contacts = contacts_for({});
-        sender_.send({}, endpoint, std::move(hello));
+        while (!rest.empty()) {
+            const auto batch = rest.first(std::min(rest.size(), contacts_in_a_frame));
+            rest = rest.subspan(batch.size());
+            hello.contacts.assign(batch.begin(), batch.end());
+            sender_.send({}, endpoint, hello);
+        }
     }
 }
 

@@ -8,6 +8,8 @@
 // Owned by a single GroupLoop.
 #pragma once
 
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "group/membership/joining.h"
@@ -39,6 +41,7 @@ public:
         if (sender_.own_endpoint() != announced_endpoint_) announce_move();
         send_hellos();
         announce();
+        dial_deferred_beacon();
     }
     Nanos next_deadline() const;
 
@@ -79,6 +82,9 @@ private:
     void look_for(const wire::Header& from, const wire::Introduction& self);
     void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
     const std::string& endpoint_to_dial(MemberId id, const wire::Beacon& beacon);
+    /// Returns when a beacon may cause the next dial in a large group.
+    Nanos next_dial_at() const { return knocked_at_ + context_.timing().heartbeat; }
+    void dial_deferred_beacon();
     void send_hellos();
     /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
     void announce();
@@ -114,6 +120,9 @@ private:
     Nanos started_at_ = base::never;
     Nanos announce_at_{};
     Nanos knocked_at_ = base::long_ago;
+    /// Of the beacons that arrived before next_dial_at(), the one with the smallest sender id. That
+    /// sender is the likely founder, and its next beacon may be seconds away.
+    std::optional<std::pair<wire::Header, wire::Beacon>> deferred_beacon_;
     wire::Frame announcement_;  ///< The last beacon frame, kept to reuse its memory.
 };
 

@@ -60,6 +60,7 @@ const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beac
 }
 
 void PeerDiscovery::heard_beacon(const wire::Header& from, const wire::Beacon& beacon) {
+    dial_deferred_beacon();  // If a dial is allowed again, the deferred beacon has priority.
     const bool stranger = context_.is_leaderless()
                               ? !group_.has(from.sender)
                               : !reaches_leader() ||
@@ -79,10 +80,22 @@ void PeerDiscovery::heard_beacon(const wire::Header& from, const wire::Beacon& b
     if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;
     // In a large group, dial at most once per heartbeat. Contact lists supply the remaining peers.
     const bool many = in_a_crowd(context_, peers_) || uses_hubs(context_);
-    if (many && context_.now() < knocked_at_ + context_.timing().heartbeat) return;
+    if (many && context_.now() < next_dial_at()) {
+        if (uses_hubs(context_) && !group_.raft &&
+            (!deferred_beacon_ || from.sender < deferred_beacon_->first.sender))
+            deferred_beacon_.emplace(from, beacon);
+        return;
+    }
     knocked_at_ = context_.now();
     const wire::Frame knock = sender_.frame_to({}, hello_for(greeting));
     transport_.knock(endpoint, beacon.key, wire::encode(knock));
+}
+
+void PeerDiscovery::dial_deferred_beacon() {
+    if (!deferred_beacon_ || context_.now() < next_dial_at()) return;
+    const auto [from, beacon] = std::move(*deferred_beacon_);
+    deferred_beacon_.reset();
+    heard_beacon(from, beacon);
 }
 
 }  // namespace quorate::group
