@@ -149,5 +149,32 @@ TEST(EarlyRequests, still_succeed_if_a_registry_write_is_submitted_just_as_the_l
     }
 }
 
+class LeaderlessStart : public ::testing::Test, protected SmallWorld {
+protected:
+    LeaderlessStart() : SmallWorld(leaderless()) { world_.dismiss_referee(); }
+
+    static Profile leaderless() {
+        Profile profile = group_of(1);
+        profile.spec.kind = Kind::default_kind;
+        return profile;
+    }
+};
+
+TEST_F(LeaderlessStart, DeliversMessagesSubmittedBeforeTheFirstLoopIteration) {
+    std::vector<std::string> received;
+    world_.on_event = [&](Process&, const Event& event) {
+        if (const auto* done = std::get_if<RequestDone>(&event); done != nullptr && !done->ok())
+            ADD_FAILURE() << done->error->message;
+        if (const auto* message = std::get_if<MessageToMember>(&event))
+            received.push_back(message->data.str());
+    };
+    world_.start(0);
+    Process& process = *world_.process(0);
+    world_.submit(process, io::SendToMember{0, process.loop->id(), Payload("direct")});
+    world_.submit(process, io::SendToGroup{0, Payload("to all")});
+    run_for(1s);
+    EXPECT_EQ(received, std::vector<std::string>{"direct"});
+}
+
 }  // namespace
 }  // namespace quorate::sim

@@ -144,6 +144,9 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         access_.warn_if_token_is_weak();
         if (stored_) recover(std::move(*stored_));
         stored_.reset();
+        // Joining a leaderless group needs no peer. Join it before handling any request, so that a
+        // message sent right after join_group() does not fail.
+        if (context_.is_leaderless() && !finished_) look_for_group();
         if (finished_) {
             take_commands(inputs.commands);
             inputs.commands.clear();
