@@ -82,12 +82,16 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
         link.stream.push(std::move(frame));
         return true;
     }
-    // The channel keeps a copy of each unacknowledged frame, so kept_bytes() covers both the link's
-    // queue and the frames that the kernel has accepted. If together they exceed `link_bytes`, free
-    // the copies and leave retransmission to TCP.
+    // The channel keeps a copy of each frame from send() until the peer acknowledges it. So the
+    // link's queue and the frames that the kernel has accepted share `link_bytes`.
     if (channel->kept_bytes() >
-        std::max(limits_.link_bytes, link.stream.waiting_bytes() + least_kept_in_transit))
+        std::max(limits_.link_bytes, link.stream.waiting_bytes() + least_kept_in_transit)) {
+        // If the sender outruns TCP, apply backpressure and keep the copies, so that a connection
+        // failure loses no frame. Otherwise the limit is too small for the data in flight: free the
+        // copies and leave retransmission to TCP, rather than fail a send that TCP can carry.
+        if (is_backlogged(link)) return false;
         channel->stop_keeping(channels_->now());
+    }
     // Bound the copies even if `link_bytes` is very large. If more bytes are unacknowledged than
     // the socket buffers can hold, the peer is reading frames without acknowledging them. Treat the
     // link as full.

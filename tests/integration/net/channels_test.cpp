@@ -108,7 +108,23 @@ TEST(Channels, CountSentAndQueuedFramesTowardsOneLimit) {
                   limit + (128 << 10));
         anna.turn({});  // The kernel accepts frames, but bert acknowledges none.
     }
-    EXPECT_GT(sent * frame_bytes, limit);
+    EXPECT_GE(sent * frame_bytes, limit);
+    EXPECT_TRUE(eventually({&anna, &bert}, [&] { return bert.frames.size() == sent; }));
+}
+
+TEST(Channels, KeepSentFramesForRetransmissionUnderBackpressure) {
+    Node anna(with_channels({.link_bytes = 32 << 20})), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    const auto bytes = std::make_shared<const std::string>(32 << 10, 'x');
+    const auto frame = [&] { return Payload(*bytes, std::make_shared<decltype(bytes)>(bytes)); };
+    std::size_t sent = 0;
+    const auto freed = [&] { return sent + 1 - static_cast<std::size_t>(bytes.use_count()); };
+    for (int burst = 0; burst < 3; ++burst) {
+        const std::size_t freed_before = freed();
+        while (anna.transport->send(bert.endpoint(), frame())) ++sent;
+        EXPECT_EQ(freed(), freed_before) << "burst " << burst;
+        anna.turn({});  // The kernel accepts frames, but bert acknowledges none.
+    }
     EXPECT_TRUE(eventually({&anna, &bert}, [&] { return bert.frames.size() == sent; }));
 }
 
