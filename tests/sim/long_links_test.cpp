@@ -12,6 +12,12 @@ struct ColdStart : SmallWorld {
     using SmallWorld::group_of;
     ColdStart(const Profile& profile, std::uint64_t seed) : SmallWorld(profile, seed) {}
 
+    /// Starts only `node`, and returns its endpoint, which is the same in every such world.
+    std::string endpoint_of(Node node) {
+        world_.start(node);
+        return world_.processes().front()->endpoint;
+    }
+
     bool forms_within(Nanos time) {
         for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
         return world_.run_until(
@@ -57,6 +63,25 @@ TEST(LongLinks, AGroupFormsInTimeOverTcpWithEveryTiming) {
         }
     }
     expect_forming_over_packets(Timing::riaps(), 300ms, 70);
+}
+
+TEST(LongLinks, AGroupFormsInTimeIfItsOnlySeedIsAnObserver) {
+    constexpr Nanos round_trip = 300ms;
+    for (const Node size : {3, 7, 25}) {
+        for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+            Profile profile = ColdStart::group_of(size);
+            profile.spec.timing = Timing::riaps();
+            profile.lans = profile.observers = 1;
+            profile.machines = size + 1;
+            profile.weather.delay_min = profile.weather.delay_max = round_trip / 2;
+            profile.beacon = false;
+            profile.anchors = 0;
+            profile.member.seeds = {ColdStart(profile, seed).endpoint_of(size)};
+            EXPECT_TRUE(ColdStart(profile, seed)
+                            .forms_within(10 * round_trip + profile.spec.timing.election_max))
+                << size << " members, seed " << seed;
+        }
+    }
 }
 
 }  // namespace

@@ -474,19 +474,20 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     return &peer;
 }
 
-/// Speeds up a founding on a high-latency network. Once all members have replied, sends all their
+/// Speeds up a founding on a high-latency network. Once all members have replied, sends their
 /// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
 /// peer to peer, with a connection handshake at each hop.
 void PeerDiscovery::share_founders() {
+    const std::size_t self = context_.options.member.role == Role::observer ? 0 : 1;
     if (group_.raft || context_.is_leaderless() ||
-        visible_outsiders(context_, peers_).size() + 1 != context_.options.spec.size)
+        visible_outsiders(context_, peers_).size() + self != context_.options.spec.size)
         return;
     const auto all = peers_.contacts(context_.now(), fresh_for(context_, peers_), SIZE_MAX);
     const auto hubs = hub_contacts(context_, peers_);
     for (auto& [endpoint, greeting] : peers_.greetings()) {
         if (!std::exchange(greeting.needs_founders, false)) continue;
         // The members of a large group must not all connect to each other. Only the peer with the
-        // smallest id, which is the likely founder, gets all endpoints. The others get the hubs'.
+        // smallest id gets all endpoints, because it may be the founder. The others get the hubs'.
         const bool is_smallest = !hubs.empty() && hubs.front().id == greeting.owner;
         std::span rest(uses_hubs(context_) && !is_smallest ? hubs : all);
         wire::Hello hello = hello_for(greeting);
