@@ -227,7 +227,8 @@ TEST_F(PlantNetworks, FallsBackToTcpWhenUdpBecomesBlocked) {
 }
 
 TEST_F(PlantNetworks, DatagramsFitASmallMtu) {
-    create({.keys = true, .mirror_bytes = 900});
+    // A block exceeds the MTU but fits two datagrams. A longer one would be a burst, and take TCP.
+    create({.keys = true, .mirror_bytes = 600});
     for (std::size_t host = 0; host < hosts; ++host) {
         lans().run(host, "ip link set eth0 mtu 576");
         count(host, "fragments", "ip frag-off & 0x3fff != 0");
@@ -235,10 +236,10 @@ TEST_F(PlantNetworks, DatagramsFitASmallMtu) {
     }
     const std::size_t follower = (start_healthy() + 1) % hosts;
     await_commits();
+    Plant::await("a full-size datagram", [&] { return counted(follower, "large") > 0; });
     await_lan(0, "up");
     expect_undisturbed();
     EXPECT_EQ(counted(follower, "fragments"), 0U);
-    EXPECT_GT(counted(follower, "large"), 0U);
 }
 
 TEST_F(PlantNetworks, ALeaderWhoseLongPacketsVanishGivesWay) {
