@@ -184,6 +184,15 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     return age_of(silent_since_, now) < stall_time(now);
 }
 
+void Channel::send_copy_ahead(const base::OutgoingFrame& frame, Nanos now) {
+    if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked())
+        return;
+    paths_.refill(heartbeat_, now);
+    if (!may_send_data(now)) return;
+    send_segment({.size = frame.size(), .ahead = frame.whole()}, now);
+    deadline_ = base::long_ago;
+}
+
 void Channel::transmit(Nanos now) {
     if (now < deadline_) return;
     paths_.refill(heartbeat_, now);

@@ -85,6 +85,9 @@ public:
     /// - no datagram was sent (for example, there is no backlog), or
     /// - a datagram was sent, but UDP may be blocked. The peer may then receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
+    /// Sends a datagram with a copy of `frame`, which overtakes the backlog. Does nothing unless
+    /// the window and the rate limit have room, so that copies never displace heartbeats.
+    void send_copy_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and any retransmissions, acknowledgements and probes that are due.
     void transmit(Nanos now);
     /// Returns when transmit() is due next, or base::never.

@@ -102,8 +102,8 @@ public:
     virtual bool send_ahead(const std::string& endpoint, OutgoingFrame frame) {
         return send(endpoint, std::move(frame));
     }
-    /// Like send_ahead(), but never as a datagram, so that short frames do not overtake long ones
-    /// of the same sequence.
+    /// Like send_ahead(), but over a second connection, so that short frames do not overtake long
+    /// ones of the same sequence. Until that connection is open, a datagram may carry a copy.
     virtual bool stream_ahead(const std::string& endpoint, OutgoingFrame frame) {
         return send_ahead(endpoint, std::move(frame));
     }

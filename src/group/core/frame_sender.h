@@ -39,8 +39,8 @@ public:
     /// Sends a frame that overtakes the queued frames if the link is congested. The frame may be
     /// lost or arrive twice.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Works like send_ahead(), but never uses a datagram. On a congested link, the frame takes a
-    /// second TCP connection. Frames that take the same connection stay in order.
+    /// Works like send_ahead(), but prefers a second TCP connection to a datagram, because frames
+    /// that take the same connection stay in order.
     bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
         return note(transport_.stream_ahead(endpoint, std::move(frame)));
     }

@@ -176,7 +176,9 @@ void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived&
         offer.key.secret.has_value() != host_.has_keys) {
         return;
     }
+    const std::uint64_t former_id = peer.peer_id();
     peer.accept(offer, frame);
+    if (peer.peer_id() != former_id) new_peers_.push_back(offer.from);
     bindings_[frame.connection] = {by_endpoint_[offer.from], peer.peer_id()};
 }
 

@@ -42,6 +42,9 @@ public:
     /// Returns whether any peer's additional endpoints (MemberOptions::also_advertise) have changed
     /// since the last call.
     bool take_book_change() { return std::exchange(book_has_changed_, false); }
+    /// Returns the endpoints of the peers that have offered a new channel since the last call, as a
+    /// peer does after it starts.
+    std::vector<std::string> take_new_peers() { return std::exchange(new_peers_, {}); }
 
     /// Sends the packets that are due on all channels. Returns the deadline for the next call.
     base::Nanos transmit(base::Nanos now);
@@ -77,6 +80,7 @@ private:
     std::unordered_map<std::uint64_t, PeerChannel*> by_id_;
     std::unordered_map<io::ConnectionId, Binding> bindings_;
     bool book_has_changed_ = false;
+    std::vector<std::string> new_peers_;
     std::uint64_t invalid_ = 0;
 };
 

@@ -89,7 +89,7 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
         // If the sender outruns TCP, apply backpressure and keep the copies, so that a connection
         // failure loses no frame. Otherwise the limit is too small for the data in flight: free the
         // copies and leave retransmission to TCP, rather than fail a send that TCP can carry.
-        if (is_backlogged(link)) return false;
+        if (is_backlogged(link) || !link.stream.is_open()) return false;
         channel->stop_keeping(channels_->now());
     }
     // Bound the copies even if `link_bytes` is very large. If more bytes are unacknowledged than
@@ -126,18 +126,21 @@ bool StreamLinks::is_backlogged(const Link& link) const {
 }
 
 bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
-                             bool may_be_datagram) {
+                             bool prefers_datagram) {
     const auto found = links_.find(endpoint);
     if (found == links_.end() || frame.size() > limits_.frame_bytes)
         return send(endpoint, std::move(frame));
     Link& link = found->second;
-    if (may_be_datagram && link.peer != nullptr &&
+    if (prefers_datagram && link.peer != nullptr &&
         link.peer->channel().send_ahead(frame, channels_->now()))
         return true;
     if (!is_backlogged(link) && push(link, frame)) return true;
     if (!link.stream.is_open() || (link.peer != nullptr && link.peer->channel().is_blocked()))
         return false;
     if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
+    // The handshakes take three round trips or more. Until they end, only a datagram can overtake.
+    if (!prefers_datagram && link.peer != nullptr && !link.ahead->stream.is_open())
+        link.peer->channel().send_copy_ahead(frame, channels_->now());
     // Until the second connection is open, also queue the frame on the first, so that it still
     // arrives if the second connection fails.
     const bool comes_late = !link.ahead->stream.is_open() && push(link, frame);

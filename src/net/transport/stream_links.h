@@ -52,9 +52,10 @@ public:
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
     /// Queues a heartbeat. If the link is congested or full, the frame goes as a datagram, or over
     /// a second connection that is opened on first use, so that it does not wait behind long
-    /// frames. Returns false if the frame could not be queued.
+    /// frames. Without `prefers_datagram`, a datagram carries only a copy, and only until that
+    /// connection is open. Returns false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
-                    bool may_be_datagram = true);
+                    bool prefers_datagram = true);
     bool is_held_up(const std::string& endpoint) const;
     bool may_be_held_up(const std::string& endpoint) const;
     /// Writes the queue of every link that has at most 64 KiB queued. Longer queues and the second
@@ -112,6 +113,9 @@ public:
     /// Updates the addresses that each link may dial. Call it when PeerChannels::take_book_change()
     /// reports a change in a peer's further endpoints (its addresses on redundant networks).
     void update_further_endpoints(base::Nanos now);
+    /// Redials `endpoint` at once if its link has no connection. Call it when the peer has proved
+    /// to be up: a SYN that was lost while its host booted would delay all replies by up to 1 s.
+    void expedite_dial(const std::string& endpoint, base::Nanos now);
     /// These two functions implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);

@@ -62,6 +62,19 @@ void StreamLinks::update_further_endpoints(base::Nanos now) {
     for (auto& [endpoint, link] : links_) follow_further_endpoints(link, now);
 }
 
+void StreamLinks::expedite_dial(const std::string& endpoint, base::Nanos now) {
+    const auto found = links_.find(endpoint);
+    if (found == links_.end() || found->second.stream.is_connected()) return;
+    Link& link = found->second;
+    if (!link.stream.is_disconnected()) {
+        if (link.is_reverse) return;  // The peer has already established this connection.
+        // The abandoned dial has not tested its key, so the search must not skip that key.
+        link.search.start_again();
+        link.wants_dial = true;
+    }
+    redial(link, now);
+}
+
 void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
     if (channels_ == nullptr) return;
     const auto further = channels_->further_endpoints_of(link.endpoint);

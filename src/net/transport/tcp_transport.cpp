@@ -174,6 +174,8 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
         channels_->collect(found(packets), from_streams_, out);
         from_streams_.clear();
         if (channels_->take_book_change()) links_.update_further_endpoints(channels_->now());
+        for (const std::string& endpoint : channels_->take_new_peers())
+            links_.expedite_dial(endpoint, channels_->now());
     }
     for (ReverseConnection& offered : inbox_.take_offers())
         links_.take_way_back(std::move(offered));

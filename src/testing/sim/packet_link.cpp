@@ -29,9 +29,10 @@ PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
 
 bool PacketLink::send(const Payload& frame, Network::Order order) {
     if (order == Network::Order::ahead && channel_.send_ahead(frame, now())) return true;
-    if (order != Network::Order::kept && is_backlogged() && !channel_.is_blocked() &&
-        send_over_second_connection(frame))
-        return true;
+    if (order != Network::Order::kept && is_backlogged() && !channel_.is_blocked()) {
+        if (send_over_second_connection(frame)) return true;
+        if (order != Network::Order::ahead) channel_.send_copy_ahead(frame, now());
+    }
     const std::size_t waiting = is_open_ ? connection_->backlog() : unsent_.size();
     if (waiting + channel_.queued_frames() >= network_.link_bound(owner_.life())) return false;
     channel_.send(frame, now());
@@ -252,6 +253,11 @@ void PacketLink::receive_offer(const Incoming& from, Life addressee) {
         if (is_open_) {
             send_offer();
             channel_.mark();
+        } else if (!connection_ || connection_->state() == TcpConnection::State::dialling) {
+            // The peer is up, so do not wait for a lost SYN (see StreamLinks::expedite_dial()).
+            wants_dial_ |= connection_ != nullptr;
+            hang_up();
+            dial_at_ = now();
         }
     }
     if (addressee != owner_.life()) return;

@@ -2,6 +2,7 @@
 #include "key_box.h"
 #include "net/transport/shared_port.h"
 #include "node.h"
+#include "plain_tcp.h"
 
 namespace quorate::net::test {
 namespace {
@@ -112,6 +113,14 @@ TEST(Channels, CountSentAndQueuedFramesTowardsOneLimit) {
     EXPECT_TRUE(eventually({&anna, &bert}, [&] { return bert.frames.size() == sent; }));
 }
 
+/// Shuts down the connections that this process has dialled to `node`.
+void break_connections_to(const Node& node) {
+    const auto address = numeric_address(*base::parse_endpoint(node.endpoint()));
+    for (int fd = 0; fd < 1024; ++fd) {
+        if (remote_address(fd) == address) shutdown(fd, SHUT_RDWR);
+    }
+}
+
 TEST(Channels, KeepSentFramesForRetransmissionUnderBackpressure) {
     Node anna(with_channels({.link_bytes = 32 << 20})), bert(with_channels());
     ASSERT_TRUE(await_paths(PathState::up, anna, bert));
@@ -119,13 +128,30 @@ TEST(Channels, KeepSentFramesForRetransmissionUnderBackpressure) {
     const auto frame = [&] { return Payload(*bytes, std::make_shared<decltype(bytes)>(bytes)); };
     std::size_t sent = 0;
     const auto freed = [&] { return sent + 1 - static_cast<std::size_t>(bytes.use_count()); };
-    for (int burst = 0; burst < 3; ++burst) {
+    for (int burst = 0; burst < 5; ++burst) {
+        if (burst == 2) break_connections_to(bert);
         const std::size_t freed_before = freed();
         while (anna.transport->send(bert.endpoint(), frame())) ++sent;
         EXPECT_EQ(freed(), freed_before) << "burst " << burst;
         anna.turn({});  // The kernel accepts frames, but bert acknowledges none.
     }
-    EXPECT_TRUE(eventually({&anna, &bert}, [&] { return bert.frames.size() == sent; }));
+    // The link reconnects, and the backpressure ends.
+    ASSERT_TRUE(eventually({&anna, &bert}, [&] { return anna.send(bert.endpoint(), "last"); }));
+    EXPECT_TRUE(eventually({&anna, &bert}, [&] {
+        return !bert.closed.empty() && !bert.frames.empty() &&
+               bert.frames.back().bytes.view() == "last";
+    }));
+}
+
+TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
+    Node anna(with_channels()), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    const std::string bulk(1 << 20, 'x');
+    for (int i = 0; i < 16; ++i) ASSERT_TRUE(anna.send(bert.endpoint(), bulk));
+    ASSERT_TRUE(anna.transport->stream_ahead(bert.endpoint(), Payload(std::string("urgent"))));
+    anna.turn({});
+    // No handshake can complete while only bert runs.
+    EXPECT_TRUE(eventually({&bert}, [&] { return std::ranges::count(texts(bert), "urgent") > 0; }));
 }
 
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
@@ -162,6 +188,27 @@ TEST(Channels, ResumeWithANewProcessAtTheSameEndpoint) {
                    std::ranges::count(texts(bert), text) == 1;
         }));
     }
+}
+
+TEST(Channels, RedialAtOnceIfThePeerConnectsAfterALostSyn) {
+    Node anna(with_channels());
+    const std::string endpoint = Node(with_channels()).endpoint();
+    {
+        // A listener with a full accept queue drops SYNs, as a host does while it boots.
+        const Fd listener = plain_listener(base::parse_endpoint(endpoint)->port);
+        ASSERT_EQ(listen(listener.get(), 0), 0);
+        const Fd occupant = plain_client(endpoint);
+        ASSERT_TRUE(occupant);
+        anna.send(endpoint, "early");
+        anna.turn({});
+    }
+    Node bert(with_channels({.listen = endpoint}));
+    bert.send(anna.endpoint(), "hello");
+    ASSERT_TRUE(eventually({&anna, &bert}, [&] { return !anna.frames.empty(); }));
+    // TCP would resend the SYN after 1 s. Count iterations, so that a slow machine cannot fail.
+    int iterations = 0;
+    eventually({&anna, &bert}, [&] { return !bert.frames.empty() || ++iterations > 150; });
+    EXPECT_EQ(texts(bert), std::vector<std::string>{"early"});
 }
 
 TEST(Channels, ReachEachGroupOnASharedPortWhileOthersLeaveAndJoin) {
