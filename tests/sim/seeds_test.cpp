@@ -230,6 +230,14 @@ TEST(Seeds, RetransmissionsIntoAPolicerCostAtMostTwiceTheBytesOfTcp) {
     expect_packet_seeds_pass({130006169});
 }
 
+TEST(Seeds, ALostSynLetsNoCopiedDirectoryPrevail) {
+    expect_packet_seeds_pass({144000602, 144001829});
+}
+
+TEST(Seeds, AVoteDoesNotWaitForTheSecondConnection) {
+    expect_packet_seeds_pass({144000046});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});

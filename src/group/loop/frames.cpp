@@ -129,6 +129,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
             loop.discovery_.greeted(from, m);
+            loop.await_objection(from, m);
             // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
             // requesting votes, but a witness never does, so check each Hello as well.
             if (!m.standing.leader) loop.note_leaderless(from);

@@ -84,6 +84,8 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     // Peers may have restarted at other endpoints, so a refused connection at a stored endpoint is
     // no evidence that the peer is dead.
     peers_.forget_endpoints();
+    // Do not wait for the seeds to name the peers: an old copy must be exposed before the election.
+    watch_.greet_members();
     if (member.replay_from) replay(std::move(again));
 }
 

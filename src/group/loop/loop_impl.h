@@ -157,6 +157,7 @@ private:
     bool withstands_objection(const wire::Header& from, const wire::HelloReply& reply);
     void retire_copied_directory(MemberId detected_by);
     bool is_sole_durable_voter() const;
+    void await_objection(const wire::Header& from, const wire::Hello& hello);
     void take_frame_with_own_id(const io::FrameArrived& arrived, const wire::Frame& frame);
     void store_refusal(io::Refusal refusal);
     bool is_overruled();

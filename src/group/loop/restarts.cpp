@@ -167,6 +167,20 @@ bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
            from.receiver_run > context_.run;
 }
 
+/// Gives the sender of `hello` time to object to this member's data directory before this member
+/// votes. The sender may be the only member that can recognize an old copy, and the connection to
+/// it may still need its handshakes. Only a Hello during the startup wait counts, so that hosts
+/// that boot one after another cannot keep postponing the election.
+void GroupLoop::Impl::await_objection(const wire::Header& from, const wire::Hello& hello) {
+    if (!inside_ || context_.run == 0 || context_.admitted || !hold_off_.withholds(context_.time) ||
+        group_.leader() || hello.standing.leader || from.incarnation != group_.incarnation() ||
+        is_sole_durable_voter())
+        return;
+    const HelloTarget* target = peers_.find_greeting(hello.self.endpoint);
+    if (target == nullptr || !target->answered)
+        group_.raft->withhold(context_.time.raw + context_.timing().election_min);
+}
+
 bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
                                            const wire::HelloReply& reply) {
     if (!inside_) return true;

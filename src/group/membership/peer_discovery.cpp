@@ -478,9 +478,10 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
 /// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
 /// peer to peer, with a connection handshake at each hop.
 void PeerDiscovery::share_founders() {
-    const std::size_t self = context_.options.member.role == Role::observer ? 0 : 1;
+    const bool is_founder = context_.options.member.role != Role::observer && !context_.only_joins;
     if (group_.raft || context_.is_leaderless() ||
-        visible_outsiders(context_, peers_).size() + self != context_.options.spec.size)
+        visible_outsiders(context_, peers_).size() + (is_founder ? 1 : 0) !=
+            context_.options.spec.size)
         return;
     const auto all = peers_.contacts(context_.now(), fresh_for(context_, peers_), SIZE_MAX);
     const auto hubs = hub_contacts(context_, peers_);

@@ -12,11 +12,9 @@ namespace {
 /// until the guard accepts or rejects that process. Further frames are dropped.
 constexpr std::size_t max_contender_bytes = 1 << 20;
 
-/// The minimum wait for a peer's current process to reconnect and reply, before a process on
-/// another host may take over the peer's id. It is independent of the group's timing. It covers 1 s
-/// for TCP to resend a SYN that was lost while this host booted, plus the transport's backoff of up
-/// to 250 ms between dials.
-constexpr Nanos longest_reconnect = std::chrono::milliseconds(1300);
+/// The time within which a running peer dials this member again. It covers 1 s for TCP to resend a
+/// SYN that was lost while this host booted, plus the transport's backoff of up to 250 ms.
+constexpr Nanos longest_redial = std::chrono::milliseconds(1300);
 
 bool have_one_host(const std::string& one, const std::string& other) {
     const auto first = base::parse_endpoint(one);
@@ -162,8 +160,9 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     if (self.name != known.name || !have_one_host(self.endpoint, endpoint))
         until += timing.election_min;
 
+    // The handshakes after the redial take up to five round trips of at most election_min / 5.
     if (!have_one_host(self.endpoint, endpoint))
-        until = std::max(until, contender.first_heard_at + longest_reconnect);
+        until = std::max(until, contender.first_heard_at + longest_redial + timing.election_min);
     if (group_.has(contender.id) && peer != nullptr && !peer->dead)
         until = std::max(until + timing.election_min, peer->raft_heard_at + timing.peer_timeout);
     return context_.now() >= until;
