@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 import servers
 import wire
@@ -196,6 +197,9 @@ def old_server_exits_if_new_servers_formed_their_own_ensemble(site):
     site.await_serving(1)
     site.client(1).create("/old")
     site.all[1].stop()
+    # The older ensemble prevails. Its age is its epoch, which counts whole seconds, and a random id breaks a tie.
+    next_second = int(time.time()) + 1
+    await_that(lambda: time.time() >= next_second, "a later epoch")
     for n in (2, 3):
         site.start(n, [1, 2, 3])
     site.client(2, 3).create("/new")
