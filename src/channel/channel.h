@@ -86,7 +86,7 @@ public:
     /// - a datagram was sent, but UDP may be blocked. The peer may then receive the frame twice.
     bool send_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends a datagram with a copy of `frame`, which overtakes the backlog. Does nothing unless
-    /// the window and the rate limit have room, so that copies never displace heartbeats.
+    /// the window and the rate limit have room, because heartbeats take priority.
     void send_copy_ahead(const base::OutgoingFrame& frame, Nanos now);
     /// Sends the queued frames, and any retransmissions, acknowledgements and probes that are due.
     void transmit(Nanos now);

@@ -86,7 +86,7 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
     // link's queue and the frames that the kernel has accepted share `link_bytes`.
     if (channel->kept_bytes() >
         std::max(limits_.link_bytes, link.stream.waiting_bytes() + least_kept_in_transit)) {
-        // If the sender outruns TCP, apply backpressure and keep the copies, so that a connection
+        // If TCP lags or reconnects, apply backpressure and keep the copies, so that a connection
         // failure loses no frame. Otherwise the limit is too small for the data in flight: free the
         // copies and leave retransmission to TCP, rather than fail a send that TCP can carry.
         if (is_backlogged(link) || !link.stream.is_open()) return false;

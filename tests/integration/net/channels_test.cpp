@@ -121,7 +121,7 @@ void break_connections_to(const Node& node) {
     }
 }
 
-TEST(Channels, KeepSentFramesForRetransmissionUnderBackpressure) {
+void expect_backpressure_to_keep_frames(bool breaks_connection) {
     Node anna(with_channels({.link_bytes = 32 << 20})), bert(with_channels());
     ASSERT_TRUE(await_paths(PathState::up, anna, bert));
     const auto bytes = std::make_shared<const std::string>(32 << 10, 'x');
@@ -129,18 +129,29 @@ TEST(Channels, KeepSentFramesForRetransmissionUnderBackpressure) {
     std::size_t sent = 0;
     const auto freed = [&] { return sent + 1 - static_cast<std::size_t>(bytes.use_count()); };
     for (int burst = 0; burst < 5; ++burst) {
-        if (burst == 2) break_connections_to(bert);
+        if (breaks_connection && burst == 2) break_connections_to(bert);
         const std::size_t freed_before = freed();
         while (anna.transport->send(bert.endpoint(), frame())) ++sent;
         EXPECT_EQ(freed(), freed_before) << "burst " << burst;
         anna.turn({});  // The kernel accepts frames, but bert acknowledges none.
     }
-    // The link reconnects, and the backpressure ends.
+    // The backpressure ends once bert reads.
     ASSERT_TRUE(eventually({&anna, &bert}, [&] { return anna.send(bert.endpoint(), "last"); }));
     EXPECT_TRUE(eventually({&anna, &bert}, [&] {
-        return !bert.closed.empty() && !bert.frames.empty() &&
-               bert.frames.back().bytes.view() == "last";
+        if (!breaks_connection) return bert.frames.size() == sent + 1;
+        // A stall of this process looks like an outage, in which a broken link may lose frames.
+        return !bert.closed.empty() && std::ranges::any_of(bert.frames, [](const auto& each) {
+            return each.bytes.view() == "last";
+        });
     }));
+}
+
+TEST(Channels, KeepSentFramesUnderBackpressure) {
+    expect_backpressure_to_keep_frames(false);
+}
+
+TEST(Channels, KeepSentFramesWhileAFullLinkReconnects) {
+    expect_backpressure_to_keep_frames(true);
 }
 
 TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
@@ -192,13 +203,13 @@ TEST(Channels, ResumeWithANewProcessAtTheSameEndpoint) {
 
 TEST(Channels, RedialAtOnceIfThePeerConnectsAfterALostSyn) {
     Node anna(with_channels());
-    const std::string endpoint = Node(with_channels()).endpoint();
+    const std::string endpoint = endpoint_at(free_port());
     {
         // A listener with a full accept queue drops SYNs, as a host does while it boots.
         const Fd listener = plain_listener(base::parse_endpoint(endpoint)->port);
-        ASSERT_EQ(listen(listener.get(), 0), 0);
         const Fd occupant = plain_client(endpoint);
         ASSERT_TRUE(occupant);
+        ASSERT_EQ(listen(listener.get(), 0), 0);
         anna.send(endpoint, "early");
         anna.turn({});
     }
