@@ -155,6 +155,11 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
         stream_all(now);
 }
 
+/// Returns whether one datagram may carry `frame` past the queued frames.
+bool Channel::may_overtake(const base::OutgoingFrame& frame, Nanos now) const {
+    return is_up() && frame.size() > 0 && frame.size() <= size_.data_bytes(now) && !is_blocked();
+}
+
 bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
     const bool probed_slowly = silent_since_ != base::never && !carries_heartbeats(silent_since_);
     urgent_frame_at_ = now;
@@ -162,8 +167,7 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
         probe_at_ = std::min(probe_at_, now + probe_interval(now));
         deadline_ = std::min(deadline_, probe_at_);
     }
-    if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked() ||
-        in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
+    if (!may_overtake(frame, now) || in_flight_bytes_ >= most_in_flight + 2 * max_packet_bytes)
         return false;
     // Let the frame overtake the queue only if there is a backlog. is_held_up() detects a backlog
     // once an acknowledgement is overdue. On a slow link, that takes longer than a heartbeat
@@ -185,8 +189,7 @@ bool Channel::send_ahead(const base::OutgoingFrame& frame, Nanos now) {
 }
 
 void Channel::send_copy_ahead(const base::OutgoingFrame& frame, Nanos now) {
-    if (!is_up() || frame.size() == 0 || frame.size() > size_.data_bytes(now) || is_blocked())
-        return;
+    if (!may_overtake(frame, now)) return;
     paths_.refill(heartbeat_, now);
     if (!may_send_data(now)) return;
     send_segment({.size = frame.size(), .ahead = frame.whole()}, now);

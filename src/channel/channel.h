@@ -180,6 +180,7 @@ private:
     bool may_be_queued(const Sent& sent) const;
     void note_reordering(Nanos now);
     void follow_breaker(Nanos now);
+    bool may_overtake(const base::OutgoingFrame& frame, Nanos now) const;
     bool may_send_data(Nanos now) const;
     std::size_t window(Nanos now) const;
     bool carries_heartbeats(Nanos at) const;
