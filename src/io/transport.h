@@ -98,7 +98,8 @@ public:
     /// link that is coming up, up to the bound. False: the bound is reached or the endpoint is
     /// unusable.
     virtual bool send(const std::string& endpoint, OutgoingFrame frame) = 0;
-    /// The same for a sign of life, which need not wait for what was sent before.
+    /// The same for a sign of life, which need not wait for what was sent before. While the peer is
+    /// unreachable, newer frames of this kind may replace it, and later frames may overtake it.
     virtual bool send_ahead(const std::string& endpoint, OutgoingFrame frame) {
         return send(endpoint, std::move(frame));
     }

@@ -71,13 +71,20 @@ bool StreamLinks::send(const std::string& endpoint, io::OutgoingFrame frame) {
     return link != nullptr && push(*link, std::move(frame));
 }
 
+/// Returns whether `frame` fits within the link's limits. An empty link accepts any frame.
+bool StreamLinks::has_room(const Link& link, const io::OutgoingFrame& frame) const {
+    const channel::Channel* const channel = link.peer != nullptr ? &link.peer->channel() : nullptr;
+    const std::size_t waiting =
+        link.stream.waiting() + link.deferred.size() + (channel ? channel->queued_frames() : 0);
+    const std::uint64_t bytes = link.stream.waiting_bytes() + link.deferred.bytes() +
+                                (channel ? channel->unstreamed_bytes() : 0);
+    return waiting == 0 ||
+           (waiting < limits_.link_messages && bytes + frame.size() <= limits_.link_bytes);
+}
+
 bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
+    if (!has_room(link, frame)) return false;
     channel::Channel* const channel = link.peer != nullptr ? &link.peer->channel() : nullptr;
-    const std::size_t waiting = link.stream.waiting() + (channel ? channel->queued_frames() : 0);
-    const std::uint64_t bytes =
-        link.stream.waiting_bytes() + (channel ? channel->unstreamed_bytes() : 0);
-    const bool full = waiting >= limits_.link_messages || bytes + frame.size() > limits_.link_bytes;
-    if (full && waiting > 0) return false;
     if (channel == nullptr) {
         link.stream.push(std::move(frame));
         return true;
@@ -134,6 +141,13 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     if (prefers_datagram && link.peer != nullptr &&
         link.peer->channel().send_ahead(frame, channels_->now()))
         return true;
+    const bool is_unreachable =
+        link.rounds > 0 && (link.peer == nullptr || !link.peer->channel().is_up());
+    // The first frame is never deferred, because a queued frame is what keeps the link dialling.
+    if (prefers_datagram && is_unreachable && link.stream.waiting() > 0 && has_room(link, frame)) {
+        link.deferred.push(std::move(frame));
+        return true;
+    }
     if (!is_backlogged(link) && push(link, frame)) return true;
     if (!link.stream.is_open() || (link.peer != nullptr && link.peer->channel().is_blocked()))
         return false;
@@ -303,6 +317,14 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
             link.timed_out = false;
             link.search.fits();
             attach_channel(link);
+            // send_ahead() has already checked the link's limits for these frames.
+            for (io::OutgoingFrame& frame : link.deferred.take()) {
+                if (link.peer != nullptr) {
+                    link.peer->channel().send(std::move(frame), now);
+                } else {
+                    link.stream.push(std::move(frame));
+                }
+            }
             link.stream.write(write_budget_per_link());
             return;
         case StreamEvent::lost: {
@@ -334,6 +356,7 @@ void StreamLinks::try_next_address(Link& link, base::Nanos now) {
     if (++link.tried < link.addresses.size()) return;
     link.tried = 0;
     ++link.rounds;
+    link.deferred.drop_stale();
     const bool is_refused = !std::exchange(link.timed_out, false);
     if (link.peer != nullptr && (is_refused || link.rounds >= rounds_without_tcp))
         link.peer->channel().suspend(now);

@@ -26,6 +26,7 @@
 #include <utility>
 #include <vector>
 
+#include "channel/deferred_frames.h"
 #include "channel/packet.h"
 #include "channel/redial.h"
 #include "io/transport.h"
@@ -53,7 +54,8 @@ public:
     /// Queues a heartbeat. If the link is congested or full, the frame goes as a datagram, or over
     /// a second connection that is opened on first use, so that it does not wait behind long
     /// frames. Without `prefers_datagram`, a datagram carries only a copy, and only until that
-    /// connection is open. Returns false if the frame could not be queued.
+    /// connection is open. While dials fail, newer frames supersede the frame (deferred_frames.h).
+    /// Returns false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
                     bool prefers_datagram = true);
     bool is_held_up(const std::string& endpoint) const;
@@ -141,6 +143,8 @@ private:
         std::optional<PublicKey> only_key;
         bool offers = false;  ///< true if the link exists only to offer a reverse connection
         OutgoingStream stream;
+        /// Frames from send_ahead() that wait for the end of an outage.
+        channel::DeferredFrames deferred;
         bool heard = false;  ///< the link has completed a handshake at least once
         base::Nanos opened{};
         base::Nanos open_since{};  ///< when the current connection completed its handshake
@@ -181,6 +185,7 @@ private:
     static void redial(Link& link, base::Nanos now);
     void check_connections(base::Nanos now);
     bool is_backlogged(const Link& link) const;
+    bool has_room(const Link& link, const io::OutgoingFrame& frame) const;
     bool push(Link& link, io::OutgoingFrame frame) const;
     template <class Each>
     void for_each(Each each) {
@@ -194,6 +199,7 @@ private:
     void attach_channel(Link& link);
     static void detach_channel(Link& link);
     void share_addresses(const Link& link) const;
+    static void expedite_dial(Link& link, base::Nanos now);
     void follow_further_endpoints(Link& link, base::Nanos now);
     void choose_path(Link& link, base::Nanos now);
     // Defined in stream_links_keys.cpp:

@@ -64,8 +64,11 @@ void StreamLinks::update_further_endpoints(base::Nanos now) {
 
 void StreamLinks::expedite_dial(const std::string& endpoint, base::Nanos now) {
     const auto found = links_.find(endpoint);
-    if (found == links_.end() || found->second.stream.is_connected()) return;
-    Link& link = found->second;
+    if (found != links_.end()) expedite_dial(found->second, now);
+}
+
+void StreamLinks::expedite_dial(Link& link, base::Nanos now) {
+    if (link.stream.is_connected()) return;
     if (!link.stream.is_disconnected()) {
         if (link.is_reverse) return;  // The peer has already established this connection.
         // The abandoned dial has not tested its key, so the search must not skip that key.
@@ -86,11 +89,7 @@ void StreamLinks::follow_further_endpoints(Link& link, base::Nanos now) {
     follow_name(link, now, false);
     // If the link is not connected, redial at once. A dial in progress may have a long timeout,
     // which would delay the first attempt on the new addresses.
-    if (!link.stream.is_connected()) {
-        link.search.start_again();
-        link.stream.hang_up();
-        link.dial_at = now;
-    }
+    expedite_dial(link, now);
 }
 
 /// Redials on the best path if channel::decide_redial() advises it. The channel then resends the

@@ -34,8 +34,15 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
         if (order != Network::Order::ahead) channel_.send_copy_ahead(frame, now());
     }
     const std::size_t waiting = is_open_ ? connection_->backlog() : unsent_.size();
-    if (waiting + channel_.queued_frames() >= network_.link_bound(owner_.life())) return false;
-    channel_.send(frame, now());
+    if (waiting + channel_.queued_frames() + deferred_.size() >= network_.link_bound(owner_.life()))
+        return false;
+    // The first frame is never deferred, because a queued frame is what keeps the link dialling.
+    if (order == Network::Order::ahead && failed_dials_ >= endpoints_.size() && waiting > 0 &&
+        !channel_.is_up()) {
+        deferred_.push(frame);
+    } else {
+        channel_.send(frame, now());
+    }
     return true;
 }
 
@@ -184,6 +191,7 @@ void PacketLink::open() {
     send_offer();
     std::vector<base::OutgoingFrame> unsent = std::exchange(unsent_, {});
     channel_.connected(unsent, now());
+    for (base::OutgoingFrame& frame : deferred_.take()) channel_.send(std::move(frame), now());
     if (peer_has_our_offer_) channel_.probe(now());
 }
 
@@ -201,8 +209,9 @@ void PacketLink::try_next_network(bool refused) {
         failed_dials_ >= rounds_until_suspension * endpoints_.size())
         channel_.suspend(now());
     lan_ = (lan_ + 1) % endpoints_.size();
-    if (++failed_dials_ % endpoints_.size() == 0 && refused)
-        dial_at_ = now() + std::exchange(pause_, std::min(2 * pause_, longest_dial_pause));
+    if (++failed_dials_ % endpoints_.size() != 0) return;
+    deferred_.drop_stale();
+    if (refused) dial_at_ = now() + std::exchange(pause_, std::min(2 * pause_, longest_dial_pause));
 }
 
 void PacketLink::close() {

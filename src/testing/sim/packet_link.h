@@ -4,6 +4,7 @@
 #pragma once
 
 #include "channel/channel.h"
+#include "channel/deferred_frames.h"
 #include "channel/redial.h"
 #include "testing/sim/tcp_connection.h"
 
@@ -84,6 +85,7 @@ private:
     std::shared_ptr<TcpConnection> second_;
     Nanos second_dialled_at_{};
     std::vector<Payload> unsent_ahead_;  ///< frames that wait for `second_` to open
+    channel::DeferredFrames deferred_;
     std::shared_ptr<Incoming> far_end_;
     std::vector<base::OutgoingFrame> unsent_;
     bool is_open_ = false;

@@ -297,6 +297,24 @@ TEST_F(ChannelsWithKeys, StayDownBetweenPeersWithDifferentDeploymentTokens) {
     EXPECT_EQ(tap.read(), "");
 }
 
+TEST(UnreachablePeer, LaterReceivesOrderedFramesAndOnlyRecentHeartbeats) {
+    Node anna(with_channels({.link_messages = 20}));
+    const std::string endpoint = HostPort{"127.0.0.1", free_port()}.endpoint();
+    ASSERT_TRUE(anna.send(endpoint, "ordered"));
+    ASSERT_TRUE(eventually(
+        {&anna}, [&] { return anna.transport->paths(endpoint).front().state == PathState::down; }));
+    for (int i = 1; i <= 50; ++i) {
+        const Payload heartbeat(std::to_string(i));
+        ASSERT_TRUE(
+            eventually({&anna}, [&] { return anna.transport->send_ahead(endpoint, heartbeat); }));
+    }
+    Node bert(with_channels({.listen = endpoint}));
+    ASSERT_TRUE(eventually({&anna, &bert},
+                           [&] { return !bert.frames.empty() && texts(bert).back() == "50"; }));
+    EXPECT_EQ(texts(bert).front(), "ordered");
+    EXPECT_LE(bert.frames.size(), 20U);
+}
+
 TEST(NetworkOptions, RejectInvalidAlsoAdvertiseEndpointsAndDscpValues) {
     const auto is_valid = [](const std::string& listen, const std::vector<std::string>& further) {
         return !find_problem(MemberOptions{
