@@ -38,8 +38,16 @@ void Raft::tick_succession(Moment now) {
 /// Returns whether this member campaigns at this timeout. In a large configuration, the first
 /// successors always do. The others do so rarely that there are about as many campaigns as among
 /// seven voters, or if they have just shown that a candidate lacks entries.
+///
+/// With 8 to 15 voters, pre-votes between all of them can keep a shared network too congested for
+/// an election. So after three timeouts, all but the former leader skip every second campaign. They
+/// cannot skip more, because hears_quorum() needs a frame from each within 2 * election_max.
 bool Raft::takes_turn_to_campaign(Moment now) {
-    if (!configuration().is_large()) return true;
+    if (!configuration().is_large()) {
+        const bool may_skip = ++following_.timeouts > 3 && following_.timeouts % 2 == 0;
+        return !may_skip || configuration().voters.size() <= 7 ||
+               following_.last_leader == options_.self;
+    }
     const bool is_ranked = following_.told_at != base::long_ago;
     if (is_ranked && following_.successor_rank < first_successors) return true;
     if (now.monotonic <= following_.leader_heard + options_.election_max) return false;

@@ -574,6 +574,7 @@ private:
         std::pair<Term, Nanos> told{0, base::long_ago};
         Nanos told_at = base::long_ago;
         std::uint32_t successor_rank = 0;
+        std::uint32_t timeouts = 0;       ///< election timeouts since `leader_heard`
         bool outranks_candidate = false;  ///< true if the last candidate had a less up-to-date log
         Backing backing;
         std::optional<Succession> succession;

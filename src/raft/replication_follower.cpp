@@ -77,6 +77,7 @@ bool Raft::follow(Moment now, MemberId from, Term term) {
         become_follower(now, term, from);
     }
     following_.leader_heard = now.monotonic;
+    following_.timeouts = 0;
     arm_election_timer(now);
     return true;
 }

@@ -58,9 +58,10 @@ TEST(NoWorseThanTcp, TwelveMembersKeepCommittingBehindASharedPolicer) {
         EXPECT_LE(measure_links(profile, seed, true, Story(false)).failed, 1U) << "seed " << seed;
 }
 
-TEST(SharedPolicer, TwelveMembersRecoverFromAnOutage) {
+/// Cuts the only LAN for `outage`, and expects a leader with a lease within 15 s of its repair.
+void expect_recovery(std::uint32_t members, const LinkConditions& conditions, Nanos outage) {
     Profile profile;
-    profile.machines = profile.spec.size = 12;
+    profile.machines = profile.spec.size = members;
     profile.lans = 1;
     profile.weather.delay_min = 1ms;
     profile.weather.delay_max = 2ms;
@@ -71,19 +72,30 @@ TEST(SharedPolicer, TwelveMembersRecoverFromAnOutage) {
         world.dismiss_referee();
         for (Node node = 0; node < world.machines(); ++node) world.start(node);
         world.run_for(3s);
-        const LinkModel links(world.network(),
-                              {.bits_per_second = 7'680'000, .shared = true, .reorders = true},
-                              seed);
+        const LinkModel links(world.network(), conditions, seed);
         world.run_for(1s);
         world.network().cut_lan(0);
-        world.run_for(1500ms);
+        world.run_for(outage);
         world.network().mend_lan(0);
         const auto has_lease = [&] {
             const auto leader = world.leader();
             return leader && world.process(*leader)->holds_lease();
         };
-        EXPECT_TRUE(world.run_until(15s, has_lease)) << "seed " << seed;  // TCP alone needs 5 s
+        EXPECT_TRUE(world.run_until(15s, has_lease)) << "seed " << seed;
     }
+}
+
+TEST(SharedPolicer, TwelveMembersRecoverFromAnOutage) {
+    // TCP alone needs 5 s.
+    expect_recovery(12, {.bits_per_second = 7'680'000, .shared = true, .reorders = true}, 1500ms);
+}
+
+TEST(SharedQueue, FourteenMembersRecoverFromAnOutage) {
+    expect_recovery(14, {.bits_per_second = 9'000'000, .shared = true, .queue = 500ms}, 2s);
+}
+
+TEST(SharedQueue, ALongOutageDoesNotProlongTheRecovery) {
+    expect_recovery(7, {.bits_per_second = 4'500'000, .shared = true, .queue = 500ms}, 60s);
 }
 
 TEST(NoWorseThanTcp, FifteenMembersWithWanTimingShareAPolicedLan) {

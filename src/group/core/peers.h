@@ -96,6 +96,8 @@ struct HelloTarget {
     /// earlier.
     base::RecyclingVector<Sent> hellos;
     Nanos sent_at = base::long_ago;  ///< The time of the last Hello.
+    /// When the first Hello was sent after the peer's last Hello or valid reply; else `never`.
+    Nanos unanswered_since = base::never;
     Nanos added_at{};
     Nanos next_at{};
     Nanos interval{};

@@ -25,20 +25,26 @@ inline bool is_congested(const Context& context, Nanos longer = {}) {
     return context.now() < context.congested_at + 10 * context.timing().election_max + longer;
 }
 
+/// Returns the interval at which a member sends about one Hello per heartbeat in total. It is
+/// capped at half the time after which a silent peer is forgotten.
+inline Nanos throttled_hello_interval(const Context& context, const Peers& peers) {
+    return std::min<Nanos>(context.timing().heartbeat * peers.peer_count(),
+                           context.forgets_after() / 2);
+}
+
 /// Returns the base interval between Hellos to one endpoint, from which
 /// PeerDiscovery::greeting_interval() derives the actual interval. More peers mean a longer
 /// interval, so that Hellos do not saturate a shared network:
 /// - Normally it is half a heartbeat per peer, capped at a third of election_min, but never less
 ///   than one heartbeat.
-/// - In a large or congested group it is one heartbeat per peer, capped at half the time after
-///   which a silent peer is forgotten.
+/// - In a large or congested group it is throttled_hello_interval().
 inline Nanos greeting_beat(const Context& context, const Peers& peers,
                            Nanos longer_congestion = {}) {
     const Timing& timing = context.timing();
     const Nanos for_all = timing.heartbeat * peers.peer_count();
     if (in_a_crowd(context, peers) ||
         (peers.peer_count() > 2 && is_congested(context, longer_congestion)))
-        return std::min<Nanos>(for_all, context.forgets_after() / 2);
+        return throttled_hello_interval(context, peers);
     return std::max<Nanos>(timing.heartbeat, std::min<Nanos>(for_all / 2, timing.election_min / 3));
 }
 
@@ -66,6 +72,11 @@ inline bool hears_older_peer(const Context& context, const Peers& peers) {
         return each.second.intro.level < consensus::level_of_fleets && !each.second.dead &&
                each.second.heard_at > since;
     });
+}
+
+/// Returns whether this member can take part in a founding.
+inline bool may_found(const Context& context) {
+    return context.options.member.role != Role::observer && !context.only_joins;
 }
 
 /// Returns whether `peer` can take part in a founding. The peer must be alive and have replied

@@ -24,7 +24,7 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
                        Nanos leader_heard_at) {
     const GroupSpec& spec = context.options.spec;
     const raft::Configuration& configuration = group.raft->configuration();
-    if (context.options.member.role == Role::observer || context.only_joins) return {};
+    if (!may_found(context)) return {};
     FounderCount all;
     FounderCount outsiders;
     all.add(context.options.member.role);

@@ -18,10 +18,15 @@ constexpr std::size_t contacts_in_a_frame = 64;
 /// eventually.
 constexpr std::size_t contacts_among_members = 2;
 
+/// Returns whether all-to-all Hellos are a significant load on a shared network.
+bool has_many_peers(const Context& context, const Peers& peers) {
+    return peers.peer_count() > context.options.crowd / 2;
+}
+
 /// Returns whether to list only a few contacts (addresses of other peers) per frame. With full
 /// lists, the traffic grows with the cube of the number of members.
 bool sends_few_contacts(const Context& context, const Peers& peers) {
-    return peers.peer_count() > context.options.crowd / 2 || is_congested(context);
+    return has_many_peers(context, peers) || is_congested(context);
 }
 
 /// Appends to `contacts` each voter that has not recently replied to this member's Hellos.
@@ -113,6 +118,24 @@ Nanos PeerDiscovery::leaderless_beat() const {
                     std::max<Nanos>(timing.heartbeat, timing.peer_timeout / 4));
 }
 
+/// Returns whether a roster member has been silent for election_min since a Hello, while
+/// is_settled() is false. Returns false in a small group, whose Hellos need little bandwidth, and
+/// in a large group, whose Hellos are always throttled.
+bool PeerDiscovery::is_backing_off(const HelloTarget& greeting) const {
+    return group_.raft && !is_settled() && group_.has(greeting.owner) &&
+           has_many_peers(context_, peers_) && !in_a_crowd(context_, peers_) &&
+           greeting.unanswered_since < context_.now() - context_.timing().election_min;
+}
+
+/// Restores the normal interval between Hellos, because the member at `endpoint` was heard.
+void PeerDiscovery::end_backoff(const std::string& endpoint) {
+    HelloTarget* target = peers_.find_greeting(endpoint);
+    if (target == nullptr) return;
+    if (is_backing_off(*target))
+        target->next_at = std::min(target->next_at, target->sent_at + greeting_interval(*target));
+    target->unanswered_since = base::never;
+}
+
 Nanos PeerDiscovery::greeting_interval(const HelloTarget& greeting) const {
     const Nanos beat = greeting_beat(context_, peers_);
     if (context_.is_leaderless() && group_.has(greeting.owner)) return leaderless_beat();
@@ -193,7 +216,13 @@ void PeerDiscovery::follow(MemberId id, const std::string& endpoint, Nanos asked
 void PeerDiscovery::send_hellos() {
     for (auto& [endpoint, greeting] : peers_.greetings()) {
         if (context_.now() < greeting.next_at || greeting.hinted) continue;
-        greeting.interval = greeting_interval(greeting);
+        // A silent member may later receive and answer all Hellos at once. Back off exponentially,
+        // or those replies could congest a shared network after a short outage.
+        const Nanos backoff =
+            is_backing_off(greeting)
+                ? std::min(2 * greeting.interval, throttled_hello_interval(context_, peers_))
+                : Nanos{};
+        greeting.interval = std::max(greeting_interval(greeting), backoff);
         greeting.next_at = context_.now() + greeting.interval;
         // Skip roster members that are known to be alive or that the leader monitors, unless the
         // Hello is urgent, as it is for a suspected peer.
@@ -229,8 +258,10 @@ wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     });
     greeting.hellos.push_back({hello.nonce, context_.now()});
     greeting.sent_at = context_.now();
-    hello.contacts =
-        contacts_for(greeting.answered || greeting.hellos.size() > 1 ? greeting.owner : MemberId{});
+    greeting.unanswered_since = std::min(greeting.unanswered_since, context_.now());
+    const bool is_repeated =
+        greeting.answered || greeting.hellos.size() > 1 || is_backing_off(greeting);
+    hello.contacts = contacts_for(is_repeated ? greeting.owner : MemberId{});
     // Ask a newly started peer whether it can reach the voters that this member cannot. QuorumWatch
     // uses the reply to decide how long to wait for those voters. The Hello must list them, because
     // a reply in a large group otherwise covers only a few peers.
@@ -328,14 +359,20 @@ void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) 
     // stuck in a retransmission or dial timeout. The reply is urgent: restarted members wait only
     // election_max before they found the group without this member's state.
     const Peer* peer = peers_.find(from.sender);
-    const bool is_new = !from.incarnation && (peer == nullptr || peer->intro.endpoint.empty());
-    if (is_new && group_.raft && !watch_.has_quorum()) {
+    const bool is_new = peer == nullptr || peer->intro.endpoint.empty();
+    if (is_new && !from.incarnation && group_.raft && !watch_.has_quorum()) {
         transport_.close(hello.self.endpoint);
     }
     introduce(from, hello.self);
     wire::HelloReply reply = reply_to(hello);
     if (group_.raft && uses_hubs(context_)) {
         reply.contacts = hubs_and_leader();
+    } else if (group_.raft && !is_settled() && !is_new &&
+               from.incarnation == group_.incarnation() && group_.has(from.sender) &&
+               sends_few_contacts(context_, peers_)) {
+        // Without a leader, all members exchange Hellos. Each has a roster already, and full
+        // contact lists could keep a shared network too congested for an election.
+        reply.contacts = some_of(group_.roster(), contacts_among_members);
     } else if (group_.raft) {
         // If the group has a leader, send fewer contacts: a newcomer needs only a few to find the
         // leader.
@@ -363,6 +400,7 @@ void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) 
             peers_.greet_now(hello.self.endpoint, context_.now());
         }
     }
+    end_backoff(hello.self.endpoint);
     look_for(from, hello.self);
     learn_contacts(hello.contacts);
 }
@@ -436,6 +474,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
         context_.congested_at = context_.now();
     std::erase_if(greeting->hellos,
                   [&](const HelloTarget::Sent& sent) { return sent.at < asked_at; });
+    end_backoff(endpoint);
     greeting->owner = from.sender;
     const bool connected_slowly =
         !was_answered && context_.now() - greeting->added_at > context_.timing().election_min / 10;
@@ -478,9 +517,8 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
 /// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
 /// peer to peer, with a connection handshake at each hop.
 void PeerDiscovery::share_founders() {
-    const bool is_founder = context_.options.member.role != Role::observer && !context_.only_joins;
     if (group_.raft || context_.is_leaderless() ||
-        visible_outsiders(context_, peers_).size() + (is_founder ? 1 : 0) !=
+        visible_outsiders(context_, peers_).size() + (may_found(context_) ? 1 : 0) !=
             context_.options.spec.size)
         return;
     const auto all = peers_.contacts(context_.now(), fresh_for(context_, peers_), SIZE_MAX);

@@ -101,6 +101,8 @@ private:
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
     Nanos leaderless_beat() const;
     Nanos announcement_interval() const;
+    bool is_backing_off(const HelloTarget& greeting) const;
+    void end_backoff(const std::string& endpoint);
     Nanos greeting_interval(const HelloTarget& greeting) const;
     bool reaches_leader() const;
 
