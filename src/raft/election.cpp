@@ -40,8 +40,8 @@ void Raft::tick_succession(Moment now) {
 /// seven voters, or if they have just shown that a candidate lacks entries.
 ///
 /// With 8 to 15 voters, pre-votes between all of them can keep a shared network too congested for
-/// an election. So after three timeouts, all but the former leader skip every second campaign. They
-/// cannot skip more, because hears_quorum() needs a frame from each within 2 * election_max.
+/// an election. So after three timeouts, all but the former leader skip every second campaign. If
+/// they skipped more, hears_quorum() would often miss them in its window of 2 * election_max.
 bool Raft::takes_turn_to_campaign(Moment now) {
     if (!configuration().is_large()) {
         const bool may_skip = ++following_.timeouts > 3 && following_.timeouts % 2 == 0;

@@ -243,6 +243,7 @@ struct Fingerprinting {
         if (raft.role_ != Role::leader) {
             digest.add(static_cast<std::uint64_t>(raft.trigger_));
             digest.deadline(raft.following_.election_deadline);
+            // `timeouts` and `outranks_candidate` matter only with more voters than are explored.
             if (raft.leader_) digest.monotonic(raft.following_.leader_heard);
             if (raft.role_ == Role::candidate) digest.deadline(raft.campaign_.end);
             std::vector<Raft::Grant> grants = raft.campaign_.grants;

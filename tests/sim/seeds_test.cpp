@@ -242,6 +242,10 @@ TEST(Seeds, StaleHellosAndPreVotesDoNotPreventAnElection) {
     expect_packet_seeds_pass({145000747});
 }
 
+TEST(Seeds, RetriedVotesDoNotOutgrowASlowLink) {
+    expect_packet_seeds_pass({147000469});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});

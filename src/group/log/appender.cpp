@@ -85,11 +85,14 @@ bool Appender::is_deferring() const {
 }
 
 /// Drops the queued commands if the term has changed. Their requests end as unknown_outcome.
+/// Also clears `unapplied_`, because another leader may have overwritten those entries.
 void Appender::drop_queues_of_earlier_term() {
     if (std::exchange(early_in_, group_.term()) == group_.term()) return;
     early_.clear();
     early_bytes_ = 0;
     unstamped_.clear();
+    unapplied_by_index_.clear();
+    unapplied_.clear();
 }
 
 /// Queues `command` for take_early(), or returns would_block if the queue is full.
@@ -220,11 +223,29 @@ std::optional<Error> Appender::put_in(raft::EntryKind kind, Payload bytes) {
     return std::nullopt;
 }
 
+/// Removes the commands of an earlier term and the applied ones from `unapplied_`.
+void Appender::prune_unapplied() {
+    drop_queues_of_earlier_term();
+    while (!unapplied_.empty() &&
+           unapplied_by_index_.front()->second <= group_.raft->handed_out()) {
+        unapplied_.erase(unapplied_by_index_.front());
+        unapplied_by_index_.pop_front();
+    }
+}
+
 void Appender::append(const consensus::Command& command) {
-    (void)put_in(kind_of(command), consensus::encode(command));
+    prune_unapplied();
+    Payload bytes = consensus::encode(command);
+    base::RecyclingString key(bytes.view());
+    if (unapplied_.contains(key)) return;
+    const std::optional<Error> error = put_in(kind_of(command), std::move(bytes));
+    if (error) return;
+    unapplied_by_index_.push_back(
+        unapplied_.emplace(std::move(key), group_.raft->log().last_index()).first);
 }
 
 void Appender::take_early() {
+    if (!unapplied_.empty()) prune_unapplied();
     if (early_.empty() && unstamped_.empty()) return;
     drop_queues_of_earlier_term();
     if (!is_open()) return;

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/recycling.h"
 #include "group/core/frame_sender.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/poll_manager.h"
@@ -45,7 +46,9 @@ public:
     std::optional<Error> take(consensus::Command& command, Payload& bytes);
     void handle_proposal(const wire::Header& from, const wire::Proposal& proposal);
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
-    /// without notice.
+    /// without notice, so callers retry it until it takes effect. Does nothing while a
+    /// byte-identical command of this term is unapplied, so `command` must be idempotent. On a slow
+    /// link, retries would otherwise lengthen the log faster than it commits.
     void append(const consensus::Command& command);
     /// Appends an encoded command without checking it, or returns Raft's reason for rejecting it.
     std::optional<Error> put_in(raft::EntryKind kind, Payload bytes);
@@ -56,6 +59,7 @@ public:
 
 private:
     void drop_queues_of_earlier_term();
+    void prune_unapplied();
     std::optional<Error> defer(const consensus::Command& command, Payload& bytes);
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
     std::optional<Error> raise_level(std::uint16_t level, const Error& unsupported);
@@ -71,7 +75,11 @@ private:
     /// assigns timestamps only after it has checked its wall clock against the median of the
     /// voters' clocks. Meanwhile it appends other commands as usual.
     std::vector<consensus::Command> unstamped_;
-    raft::Term early_in_ = 0;   ///< The term in which `early_` and `unstamped_` were filled.
+    /// The encoded commands from append() that may not be applied yet, with their log indexes.
+    base::RecyclingMap<base::RecyclingString, raft::Index> unapplied_;
+    /// One iterator for each element of `unapplied_`, in log order.
+    base::RecyclingDeque<decltype(unapplied_)::iterator> unapplied_by_index_;
+    raft::Term early_in_ = 0;   ///< The term in which the containers above were filled.
     raft::Term raised_in_ = 0;  ///< The term in which raise_level() last succeeded.
     std::uint16_t raised_to_ = 0;
 };

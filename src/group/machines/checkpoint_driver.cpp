@@ -285,7 +285,12 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
 bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,
                                       Progress& progress) const {
     const std::tuple proposal(step, checkpoint, group_.term());
-    const bool timed_out = context_.now() - progress.proposed_at >= context_.timing().election_max;
+    // Repeating an upload appends a whole window of chunks again, although the log may just be
+    // slow. So wait as long again as the upload has stalled, which is an exponential backoff.
+    Nanos timeout = context_.timing().election_max;
+    if (step == Step::upload)
+        timeout = std::clamp(progress.proposed_at - progress.stage_since, timeout, 8 * timeout);
+    const bool timed_out = context_.now() - progress.proposed_at >= timeout;
     if (progress.proposed == proposal && !timed_out) return false;
     progress.proposed = proposal;
     progress.proposed_at = context_.now();
