@@ -1,5 +1,7 @@
 #include "group/voting/timekeeper.h"
 
+#include <algorithm>
+
 namespace quorate::group {
 
 namespace {
@@ -111,7 +113,16 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     const bool follows = group_.leads() && group_.raft->configuration().contains(from);
     if (answer && follows) {
         clock_.hear(from, frame.raw, context_.time);
-        if (frame.wall) wall_clocks_.record(from, *frame.wall);
+        const auto* reply = std::get_if<raft::AppendReply>(&frame.message);
+        if (frame.wall && reply != nullptr) {
+            // The clocks have drifted since the sample was taken, which may be seconds ago if the
+            // reply was delayed. The sample is no older than the Append that the reply answers.
+            const Nanos now = context_.time.elapsed;
+            const Nanos age = now - std::clamp(reply->sent, Nanos{}, now);
+            wire::WallSample sample = *frame.wall;
+            sample.error += GroupTime::grown(age, context_.options.raw_drift_ppm);
+            wall_clocks_.record(from, sample);
+        }
         if (Follower& schedule = followers_[from]; ++schedule.replies <= replies_to_measure)
             schedule.tick_at = context_.now();
     }
