@@ -304,7 +304,12 @@ void Admission::keep_seats() {
     };
     view.seats = configuration.seats;
     view.dead = [&](MemberId id) { return peers_.is_dead(id); };
-    view.alive = [&](MemberId id) {
+    view.alive = [this, &raft](MemberId id) {
+        // An operator may stop a voter just before shrinking the group. If the smaller quorum
+        // needed that voter, no leader could be elected again. So it must acknowledge the Resize.
+        if (id != context_.self && group_.machine->coming_size() < raft.configuration().seats &&
+            raft.match_index(id) < group_.machine->applied())
+            return false;
         // Use Raft acknowledgements as the evidence, because a Hello may be stale or forged.
         const bool acknowledges =
             raft.heard_at(id) + context_.timing().election_min > context_.now();
