@@ -246,6 +246,10 @@ TEST(Seeds, RetriedVotesDoNotOutgrowASlowLink) {
     expect_packet_seeds_pass({147000469});
 }
 
+TEST(Seeds, ANewIncarnationExceedsAnUncommittedEpoch) {
+    expect_packet_seeds_pass({149000704});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});

@@ -271,6 +271,14 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
 void GroupLoop::Impl::leave_incarnation() {
     hold_off_.heard_of(group_.epoch());
+    // An unapplied RaiseEpoch counts too: it may be committed, and inherit() applies it. If the
+    // next incarnation had the same epoch, its change numbers could be below the inherited ones.
+    const auto note_epoch = [this](const consensus::Command& command) {
+        const auto* raise = std::get_if<consensus::RaiseEpoch>(&command);
+        if (raise != nullptr && raise->epoch <= consensus::max_epoch)
+            hold_off_.heard_of(raise->epoch);
+    };
+    if (group_.raft) group_.for_each_unapplied(note_epoch);
     context_.set_join_problem({});
     poll_recorder_.will_give_up();
     if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);
