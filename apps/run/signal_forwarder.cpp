@@ -20,6 +20,8 @@ constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
 enum class SignalSample {
     /// The program handles, ignores, awaits or selectively blocks the signal.
     safe,
+    /// The main thread awaits the signal, which the other threads need not block.
+    awaited_by_main_thread,
     masked,   ///< every thread blocks all signals, perhaps only briefly
     exposed,  ///< the signal may terminate the program
 };
@@ -90,13 +92,9 @@ SignalSample sample_signal(const std::string& process, int number, Duration limi
     if (!has_executed(process)) return SignalSample::exposed;
     const std::uint64_t bit = signal_bit(number);
     const std::string shared = read_proc_file(process + "/status");
-    // The signal is safe to send if the process catches or ignores it, or if the main thread awaits
-    // it in sigwait(3). In the last case the other threads' masks do not matter, because the kernel
-    // prefers to deliver a signal to the main thread.
-    if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0 ||
-        (awaited_signals(process) & bit) != 0) {
+    if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0)
         return SignalSample::safe;
-    }
+    if ((awaited_signals(process) & bit) != 0) return SignalSample::awaited_by_main_thread;
     constexpr std::uint64_t all =
         (signal_bit(32) - 1) & ~signal_bit(SIGKILL) & ~signal_bit(SIGSTOP);
     SignalSample sample = SignalSample::masked;
@@ -129,12 +127,15 @@ std::vector<int> SignalForwarder::forward(pid_t process, Duration limit) {
         auto& [number, held] = *each;
         const SignalSample sample = sample_signal(proc_directory(process), number, limit);
         if (sample == SignalSample::exposed) held.always_masked = false;
-        if (sample != SignalSample::safe && boot_time() < held.until) {
+        const bool has_expired = boot_time() >= held.until;
+        if (sample == SignalSample::awaited_by_main_thread) {
+            // With kill(2), another thread could dequeue the signal first and end the program.
+            syscall(SYS_tgkill, process, process, number);
+        } else if (sample == SignalSample::safe || (has_expired && held.always_masked)) {
+            kill(process, number);
+        } else if (!has_expired) {
             ++each;
             continue;
-        }
-        if (sample == SignalSample::safe || held.always_masked) {
-            kill(process, number);
         } else {
             discarded.push_back(number);
         }
