@@ -5,8 +5,8 @@
 #pragma once
 
 #include <utility>
-#include <vector>
 
+#include "base/recycling.h"
 #include "channel/carrier.h"
 
 namespace quorate::channel {
@@ -33,10 +33,10 @@ public:
         for (const base::OutgoingFrame& frame : frames_) bytes_ += frame.size();
     }
     /// Removes and returns all frames, oldest first.
-    std::vector<base::OutgoingFrame> take() { return std::exchange(*this, {}).frames_; }
+    base::RecyclingVector<base::OutgoingFrame> take() { return std::exchange(*this, {}).frames_; }
 
 private:
-    std::vector<base::OutgoingFrame> frames_;
+    base::RecyclingVector<base::OutgoingFrame> frames_;
     std::size_t bytes_ = 0;
 };
 
