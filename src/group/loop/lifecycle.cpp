@@ -251,6 +251,14 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     const bool had_no_data =
         watch_.is_empty() && !is_copy_ && context_.options.member.role == Role::member;
     const MemberId former = context_.self;
+    // An unapplied RaiseEpoch may be committed, and inherit() applies it. If the next
+    // incarnation had the same epoch, its change numbers could be below the inherited ones.
+    const auto note_epoch = [this](const consensus::Command& command) {
+        const auto* raise = std::get_if<consensus::RaiseEpoch>(&command);
+        if (raise != nullptr && raise->epoch <= consensus::max_epoch)
+            hold_off_.heard_of(raise->epoch);
+    };
+    group_.for_each_unapplied(note_epoch);
     leave_incarnation();
     group_.shows_last_registry = survives;
     reset_identity();
@@ -271,14 +279,6 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
 void GroupLoop::Impl::leave_incarnation() {
     hold_off_.heard_of(group_.epoch());
-    // An unapplied RaiseEpoch counts too: it may be committed, and inherit() applies it. If the
-    // next incarnation had the same epoch, its change numbers could be below the inherited ones.
-    const auto note_epoch = [this](const consensus::Command& command) {
-        const auto* raise = std::get_if<consensus::RaiseEpoch>(&command);
-        if (raise != nullptr && raise->epoch <= consensus::max_epoch)
-            hold_off_.heard_of(raise->epoch);
-    };
-    if (group_.raft) group_.for_each_unapplied(note_epoch);
     context_.set_join_problem({});
     poll_recorder_.will_give_up();
     if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);
