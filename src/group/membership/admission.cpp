@@ -307,6 +307,7 @@ void Admission::keep_seats() {
     view.alive = [this, &raft](MemberId id) {
         // An operator may stop a voter just before shrinking the group. If the smaller quorum
         // needed that voter, no leader could be elected again. So it must acknowledge the Resize.
+        // applied() is at least the index of the Resize, and a quorum has always acknowledged it.
         if (id != context_.self && group_.machine->coming_size() < raft.configuration().seats &&
             raft.match_index(id) < group_.machine->applied())
             return false;
