@@ -18,9 +18,9 @@ constexpr Duration longest_signal_hold = std::chrono::milliseconds(500);
 constexpr Duration between_mask_samples = std::chrono::milliseconds(10);
 
 enum class SignalSample {
-    /// The program handles, ignores, awaits or selectively blocks the signal.
+    /// The program handles or ignores the signal, or every thread awaits or blocks it.
     safe,
-    /// The main thread awaits the signal, which the other threads need not block.
+    /// The main thread awaits the signal, but another thread may leave it unblocked.
     awaited_by_main_thread,
     masked,   ///< every thread blocks all signals, perhaps only briefly
     exposed,  ///< the signal may terminate the program
@@ -94,24 +94,26 @@ SignalSample sample_signal(const std::string& process, int number, Duration limi
     const std::string shared = read_proc_file(process + "/status");
     if (((proc_field(shared, "SigCgt") | proc_field(shared, "SigIgn")) & bit) != 0)
         return SignalSample::safe;
-    if ((awaited_signals(process) & bit) != 0) return SignalSample::awaited_by_main_thread;
+    const bool main_awaits = (awaited_signals(process) & bit) != 0;
+    const auto unblocked =
+        main_awaits ? SignalSample::awaited_by_main_thread : SignalSample::exposed;
     constexpr std::uint64_t all =
         (signal_bit(32) - 1) & ~signal_bit(SIGKILL) & ~signal_bit(SIGSTOP);
     SignalSample sample = SignalSample::masked;
     std::error_code error;
     for (std::filesystem::directory_iterator at(process + "/task", error), end; at != end;
          at.increment(error)) {
-        if (boot_time() > limit) return SignalSample::exposed;
+        if (boot_time() > limit) return unblocked;
         const std::string thread = at->path();
         const std::string status = read_proc_file(thread + "/status");
         if (status.find("\nState:\tZ") != std::string::npos) continue;
         if (proc_field(status, "Threads", 10) == 0) continue;  // the thread has just exited
         const std::uint64_t blocked = proc_field(status, "SigBlk");
-        if ((blocked & bit) == 0 && (awaited_signals(thread) & bit) == 0)
-            return SignalSample::exposed;
+        if ((blocked & bit) == 0 && (awaited_signals(thread) & bit) == 0) return unblocked;
+        if ((blocked & all) == all && main_awaits) return unblocked;  // a full mask may be brief
         if ((blocked & all) != all) sample = SignalSample::safe;
     }
-    return error ? SignalSample::exposed : sample;
+    return error ? unblocked : sample;
 }
 
 }  // namespace
@@ -129,7 +131,8 @@ std::vector<int> SignalForwarder::forward(pid_t process, Duration limit) {
         if (sample == SignalSample::exposed) held.always_masked = false;
         const bool has_expired = boot_time() >= held.until;
         if (sample == SignalSample::awaited_by_main_thread) {
-            // With kill(2), another thread could dequeue the signal first and end the program.
+            // With kill(2), another thread could dequeue the signal first and terminate the
+            // program. kill(2) is preferred otherwise, because tgkill(2) changes `si_code`.
             syscall(SYS_tgkill, process, process, number);
         } else if (sample == SignalSample::safe || (has_expired && held.always_masked)) {
             kill(process, number);

@@ -66,13 +66,14 @@ TEST(RunSignals, ReachMainThreadInSigwaitBeforeAnUnblockedThread) {
     const std::string setup = R"(def change_mask():
     while True: pthread_sigmask(SIG_SETMASK, pthread_sigmask(SIG_BLOCK, {SIGALRM}))
 spawn(change_mask); block(both))";
-    const std::string body = "for count in range(1000): sigwait(both); log(count)";
+    const std::string body =
+        "import itertools\nfor count in itertools.count(): sigwait(both); log(count)";
     Process run(shell("exec $quorate run $long_lease --once -- " + signal_program(setup, body)));
     ASSERT_FALSE(program_event(run, "active").is_null());
     ASSERT_TRUE(run.await_error("listening"));
     for (int count = 0; count < 200; ++count) {
         run.send_signal(SIGUSR1);
-        ASSERT_TRUE(run.await_error("received " + std::to_string(count)));
+        ASSERT_TRUE(run.await_error("received " + std::to_string(count))) << count;
     }
 }
 
