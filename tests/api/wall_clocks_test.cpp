@@ -139,6 +139,23 @@ TEST(WallClocks, OneWrongFounderDoesNotRaiseTheEpoch) {
     }
 }
 
+TEST(WallClocks, OneWrongClockIsOutvotedInAGroupWithOneVoter) {
+    for (std::size_t faulty = 0; faulty < 3; ++faulty) {
+        Cluster cluster{{.seed = 1}};
+        std::array<Group*, 3> groups{};
+        for (Group*& group : groups) {
+            cluster.add({}, [&group](Coordinator& host) {
+                Group& joined = host.join_group("feeder", "A", {.size = 3, .max_voters = 1});
+                group = &joined;
+            });
+        }
+        cluster.step_clock(cluster.hosts()[faulty], 1h);
+        cluster.run_for(5s);
+        for (std::size_t i = 0; i < groups.size(); ++i)
+            EXPECT_EQ(static_cast<bool>(request_at(*groups[i], "close", 3s)), i != faulty) << i;
+    }
+}
+
 TEST(WallClocks, StatusAndMetricsShowTheOffset) {
     Feeder feeder(ActionClock::realtime, false);
     feeder.cluster.step_clock(feeder.host(1), -37s);

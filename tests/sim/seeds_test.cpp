@@ -250,6 +250,10 @@ TEST(Seeds, ANewIncarnationExceedsAnUncommittedEpoch) {
     expect_packet_seeds_pass({149000704});
 }
 
+TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
+    expect_packet_seeds_pass({1798884507});
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});

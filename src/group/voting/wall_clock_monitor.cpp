@@ -1,5 +1,7 @@
 #include "group/voting/wall_clock_monitor.h"
 
+#include <algorithm>
+
 #include "group/voting/clock_median.h"
 #include "raft/quorum.h"
 
@@ -19,6 +21,30 @@ Nanos first_report_time(const Timing& timing) {
 Nanos report_lifetime(const Timing& timing) {
     return 2 * timing.heartbeat +
            std::max<Nanos>(timing.election_min, std::chrono::milliseconds(100));
+}
+
+/// Calls `visit` with the id of each member whose clock counts towards the majority time, and
+/// returns their number. These are the voters. The learners count too if it takes them to outvote
+/// one wrong clock. The choice ignores which members are reachable, so that it does not flap.
+template <class Visit>
+std::size_t for_each_counted_clock(const GroupState& group, const Visit& visit) {
+    constexpr std::size_t min_clocks = 3;
+    const raft::Configuration& configuration = group.raft->configuration();
+    std::ranges::for_each(configuration.voters, visit);
+    const std::size_t voters = configuration.voters.size();
+    if (configuration.seats >= min_clocks) return voters;
+    const auto sends_samples = [&](MemberId id) {
+        const MemberRecord* record = group.find(id);
+        return record != nullptr && record->role != Role::observer &&
+               record->level >= consensus::level_of_fleets;
+    };
+    const auto learners =
+        static_cast<std::size_t>(std::ranges::count_if(configuration.learners, sends_samples));
+    if (voters + learners < min_clocks) return voters;
+    for (const MemberId learner : configuration.learners) {
+        if (sends_samples(learner)) visit(learner);
+    }
+    return voters + learners;
 }
 }  // namespace
 
@@ -86,7 +112,7 @@ void WallClockMonitor::record(MemberId follower, const wire::WallSample& sample)
         update_median();
 }
 
-/// Fills samples_ with the voters' unexpired wall clock samples. Returns false if this member has
+/// Fills samples_ with the counted clocks' unexpired samples. Returns false if this member has
 /// no sample, or the sampled voters do not form a quorum.
 bool WallClockMonitor::collect_samples() {
     const std::optional<wire::WallSample> own = sample();
@@ -99,22 +125,22 @@ bool WallClockMonitor::collect_samples() {
                each.second.received_at + report_lifetime(context_.timing()) < now;
     });
     samples_.clear();
-    for (const MemberId voter : configuration.voters) {
-        const auto report = reports_.find(voter);
-        if (report == reports_.end()) continue;
+    for_each_counted_clock(group_, [&](MemberId id) {
+        const auto report = reports_.find(id);
+        if (report == reports_.end()) return;
         samples_.emplace_back(report->second.sample).error +=
             GroupTime::grown(now - report->second.received_at, context_.options.raw_drift_ppm);
-    }
+    });
     return raft::is_quorum(configuration, [this](MemberId id) { return reports_.contains(id); });
 }
 
 void WallClockMonitor::update_median() {
     measured_on_ = {};
     if (!clock_.leads() || !collect_samples()) return;
-    const std::size_t missing = group_.raft->configuration().voters.size() - samples_.size();
+    const std::size_t missing = for_each_counted_clock(group_, [](MemberId) {}) - samples_.size();
     const base::ClockMedian median = find_median(samples_, missing, known_median());
-    // If the clocks that have reported so far disagree, give the missing voters time to report.
-    if (missing > 0 && median.spread > median.error &&
+    // If the samples so far disagree or are no majority, give the other members time to report.
+    if (missing > 0 && (median.spread > median.error || missing >= samples_.size()) &&
         context_.now() < led_since_ + first_report_time(context_.timing()))
         return;
     measured_on_ = clock_.known().strayed;
