@@ -250,6 +250,11 @@ TEST(Seeds, ANewIncarnationExceedsAnUncommittedEpoch) {
     expect_packet_seeds_pass({149000704});
 }
 
+TEST(Seeds, TwoMovedMembersOfALeaderlessGroupFindEachOther) {
+    const Verdict verdict = run_default_seed(1798891466, {.dimensions = *parse_dimensions("all")});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }
