@@ -566,16 +566,20 @@ void PeerDiscovery::found_several(const io::SeveralAddresses& seed) {
 void PeerDiscovery::learn_contacts(const std::vector<wire::Contact>& contacts) {
     if (reaches_leader()) return;
     for (const wire::Contact& contact : contacts) {
-        // A member that moves is declared dead at its old endpoint. A leaderless group then drops
-        // it from the roster at once, so the roster cannot show whether it is still a member.
-        const bool may_have_moved = (context_.is_leaderless() || group_.has(contact.id)) &&
-                                    contact.endpoint != sender_.endpoint_of(contact.id);
+        // A member that moves may be declared dead at its old endpoint. A leaderless group then
+        // drops it from the roster at once, so only a Farewell shows that it is gone for good.
+        const Peer* peer = peers_.find(contact.id);
+        const bool may_be_member = context_.is_leaderless()
+                                       ? peer != nullptr && !peer->sent_farewell
+                                       : group_.has(contact.id);
+        const bool may_have_moved =
+            may_be_member && contact.endpoint != sender_.endpoint_of(contact.id);
         if (contact.id == context_.self || (peers_.is_dead(contact.id) && !may_have_moved))
             continue;
         transport_.learn_key(contact.endpoint, contact.key);
         HelloTarget& greeting = peers_.greet(contact.endpoint, context_.now());
         if (!greeting.owner) greeting.owner = contact.id;
-        // The endpoint's previous owner may be alive elsewhere, which suppresses ordinary Hellos.
+        // send_hellos() skips an endpoint whose recorded owner is alive, even if it has moved.
         if (context_.is_leaderless() && !group_.has(contact.id)) greeting.urgent = true;
     }
 }
