@@ -198,5 +198,29 @@ TEST(MovingLeader, ReadmitsAnObserverWithoutDataDirectoryThatDeclaredItDead) {
     group.expect_all_together();
 }
 
+class RestartAtANewPort : public testing::Test, protected SmallWorld {
+protected:
+    RestartAtANewPort() : SmallWorld(group_of(5, true)) {}
+};
+
+// Two of five members have no quorum, so no Join can update the roster.
+TEST_F(RestartAtANewPort, BroadcastReachesTheMemberBeforeItsJoinIsCommitted) {
+    for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
+    run_for(5s);
+    ASSERT_TRUE(world_.leader());
+    for (Node node = 1; node < world_.machines(); ++node) world_.power_off(node);
+    world_.start(1, true);
+    run_for(5s);
+
+    bool has_arrived = false;
+    world_.on_event = [&](Process& process, const Event& event) {
+        has_arrived |= process.node == 1 && std::holds_alternative<Message>(event);
+    };
+    Process& sender = *world_.process(0);
+    world_.submit(sender, io::SendToGroup{0, Payload(compose_message('g', sender.life, 1, 0))});
+    EXPECT_TRUE(world_.run_until(1s, [&] { return has_arrived; })) << world_.describe();
+    world_.on_event = nullptr;
+}
+
 }  // namespace
 }  // namespace quorate::sim

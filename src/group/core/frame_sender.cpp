@@ -109,12 +109,8 @@ std::uint64_t FrameSender::addressed_run_of(MemberId id) const {
 
 const std::string& FrameSender::endpoint_of(MemberId id) const {
     static const std::string not_known;
+    if (const MemberRecord* member = group_.find(id)) return endpoint_of(*member);
     if (const auto moved = moved_.find(id); moved != moved_.end()) return moved->second;
-    if (const MemberRecord* member = group_.find(id)) {
-        const Peer* again = has_started_since(*member) ? peers_.find(id) : nullptr;
-        const bool has_endpoint = again != nullptr && !again->intro.endpoint.empty();
-        return has_endpoint ? again->intro.endpoint : member->endpoint;
-    }
     const auto left = endpoints_.find(id);
     if (left != endpoints_.end()) return left->second;
     const Peer* peer = peers_.find(id);
@@ -122,8 +118,11 @@ const std::string& FrameSender::endpoint_of(MemberId id) const {
 }
 
 const std::string& FrameSender::endpoint_of(const MemberRecord& member) const {
-    const auto moved = moved_.find(member.id);
-    return moved != moved_.end() ? moved->second : member.endpoint;
+    if (const auto moved = moved_.find(member.id); moved != moved_.end()) return moved->second;
+    // The roster has a restarted member's old endpoint until a leader commits its Join.
+    const Peer* restarted = has_started_since(member) ? peers_.find(member.id) : nullptr;
+    const bool has_endpoint = restarted != nullptr && !restarted->intro.endpoint.empty();
+    return has_endpoint ? restarted->intro.endpoint : member.endpoint;
 }
 
 void FrameSender::remember(const MemberRecord& member) {
@@ -162,7 +161,7 @@ wire::Introduction FrameSender::introduction() const {
 void FrameSender::close_unless_reused(const std::string& endpoint) {
     const auto& roster = group_.roster();
     const bool reused = std::any_of(roster.begin(), roster.end(), [&](const MemberRecord& other) {
-        return other.endpoint == endpoint;
+        return endpoint_of(other) == endpoint;
     });
     if (!reused) transport_.close(endpoint);
 }

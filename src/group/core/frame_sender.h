@@ -75,7 +75,7 @@ public:
     }
     /// Returns the endpoint of `id`, or an empty string if it is unknown.
     const std::string& endpoint_of(MemberId id) const;
-    /// Returns the record's endpoint, unless the member has since replied from another endpoint.
+    /// Returns the record's endpoint, unless the member has since moved or restarted elsewhere.
     const std::string& endpoint_of(const MemberRecord& member) const;
     /// Stores the member's endpoint, so that the member stays reachable if it leaves the roster but
     /// is still a Raft voter.

@@ -299,10 +299,12 @@ std::vector<wire::Contact> PeerDiscovery::some_of(const std::vector<MemberRecord
     const std::size_t first = all > most ? context_.random.below(all) : 0;
     for (std::size_t i = 0; i < all && contacts.size() < most; ++i) {
         const MemberRecord& member = members[(first + i) % all];
+        if (member.id == context_.self) {
+            contacts.push_back({member.id, sender_.own_endpoint(), transport_.key()});
+            continue;
+        }
         const Peer* peer = peers_.find(member.id);
-        const base::PublicKey key = member.id == context_.self ? transport_.key()
-                                    : peer != nullptr          ? peer->key
-                                                               : base::PublicKey();
+        const base::PublicKey key = peer != nullptr ? peer->key : base::PublicKey();
         contacts.push_back({member.id, sender_.endpoint_of(member), key});
     }
     return contacts;
