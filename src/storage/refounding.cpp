@@ -1,6 +1,7 @@
 #include "storage/refounding.h"
 
 #include "codec/snapshot_image.h"
+#include "consensus/recovery_id.h"
 #include "storage/metadata_file.h"
 
 namespace quorate::storage {
@@ -32,7 +33,7 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     consensus::Founding founding = machine.founding();
     founding.epoch = consensus::epoch_after(machine.epoch(), realtime);
     founding.all_vote = false;
-    founding.incarnation = random.id<IncarnationId>();
+    founding.incarnation = consensus::recovery_id(random.id<IncarnationId>(), founding.incarnation);
     founding.spec.size = machine.coming_size();
     // The group may have failed because a run-time change made its timeouts too short to elect a
     // leader. So if such a change left election_min below its default, restore the defaults.
