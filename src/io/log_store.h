@@ -46,6 +46,21 @@ struct Remains {
     raft::TermHistory terms = {};
 };
 
+/// How long an incarnation has existed (group/membership/seniority.h).
+struct Age {
+    IncarnationId incarnation;
+    base::Nanos age{};
+    /// When it had that age, on the monotonic clock; `never` if the host may have rebooted since.
+    base::Nanos measured_at = base::never;
+};
+
+/// A peer that has reported application data to a member without data.
+struct DataHolder {
+    std::string endpoint;
+    std::string name;
+    bool is_witness = false;
+};
+
 class LogStore {
 public:
     virtual ~LogStore() = default;
@@ -69,12 +84,18 @@ public:
             {};  ///< becomes Stored::refusal at every later start
         /// Sets all files aside, and continues the current start with an empty log.
         bool sets_aside = false;
+        /// Replaces Stored::data_holders. The write's other fields are ignored.
+        std::shared_ptr<const std::vector<DataHolder>> data_holders = {};
     };
     /// Never blocks. Numbers go up; Written tells of each, in their order.
     virtual void write(std::uint64_t number, Write write) = 0;
     /// The state stands for all entries up to its index: they may be forgotten. Nobody waits for
     /// it.
     virtual void compact(std::shared_ptr<const raft::Snapshot> state) = 0;
+
+    /// Replaces Stored::age in the background. Never blocks, and reports no failure: an outdated
+    /// age is still a valid lower bound.
+    virtual void store_age(const Age& age) = 0;
 
     /// A state from before the last one, and the entries between the two.
     struct Earlier {
@@ -102,6 +123,8 @@ public:
         /// Write::sets_aside.
         std::optional<Refusal> refusal = {};
         std::optional<Remains> remains = {};
+        std::optional<Age> age = {};                ///< may describe an earlier incarnation
+        std::vector<DataHolder> data_holders = {};  ///< empty if `base` is set
     };
 };
 

@@ -74,6 +74,14 @@ void Disk::compact(std::shared_ptr<const raft::Snapshot> state) {
     wanted_.notify();
 }
 
+void Disk::store_age(const io::Age& age) {
+    {
+        const std::lock_guard lock(mutex_);
+        age_ = age;
+    }
+    wanted_.notify();
+}
+
 std::optional<io::Written> Disk::take() {
     // Release each snapshot whose only remaining reference is in lent_. The disk thread has dropped
     // its own reference, so it no longer uses that snapshot.
@@ -97,6 +105,12 @@ void Disk::work() {
     bool wrote_log = false;
     std::unique_lock lock(mutex_);
     while (outcome) {
+        if (const auto age = std::exchange(age_, std::nullopt)) {
+            lock.unlock();
+            log_writer_.store_age(*age);
+            no_room_ahead_ = false;
+            lock.lock();
+        }
         // A snapshot may cover entries that are still queued, and must not reach the log before
         // them. While writes are queued, write_log() takes the snapshot together with them.
         if (state_ && waiting_.empty()) log_writer_.compact(std::exchange(state_, nullptr));
@@ -128,7 +142,7 @@ void Disk::work() {
 /// marker (Journal::mark()) is due. If no marker is needed, waits without a timeout and returns
 /// false.
 bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
-    const auto comes = [this] { return ends_ || state_ || !waiting_.empty(); };
+    const auto comes = [this] { return ends_ || state_ || age_ || !waiting_.empty(); };
     if (!log_writer_.is_marked())
         return !wanted_.wait_until(lock, deadline_after(mark_after_), comes);
     wanted_.wait(lock, comes);

@@ -44,6 +44,7 @@ public:
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
+    void store_age(const io::Age& age) override;
     /// Returns the disk thread's latest report: its write progress, a shortage of space or
     /// descriptors, or the error that stopped it. Returns nullopt if there is no new report since
     /// the last call. Also frees the writes and snapshots that the disk thread has finished with.
@@ -103,6 +104,7 @@ private:
     /// that write completes, `unrecorded_` and the marker files are cleared.
     std::optional<std::uint64_t> action_write_;
     std::shared_ptr<const raft::Snapshot> state_;
+    std::optional<io::Age> age_;  ///< the age that is waiting to be stored
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};
     DurationHistogram syncs_;  ///< durations of log writes; used only by the disk thread

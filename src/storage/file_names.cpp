@@ -13,7 +13,8 @@ constexpr std::string_view spare_prefix = "spare-";
 
 bool is_whole(const std::string& name) {
     return name == metadata_name || name == manifest_name || name == only_joins ||
-           number_in(name, FileKind::log) || number_in(name, FileKind::state);
+           name == age_name || name == data_holders_name || number_in(name, FileKind::log) ||
+           number_in(name, FileKind::state);
 }
 
 }  // namespace

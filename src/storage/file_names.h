@@ -15,6 +15,8 @@ inline constexpr const char* manifest_name = "member-manifest";  ///< see manife
 /// The name of the marker file that `quorate repair` leaves. While it exists and the member has no
 /// data, the member may join a group but not found one.
 inline constexpr const char* only_joins = "joins";
+inline constexpr const char* age_name = "member-age";             ///< see side_files.h
+inline constexpr const char* data_holders_name = "data-holders";  ///< see side_files.h
 
 /// The temporary name of a new segment file while it is being filled with zeros.
 inline constexpr const char* unfinished_log = "new-log";

@@ -9,6 +9,14 @@ bool is_gone(const Folder& folder, const std::string& name) {
     return names && !is_among(name, *names);
 }
 
+Result<std::string> read_file(Folder& folder, const std::string& name) {
+    auto file = folder.open(name);
+    if (!file) return file.error();
+    std::string text((*file)->size(), '\0');
+    if (auto read = (*file)->read(0, text.data(), text.size()); !read) return read.error();
+    return text;
+}
+
 Result<> sync_and_name(Folder& folder, File& file, const std::string& from, const std::string& to) {
     if (auto synced = file.sync(); !synced) return synced;
     if (auto named = folder.rename(from, to); !named) return named;

@@ -60,6 +60,9 @@ public:
 /// an operator removed the file.
 bool is_gone(const Folder& folder, const std::string& name);
 
+/// Returns the whole content of the small file `name`.
+Result<std::string> read_file(Folder& folder, const std::string& name);
+
 /// Syncs `file`, renames it from `from` to `to`, and syncs the directory. After a power loss, `to`
 /// is either the complete file or unchanged.
 Result<> sync_and_name(Folder& folder, File& file, const std::string& from, const std::string& to);

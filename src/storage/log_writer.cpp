@@ -3,12 +3,17 @@
 #include <type_traits>
 
 #include "raft/log.h"
+#include "storage/side_files.h"
 
 namespace quorate::storage {
 
 Result<> LogWriter::add(const io::LogStore::Write& write) {
     if (write.sets_aside) return start_empty_log();
     if (write.refusal) return journal_->record(*write.refusal);
+    if (write.data_holders) {
+        return journal_->log_state().is_frozen ? Done{}
+                                               : write_data_holders(folder_, *write.data_holders);
+    }
     if (write.incarnation) {
         if (auto recorded = journal_->record(write.incarnation); !recorded) return recorded;
     }
@@ -74,6 +79,13 @@ Result<> LogWriter::write_piece() {
     if (auto added = journal_->add(saved, false); !added) return added;
     if (auto synced = journal_->sync(); !synced) return synced;
     return journal_->forget();
+}
+
+void LogWriter::store_age(const io::Age& age) {
+    if (journal_->log_state().is_frozen) return;
+    works_ahead_ = true;
+    (void)write_age(folder_, age);
+    works_ahead_ = false;
 }
 
 Result<> LogWriter::preallocate() {

@@ -43,12 +43,14 @@ public:
     /// Queues a snapshot for write_piece(), replacing any queued snapshot that has not been
     /// started. A snapshot that is already being written is finished first.
     void compact(std::shared_ptr<const raft::Snapshot> state) { next_state_ = std::move(state); }
+    /// Writes the age file, unless the directory is frozen. A failure is harmless, and ignored.
+    void store_age(const io::Age& age);
     bool has_state() const { return next_state_ || writer_; }
     Result<> write_piece();
     bool needs_preallocation() const { return journal_->needs_preallocation(); }
     Result<> preallocate();
     void skip_preallocation() { journal_->skip_preallocation(); }
-    /// Returns true while a snapshot chunk is being written or a segment is being preallocated. If
+    /// Returns true while a snapshot chunk or the age is written, or a segment preallocated. If
     /// space or descriptors run out, the caller can abandon such background work instead of
     /// delaying the log.
     bool works_ahead() const { return works_ahead_; }

@@ -47,14 +47,6 @@ std::optional<std::uint64_t> newer_format(const std::string& text) {
     return version;
 }
 
-Result<std::string> text_in(Folder& folder) {
-    auto file = folder.open(metadata_name);
-    if (!file) return file.error();
-    std::string text((*file)->size(), '\0');
-    if (auto read = (*file)->read(0, text.data(), text.size()); !read) return read.error();
-    return text;
-}
-
 /// Returns true if `name` is the name of a segment or a snapshot file.
 bool is_kept_data(const std::string& name) {
     return number_in(name, FileKind::log) || number_in(name, FileKind::state);
@@ -83,7 +75,7 @@ Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string&
             path, recovered ? "a recovery was interrupted: run `quorate recover --yes` to finish it"
                             : "the metadata file 'member' is missing");
     }
-    const auto text = text_in(folder);
+    const auto text = read_file(folder, metadata_name);
     if (!text) return text.error();
     if (auto metadata = parse_metadata(*text)) return metadata;
     const auto newer = newer_format(*text);
@@ -98,7 +90,7 @@ Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path) {
     const auto metadata = read_metadata(folder, path);
     if (metadata && *metadata) return FoundMetadata{**metadata, {}};
     if (metadata) return unusable_directory(path, "it contains no member data");
-    const auto text = text_in(folder);
+    const auto text = read_file(folder, metadata_name);
     const auto owner = text && newer_format(*text) ? std::nullopt : owner_of(folder);
     if (!owner) return metadata.error();
     return FoundMetadata{{{}, *owner}, metadata.error()};

@@ -2,6 +2,8 @@
 
 #include "codec/snapshot_image.h"
 #include "raft/log.h"
+#include "storage/file_names.h"
+#include "storage/side_files.h"
 
 namespace quorate::storage {
 
@@ -29,7 +31,11 @@ Result<Recovered> load_at_startup(Folder& folder, MemberId owner, const MemberOp
         return member.auto_repair ? load_remains(folder, owner, found.error()) : found.error();
     Manifest& manifest = found->log_state.manifest;
     if (!manifest.refusal) {
+        if (auto read = read_side_files(folder, found->stored); !read) return read.error();
         if (!found->stored.base) return found;
+        // The member has data of its own now, so its list of data holders is obsolete.
+        if (!is_gone(folder, data_holders_name))
+            found->log_state.leftovers.emplace_back(data_holders_name);
         manifest.incarnation = incarnation_in(*found->stored.base);
         found->log_state.terms = terms_of(found->stored);
         return found;

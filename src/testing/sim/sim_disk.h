@@ -31,6 +31,9 @@ public:
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
+    void store_age(const io::Age& age) override {
+        if (works()) log_writer_.store_age(age);
+    }
     std::uint64_t run() const { return log_writer_.run(); }
     const base::Lineage& lineage() const { return log_writer_.lineage(); }
     /// Syncs all writes immediately, as a real member does before it reports that it left the
