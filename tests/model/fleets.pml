@@ -3,12 +3,12 @@
  *
  * The network has two sides, and hosts move between them at any step. Hosts on one side know each
  * other's status. Every incarnation holds data, and is led on a side that has a quorum of its seats.
- * Incarnations are numbered in the order of their founding epochs. The simulator covers stale
- * statuses, witnesses and wrong clocks.
+ * Incarnations are numbered in the order of their age. verdicts.pml covers stale statuses, and the
+ * simulator witnesses and wrong clocks.
  *
  * N is the group's size (at most 5), and SEATS the number of voters. BLANKS limits the replacements,
- * and RECOVERIES is 0 or 1. IGNORE_DATA, OLDER_WINS and KEEP_EPOCH each break one rule, as does a
- * SEATS below N, to show that the assertions can fail. A set of hosts is a bit mask.
+ * and RECOVERIES is 0 or 1. IGNORE_DATA, OLDER_WINS, RECOVERY_WINS and KEEP_EPOCH each
+ * break one rule, as does a SEATS below N, to show that the assertions can fail. A set of hosts is a bit mask.
  */
 #define ALL ((1 << N) - 1)
 #define ME (1 << _pid)
@@ -23,20 +23,24 @@ byte seats[INCARNATIONS];
 byte epoch[INCARNATIONS];    /* of the fencing tokens */
 byte founded = 0;
 byte recovered = INCARNATIONS;  /* the incarnation that a recovery created, if any */
+byte kept = 0;  /* the earlier incarnations that have been led ever since the recovery */
 byte blanks = 0;
 bool healed = false;
 
 /* Each of these becomes false when its property is violated. */
-bool one_leader = true, data_respected = true, recovery_survives = true, tokens_grow = true;
+bool one_leader = true, data_respected = true, recovery_survives = true, healthy_survives = true, tokens_grow = true;
 
 #define SIDE (left ^ (ALL * ((left & ME) == 0)))
 #define LED_ON(i, side) (COUNT(voters[i] & (side)) > seats[i] / 2)
 #define LED(i) (LED_ON(i, left) || LED_ON(i, ALL & ~left))
 #define WITH_DATA (members[0] | members[1] | members[2])
+#define KEPT(i) (kept >> (i) & 1)
 #ifdef OLDER_WINS
 #define SUPERSEDES(i, j) false
-#else
+#elif defined(RECOVERY_WINS)
 #define SUPERSEDES(i, j) (i == recovered && j < i)
+#else
+#define SUPERSEDES(i, j) (i == recovered && j < i && !KEPT(j))
 #endif
 #define PREVAILS(i, j) (SUPERSEDES(i, j) || (i < j && !SUPERSEDES(j, i)))
 #ifdef IGNORE_DATA
@@ -45,7 +49,8 @@ bool one_leader = true, data_respected = true, recovery_survives = true, tokens_
 #define MAY_FOUND ((WITH_DATA & SIDE) == 0)
 #endif
 
-inline leave(i) { members[i] = members[i] & ~ME; voters[i] = voters[i] & ~ME }
+inline note_quorums() { kept = kept & (LED(0) | LED(1) << 1) }
+inline leave(i) { members[i] = members[i] & ~ME; voters[i] = voters[i] & ~ME; note_quorums() }
 inline leave_all() { leave(0); leave(1); leave(2) }
 inline found(hosts, count) {
     members[founded] = hosts; voters[founded] = hosts; seats[founded] = count;
@@ -69,18 +74,19 @@ inline found(hosts, count) {
 #define MEET(i, j) \
     :: d_step { (members[j] & ME) && ((SUPERSEDES(i, j) && (members[i] & SIDE)) || \
                 (LED_ON(i, SIDE) && (PREVAILS(i, j) || (!LED_ON(j, SIDE) && !SUPERSEDES(j, i))))) -> \
-        RAISE(i, j); leave(j); \
-        tokens_grow = epoch[i] > epoch[j]; recovery_survives = j != recovered || i > j; \
-        assert(tokens_grow); assert(recovery_survives) }
+        healthy_survives = i != recovered || !KEPT(j) || !LED_ON(j, SIDE); \
+        recovery_survives = j != recovered || i > j || KEPT(i); RAISE(i, j); leave(j); \
+        tokens_grow = epoch[i] > epoch[j]; \
+        assert(tokens_grow); assert(recovery_survives); assert(healthy_survives) }
 
 active [N] proctype member() {
     founded > 0;
 end:
     do
-    :: d_step { !healed -> left = left ^ ME }
+    :: d_step { !healed -> left = left ^ ME; note_quorums() }
     :: d_step { !healed && blanks < BLANKS -> blanks++; leave_all(); blank = blank | ME }
     :: d_step { RECOVERIES && !healed && recovered == INCARNATIONS && founded < INCARNATIONS && (WITH_DATA & ME) ->
-        leave_all(); recovered = founded; found(ME, 1) }
+        leave_all(); kept = 3; note_quorums(); recovered = founded; found(ME, 1) }
     :: d_step { founded < INCARNATIONS && (blank & ME) && COUNT(blank & SIDE) > N / 2 && MAY_FOUND ->
         data_respected = (WITH_DATA & SIDE) == 0; assert(data_respected);
         found(blank & SIDE, SEATS) }
