@@ -17,6 +17,7 @@ struct HeldDisk final : io::LogStore {
         if (!write.entries.empty()) last_entry = write.entries.back().index;
     }
     void compact(std::shared_ptr<const raft::Snapshot>) override {}
+    void store_age(const io::Age&) override {}
 };
 
 /// Runs the only member of a group, with a manual clock and a fake disk.

@@ -23,6 +23,7 @@ struct HeldUpDisk final : io::LogStore {
 
     void write(std::uint64_t number, Write) override { begun = number; }
     void compact(std::shared_ptr<const raft::Snapshot>) override {}
+    void store_age(const io::Age&) override {}
     std::vector<io::Written> take() {
         if (held || begun == told) return {};
         return {{told = begun, {}}};

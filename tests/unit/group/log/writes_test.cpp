@@ -14,6 +14,7 @@ struct SlowStore final : io::LogStore {
     std::vector<std::uint64_t> begun;
 
     void write(std::uint64_t number, Write) override { begun.push_back(number); }
+    void store_age(const io::Age&) override {}
     void compact(std::shared_ptr<const raft::Snapshot>) override {}
 };
 
