@@ -122,6 +122,17 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the majority's: check its time service."
 
+      - alert: QuorateOtherLeader
+        expr: |
+          max without (exported_group) (label_replace(
+            quorate_other_leader,
+            "group", "$1", "exported_group", "(.+)")) == 1
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} sees a second leader of {{ $labels.group }}: quorate status names it."
+
       - alert: QuorateDiskStalled
         expr: |
           max without (exported_group) (label_replace(

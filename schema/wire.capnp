@@ -127,6 +127,22 @@ struct Standing {
   tokenEpoch @15 :UInt64;       # the epoch of the incarnation's fencing tokens; 0 before its first commit
   recovered @16 :Bool;          # `quorate recover` created the incarnation
   empty @17 :Bool;              # for a durable group: the sender has no application data
+  # Set from version 0.4.0: in every reply, and in a Hello to a peer outside the sender's roster.
+  seniority @18 :Seniority;
+}
+
+# Decides which incarnation survives a split (docs/internals/protocol.md, Split).
+struct Seniority {
+  ageNs @0 :Int64;              # since the founding, or since a recovered member's first start
+  ledForNs @1 :Int64;           # since the incarnation last lacked a leader for longer than a failover
+  size @2 :UInt32;
+  versions @3 :Versions;        # set by a leader that has met another incarnation
+  verdict @4 :Verdict;          # of a lease holder, about the receiver's incarnation
+  ground @5 :Ground;            # the rule behind the verdict
+
+  enum Versions { unknown @0; current @1; mixed @2; }
+  enum Verdict { none @0; stays @1; concedes @2; }
+  enum Ground { date @0; size @1; keptQuorum @2; recovery @3; data @4; age @5; }
 }
 
 # The position of the last entry in a member's log.
@@ -154,7 +170,7 @@ struct Hello {
   provenance @5 :Provenance;    # set by durable members from protocol level 6
 }
 
-# Lets members recognize copies of data directories. The last three fields are set only in a reply.
+# Lets members recognize copies of data directories. The last four fields are set only in a reply.
 struct Provenance {
   tokens @0 :List(UInt32);      # of the sender's most recent starts, beginning with the current one
   admitted @1 :Bool;            # the group has committed the sender's current start
@@ -162,6 +178,9 @@ struct Provenance {
   # The commit index and the terms up to it: with an objection, or from a lease holder to a member that only joins.
   commit @3 :UInt64;
   terms @4 :List(TermSpan);
+  # From a lease holder to a member that only joins: how many entries up to `commit` are on the disk
+  # of no live member that stores data. Set from version 0.4.0.
+  unstored @5 :UInt64;
 
   enum Objection { none @0; suspected @1; confirmed @2; }
 }
@@ -634,6 +653,8 @@ struct Status {
   clockIsMeasured @22 :Bool;
   clockOffsetNs @23 :Int64;     # the wall clock minus the majority time
   clockOffsetErrorNs @24 :Int64;
+  waitingFor @25 :Text;
+  otherLeader @26 :Text;
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;

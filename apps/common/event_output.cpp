@@ -362,6 +362,8 @@ void add_status(Json& reply, const GroupStatus& status) {
     reply["may_fail"] = status.may_fail;
     if (status.keys_omitted) reply["keys_omitted"] = true;
     if (!status.join_problem.empty()) reply["join_problem"] = status.join_problem;
+    if (!status.waiting_for.empty()) reply["waiting_for"] = status.waiting_for;
+    if (!status.other_leader.empty()) reply["other_leader"] = status.other_leader;
     if (!status.timing) return;
     const auto in_ms = [](Duration time) {
         const std::chrono::duration<double, std::milli> exact = time;

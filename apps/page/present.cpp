@@ -144,6 +144,7 @@ void find_member_problems(const View& view, Findings& findings) {
     std::vector<std::string> wrong_clocks;
     std::map<std::string, std::vector<std::string>> beacons;
     std::map<std::string, std::vector<std::string>> waiting;
+    std::map<std::string, std::vector<std::string>> other_leaders;
     for (const InspectedStatus* each : view.responses()) {
         const GroupStatus& its = each->status;
         if (view.is_formed() && its.state == State::outside) {
@@ -153,6 +154,8 @@ void find_member_problems(const View& view, Findings& findings) {
         if (its.disk_stalled) stalled.push_back(as_text(each->name));
         if (is_clock_off(its)) wrong_clocks.push_back(as_text(each->name));
         if (!its.join_problem.empty()) waiting[its.join_problem].push_back(as_text(each->name));
+        if (!its.other_leader.empty())
+            other_leaders[its.other_leader].push_back(as_text(each->name));
         if (!its.beacon_problem.empty()) {
             beacons[its.beacon_problem].push_back(as_text(each->name));
         }
@@ -177,6 +180,11 @@ void find_member_problems(const View& view, Findings& findings) {
     for (const auto& [problem, names] : waiting) {
         findings.warning(with_verb(names, "is", "are") +
                          " waiting: " + as_text(problem, max_message_length) + ".");
+    }
+    for (const auto& [leader, names] : other_leaders) {
+        findings.warning(with_verb(names, "sees", "see") +
+                         " the leader of another group with this name: " +
+                         as_text(leader, max_message_length) + ".");
     }
     for (const auto& [problem, names] : beacons) {
         findings.warning("The discovery beacon of " + some_of(names) + " is not working (" +

@@ -236,15 +236,22 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << "members      " << status.members.size() << '\n'
          << readable_standby(status, screen);
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
-    if (!status.join_problem.empty())
-        text << "waiting      " << judged(false, status.join_problem) << '\n';
-    // Discovery prefers this member to the blank ones whose `join_problem` names it.
-    const bool may_lead = status.state == State::follower || status.state == State::candidate;
-    if (status.incarnation && !status.quorum && may_lead) {
-        text << "waiting      this member holds the group's data: start or reconnect the others\n"
-                "             (if a durable group has lost them, see `quorate recover --help`)\n";
+    // A member before version 0.4.0 reports only `join_problem`.
+    const std::string& waiting =
+        status.waiting_for.empty() ? status.join_problem : status.waiting_for;
+    if (!waiting.empty()) {
+        text << "waiting      " << judged(false, waiting) << '\n';
+    } else if (!status.leader && !is_leaderless) {
+        text << "waiting      " << judged(false, "for a leader: start or reconnect the others")
+             << '\n';
     }
-
+    if (!status.other_leader.empty()) {
+        text << "other leader "
+             << judged(false, status.other_leader +
+                                  " leads another group with this name: stop or "
+                                  "rename the one that does not belong here")
+             << '\n';
+    }
     if (status.clock_offset) {
         const bool is_off = is_clock_off(status);
         text << "clock        " << judged(!is_off, readable_clock_offset(status))

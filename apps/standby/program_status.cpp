@@ -118,7 +118,9 @@ std::optional<Assessment> assess(const GroupStatus& group) {
             group.quorum ? "no program is active" : "no program is active: there is no quorum";
         return result;
     }
-    if (expects_standby && result.ready.empty()) {
+    if (!group.other_leader.empty()) {
+        result.problem = "another group with this name has a leader: " + group.other_leader;
+    } else if (expects_standby && result.ready.empty()) {
         result.problem = "no standby is ready";
     } else if (expects_standby && group.size > 2 && group.may_fail == 0) {
         result.problem = "the group would lose its quorum with the next member that fails";

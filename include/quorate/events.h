@@ -338,6 +338,12 @@ struct GroupStatus {
     /// `group` and `monotonic`.
     std::optional<Duration> clock_offset = {};
     Duration clock_offset_error{};  ///< bounds the error of that measurement
+    /// What this member waits for, and the next step. Empty once it has joined and has a leader. Equals `join_problem`
+    /// if that is set.
+    std::string waiting_for = {};
+    /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this
+    /// member has met none within the last seconds. Two components may then act as the leader.
+    std::string other_leader = {};
     bool operator==(const GroupStatus&) const = default;
 };
 

@@ -142,6 +142,7 @@ struct GroupMetrics {
     std::uint64_t datagram_send_errors = 0;  ///< datagrams that the kernel refused, as with EMSGSIZE
     std::optional<Duration> clock_offset = {};  ///< as in GroupStatus
     Duration clock_offset_error{};              ///< as in GroupStatus
+    bool other_leader = false;                  ///< true while GroupStatus::other_leader is set
 };
 
 }  // namespace quorate

@@ -144,6 +144,9 @@ void describe_leadership(Describer& to) {
     to.gauge("disk_stalled",
              "1 if a write to the data directory has been pending for 5 s, 0 otherwise.",
              [](const GroupMetrics& m) { return m.disk_stalled ? 1 : 0; });
+    to.gauge("other_leader",
+             "1 if another group with this name has a lease holder in reach, 0 otherwise.",
+             [](const GroupMetrics& m) { return m.other_leader ? 1 : 0; });
     to.counter("auto_repairs_total",
                "Number of times that auto_repair has set the data directory aside.",
                [](const GroupMetrics& m) { return m.auto_repairs; });

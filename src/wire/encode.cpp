@@ -29,6 +29,7 @@ using consensus::write_id;
 /// The frame's own fields, and those of any body that has no lists or payloads.
 constexpr std::size_t frame_words = 64;
 constexpr std::size_t log_end_words = 4;
+constexpr std::size_t seniority_words = 4;
 constexpr std::size_t contact_words = 5;
 /// What is each receiver's own stands before all lists and payloads, so well within that.
 constexpr std::size_t own_bytes = 4096;
@@ -42,7 +43,8 @@ std::size_t words_of(const Introduction& self) {
     return words_of(self.name) + words_of(self.endpoint);
 }
 std::size_t words_of(const Standing& standing) {
-    return words_of(standing.leader_endpoint) + log_end_words + 1;
+    return words_of(standing.leader_endpoint) + log_end_words + 1 +
+           (standing.seniority ? seniority_words : 0);
 }
 std::size_t words_of(const base::PublicKey& key) {
     return key ? key.bytes.size() / 8 : 0;
@@ -55,7 +57,7 @@ std::size_t words_of(const std::vector<Contact>& contacts) {
     return words;
 }
 std::size_t words_of(const Provenance& provenance) {
-    return 6 + provenance.tokens.size() / 2 + codec::words_of(provenance.terms);
+    return 7 + provenance.tokens.size() / 2 + codec::words_of(provenance.terms);
 }
 struct MeasureRaft {
     std::size_t operator()(const raft::Append& append) const {
@@ -173,6 +175,15 @@ void write(capn::Standing::Builder to, const Standing& standing) {
         end.setIndex(standing.inheritance->index);
     }
     to.setUnused(standing.unused);
+    if (const auto& seniority = standing.seniority) {
+        auto written = to.initSeniority();
+        written.setAgeNs(seniority->age.count());
+        written.setLedForNs(seniority->led_for.count());
+        written.setSize(seniority->size);
+        written.setVersions(to_schema<capn::Seniority::Versions>(seniority->versions));
+        written.setVerdict(to_schema<capn::Seniority::Verdict>(seniority->verdict));
+        written.setGround(to_schema<capn::Seniority::Ground>(seniority->ground));
+    }
     if (!standing.leader_endpoint.empty()) to.setLeaderEndpoint(as_text(standing.leader_endpoint));
 }
 
@@ -194,6 +205,7 @@ void write(capn::Provenance::Builder to, const Provenance& provenance) {
     to.setAdmitted(provenance.admitted);
     to.setObjection(to_schema<capn::Provenance::Objection>(provenance.objection));
     to.setCommit(provenance.commit);
+    to.setUnstored(provenance.unstored);
     codec::write_terms(to.initTerms(count_of(provenance.terms.spans.size())), provenance.terms);
 }
 

@@ -59,6 +59,28 @@ struct LogEnd {
     auto operator<=>(const LogEnd&) const = default;
 };
 
+/// Whether all members of a leader's roster report a Seniority, as they do from version 0.4.0.
+enum class Versions : std::uint8_t { unknown, current, mixed };
+/// A lease holder's statement about a split between its incarnation and the receiver's.
+enum class Verdict : std::uint8_t {
+    none,
+    stays,     ///< The receiver's incarnation must end.
+    concedes,  ///< The receiver's lease holder may state `stays`.
+};
+/// The rule that chooses the survivor of a split (group/membership/ranking.h).
+enum class Ground : std::uint8_t { date, size, kept_quorum, recovery, data, age };
+
+/// Decides which incarnation survives a split. All zeros if the sender is in no incarnation.
+struct Seniority {
+    base::Nanos age{};      ///< See group/membership/age_tracker.h.
+    base::Nanos led_for{};  ///< See group/membership/age_tracker.h.
+    std::uint32_t size = 0;
+    Versions versions = Versions::unknown;
+    Verdict verdict = Verdict::none;
+    Ground ground = Ground::date;  ///< of `verdict`
+    bool operator==(const Seniority&) const = default;
+};
+
 /// What a member knows of the incarnation it is in; all none or 0 while outside.
 struct Standing {
     IncarnationId incarnation;
@@ -85,6 +107,8 @@ struct Standing {
     std::uint64_t token_epoch = 0;
     bool recovered = false;  ///< True if `quorate recover` created the incarnation.
     bool empty = false;  ///< True if the group is durable and the sender has no application data.
+    /// Set from version 0.4.0: in every reply, and in a Hello to a peer outside the roster.
+    std::optional<Seniority> seniority = {};
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.
@@ -111,6 +135,9 @@ struct Provenance {
     /// member that only joins.
     raft::Index commit = 0;
     raft::TermHistory terms = {};
+    /// From a lease holder to a member that only joins: how many entries up to `commit` are on the
+    /// disk of no live member that stores data.
+    raft::Index unstored = 0;
 };
 
 /// "Who is there?" To an endpoint, whoever is behind it.

@@ -20,6 +20,7 @@ Provenance FrameReader::provenance(capn::Provenance::Reader source) {
     read.admitted = source.getAdmitted();
     read.objection = enumerator(source.getObjection(), Objection::confirmed);
     read.commit = source.getCommit();
+    read.unstored = std::min(read.commit, source.getUnstored());
     require(codec::read_terms(source.getTerms(), read.terms), "invalid term history");
     return read;
 }

@@ -127,6 +127,8 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     }
     read.keys_omitted = source.getKeysOmitted();
     read.join_problem = sentence(source.getJoinProblem());
+    read.waiting_for = sentence(source.getWaitingFor());
+    read.other_leader = sentence(source.getOtherLeader());
     require(source.getMembers().size() <= limits_.members, "too many members in a status response");
     for (const auto member : source.getMembers()) {
         read.members.push_back({some_id<MemberId>(member.getId()), required_name(member.getName()),

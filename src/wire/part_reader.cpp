@@ -86,6 +86,15 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
         const auto end = source.getInheritance();
         read.inheritance = LogEnd{end.getEpoch(), end.getTerm(), end.getIndex()};
     }
+    if (source.hasSeniority()) {
+        const auto seniority = source.getSeniority();
+        read.seniority = Seniority{time(seniority.getAgeNs()),
+                                   time(seniority.getLedForNs()),
+                                   seniority.getSize(),
+                                   enumerator(seniority.getVersions(), Versions::mixed),
+                                   enumerator(seniority.getVerdict(), Verdict::concedes),
+                                   enumerator(seniority.getGround(), Ground::age)};
+    }
     read.leader_endpoint = endpoint_or_none(source.getLeaderEndpoint());
     require(read.incarnation || (!read.leader && !read.quorum && !read.lease),
             "peer status claims a leader, quorum or lease but has no incarnation");

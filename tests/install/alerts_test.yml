@@ -199,6 +199,18 @@ tests:
           - exp_labels: {severity: critical, group: A}
             exp_annotations: {summary: No program stays active in A.}
 
+  - name: A second leader is reported, but a split that ends by itself is not
+    interval: 15s
+    input_series:
+      - {series: 'quorate_other_leader{group="A", instance="anna"}', values: 0 1x4}
+      - {series: 'quorate_other_leader{group="A", instance="bert"}', values: 0x3 1}
+    alert_rule_test:
+      - alertname: QuorateOtherLeader
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A, instance: anna}
+            exp_annotations: {summary: "anna sees a second leader of A: quorate status names it."}
+
   - name: A hung disk is reported, but one long sync is not
     interval: 15s
     input_series:

@@ -75,6 +75,7 @@ struct Context {
     /// True while this member has been without a quorum for longer than refound_after.
     bool has_waited_long = false;
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
+    std::string other_leader;  ///< See GroupStatus::other_leader. Rivals maintains it.
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;
@@ -131,6 +132,11 @@ struct Context {
     }
     WallClock wall_clock() const {
         return {clock, options.member.clock, options.member.clock_error, wall_clocks.majority_time};
+    }
+
+    /// Returns whether this member sends and obeys wire::Seniority.
+    bool has_seniority() const {
+        return options.has_seniority && options.level >= consensus::level_of_fleets;
     }
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }

@@ -111,6 +111,8 @@ struct LoopOptions {
     base::Nanos drain_timeout = std::chrono::seconds(1);
     std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
     bool keys_omitted = false;                        ///< See GroupStatus::keys_omitted.
+    /// If false, the member settles a split as version 0.3.0 does. Only tests clear it.
+    bool has_seniority = true;
 };
 
 /// The number of dropped frames, by cause. A dropped batch of application messages may count once

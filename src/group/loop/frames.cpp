@@ -133,8 +133,11 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
             // requesting votes, but a witness never does, so check each Hello as well.
             if (!m.standing.leader) loop.note_leaderless(from);
-            loop.founding_.note_data(from, m.self, m.standing);
-            if (loop.inside_ && differ_in_size_alone(m.spec, loop.context_.options.spec))
+            loop.note_data(from, m.self, m.standing);
+            if (!loop.inside_ || m.standing.incarnation == loop.group_.incarnation()) return;
+            const GroupSpec theirs =
+                spec_once_retimed(loop.context_, {m.self, m.standing, m.spec, m.nonce, {}});
+            if (differ_in_size_alone(theirs, loop.context_.options.spec))
                 loop.inside_->rivals.note_epoch(m.standing);
         }
         void operator()(const wire::HelloReply& m) { loop.take_hello_reply(from, m); }
@@ -205,9 +208,18 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
     std::visit(Visitor{*this, from}, body);
 }
 
+/// Records whether the sender holds the group's data. A blank member stores that knowledge, because
+/// it could otherwise found an empty group after a restart.
+void GroupLoop::Impl::note_data(const wire::Header& from, const wire::Introduction& sender,
+                                const wire::Standing& standing) {
+    if (!founding_.note_data(from, sender, standing) || store_ == nullptr) return;
+    auto holders = std::make_shared<std::vector<io::DataHolder>>(founding_.data_holders());
+    store_->write(++last_write_, {.data_holders = std::move(holders)});
+}
+
 void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::HelloReply& reply) {
     if (drain_.acknowledge(from.sender, reply.nonce)) return;
-    founding_.note_data(from, reply.self, reply.standing);
+    note_data(from, reply.self, reply.standing);
     if (reply.standing.retimings > 0 || context_.retimed.ever) {
         const bool fresh = discovery_.asked_at(reply) != base::long_ago;
         if (fresh) timings_.consider(from.sender, reply, joining_.is_under_way());
@@ -240,27 +252,40 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
         !in_a_crowd(context_, peers_)) {
         context_.wake_at(now());
     }
-    if (!inside_ || !theirs.incarnation || theirs.incarnation == group_.incarnation()) return;
-    if (const auto why = inside_->rivals.meet(from, *peer)) {
-        if (inside_->rivals.has_stored_data(*peer)) {
-            const std::string reason = *why +
-                                       ". This member's data is intact: run `quorate repair` on "
-                                       "its data directory to join that incarnation";
-            // The losing incarnation must end. Exiting is not enough: a supervisor could restart
-            // its members so quickly that it never loses its quorum. So mark the data directory as
-            // unusable.
-            //
-            // The mark is permanent, so only one of the two incarnations may set it. yields_to()
-            // picks the same loser on both sides, whichever of them has a leader right now.
-            if (inside_->rivals.yields_to(theirs)) store_refusal({reason});
-            return refuse(reason, from.sender);
-        }
-        give_up(*why);
-        // If the other incarnation has this member's former or configured group size, revert to it
-        // first, because the leader refuses a JoinRequest with a different size.
-        sizes_.consider_former(from.sender, reply);
-        joining_.ask(theirs.incarnation, theirs.leader_endpoint);
+    if (!inside_ || !theirs.incarnation) return;
+    if (theirs.incarnation == group_.incarnation()) return inside_->ages.learn_from(*peer);
+    meet_rival(from, reply, *peer);
+}
+
+/// Handles the reply of a member of another incarnation. If this member's incarnation loses, the
+/// member stops if it has stored data, and otherwise joins the other incarnation.
+void GroupLoop::Impl::meet_rival(const wire::Header& from, const wire::HelloReply& reply,
+                                 const Peer& peer) {
+    const auto defeat =
+        inside_->rivals.meet(from, peer, discovery_.asked_at(reply), reply.spec.timing);
+    if (!defeat) return;
+    if (inside_->rivals.has_stored_data(peer)) {
+        const std::string reason =
+            defeat->why +
+            ". This member's data is intact, and may include writes that the other incarnation "
+            "lacks. " +
+            (peer.same_spec ? "" : "The sizes differ: check this member's group name and size. ") +
+            "To discard this data and join that incarnation, run `quorate repair` on this data "
+            "directory. To keep it and discard that incarnation's writes, stop all members of "
+            "both, "
+            "run `quorate recover` on the most complete directory of this one, and `quorate "
+            "repair` on all others";
+        // The losing incarnation must end. Exiting is not enough: a supervisor could restart its
+        // members so quickly that it never loses its quorum. So mark the data directory as
+        // unusable.
+        if (defeat->is_final) store_refusal({reason});
+        return refuse(reason, from.sender);
     }
+    give_up(defeat->why);
+    // If the other incarnation has this member's former or configured group size, revert to it
+    // first, because the leader refuses a JoinRequest with a different size.
+    sizes_.consider_former(from.sender, reply);
+    joining_.ask(reply.standing.incarnation, reply.standing.leader_endpoint);
 }
 
 void GroupLoop::Impl::take_join_request(const wire::Header& from,

@@ -125,6 +125,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     context_.all_vote = spec.max_voters == GroupSpec::max_size;
     spec.max_voters = base::exchanged_max_voters(spec);
     context_.outbox.set_requests_before(context_.numbers_before_run());
+    founding_.remember_data_holders(stored.data_holders);
     if (stored.base || stored.refusal || stored.remains) {
         if (stored.self) context_.self = stored.self;
         stored_ = std::move(stored);
@@ -358,6 +359,8 @@ void GroupLoop::Impl::on_heartbeat() {
         inside_->own_votes.on_heartbeat();
         inside_->expiry.on_heartbeat();
         if (const auto finish = timings_.finish()) proposer_.propose(*finish);
+        inside_->ages.on_heartbeat();
+        inside_->rivals.on_heartbeat();
         if (const auto raise = inside_->rivals.raise_epoch()) proposer_.propose(*raise);
         inside_->admission.on_heartbeat();
         // Without a quorum, probe the disconnected voters: if they have crashed, the group may have

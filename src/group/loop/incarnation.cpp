@@ -46,7 +46,8 @@ Incarnation::Incarnation(Context& context, const GroupState& group, Peers& peers
              [this](const consensus::Command& command) { appender.append(command); }),
       admission(context, group, sender, failure_detector, peers, watch, sizes,
                 [&proposer](const consensus::Command& command) { proposer.propose(command); }),
-      rivals(context, group, peers, watch),
+      ages(context, group, peers, sender, store),
+      rivals(context, group, peers, watch, ages),
       checkpoints(context, group, peers,
                   [&proposer](consensus::Command command) {
                       return !proposer.propose(std::move(command));

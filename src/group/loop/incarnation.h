@@ -60,6 +60,7 @@ struct Incarnation {
     LeadershipTransfer leadership_transfer;
     Expiry expiry;
     Admission admission;
+    AgeTracker ages;
     Rivals rivals;
     CheckpointDriver checkpoints;
     ReplicaReporter replica_reporter;

@@ -77,6 +77,7 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
     watch_.recovered();
+    inside_->ages.recovered(stored.age);
     timings_.extend_startup_wait();
     armed_actions_.end_recovery();
     if (stored.rebooted) inside_->driver.note_reboot();
@@ -359,6 +360,7 @@ void GroupLoop::Impl::finish() {
         inside_->syncs.fail_all(ErrorCode::left,
                                 "this member left the group before the sync completed");
         inside_->driver.persist_applied();
+        if (disk_.is_usable()) inside_->ages.store_age();
     }
     leave_incarnation();
     group_.members_met.clear();

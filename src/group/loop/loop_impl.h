@@ -38,6 +38,7 @@
 #include "group/status/inspections.h"
 #include "group/status/path_watch.h"
 #include "group/status/status_publisher.h"
+#include "group/status/waiting_for.h"
 #include "group/voting/armed_actions.h"
 #include "group/voting/group_clock.h"
 #include "group/voting/timekeeper.h"
@@ -80,6 +81,9 @@ private:
     void take_datagram(const Payload& bytes);
     void dispatch_frame(const wire::Header& from, const wire::Body& body);
     void take_hello_reply(const wire::Header& from, const wire::HelloReply& reply);
+    void note_data(const wire::Header& from, const wire::Introduction& sender,
+                   const wire::Standing& standing);
+    void meet_rival(const wire::Header& from, const wire::HelloReply& reply, const Peer& peer);
     void take_join_request(const wire::Header& from, const wire::JoinRequest& request);
     void take_sync_reply(const wire::Header& from, const wire::SyncReply& reply);
     void connection_closed(io::ConnectionId connection);
@@ -186,8 +190,20 @@ private:
     Founding founding_;
     Joining joining_;
     FrameGate gate_{context_, group_, peers_, joining_, hold_off_, access_};
-    PeerDiscovery discovery_{context_,          group_, peers_, sender_, transport_, hold_off_,
-                             failure_detector_, watch_, sizes_, joining_};
+    PeerDiscovery discovery_{context_,
+                             group_,
+                             peers_,
+                             sender_,
+                             transport_,
+                             hold_off_,
+                             failure_detector_,
+                             watch_,
+                             sizes_,
+                             joining_,
+                             [this](IncarnationId receiver) {
+                                 return inside_ ? inside_->rivals.seniority_for(receiver)
+                                                : wire::Seniority{};
+                             }};
     LeaderlessGroup leaderless_{context_, group_, peers_, sender_, failure_detector_};
     Leaving leaving_;
     RestartGuard restart_guard_{
@@ -251,8 +267,15 @@ private:
     DiagnosticsCollector diagnostics_{context_,          group_, peers_,  sender_, transport_,
                                       failure_detector_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, failure_detector_, watch_};
-    StatusPublisher publisher_{context_, group_,      transport_, watch_,
-                               seats_,   leadership_, disk_,      mailbox_};
+    StatusPublisher publisher_{context_,
+                               group_,
+                               transport_,
+                               watch_,
+                               seats_,
+                               leadership_,
+                               disk_,
+                               mailbox_,
+                               [this] { return waiting_for(context_, group_, peers_, watch_, joining_); }};
     MachinePublisher machine_publisher_{context_, group_, peers_, watch_, mailbox_};
     Inspections inspections_;
     Links links_{context_,   group_,    peers_,   sender_,     transport_,

@@ -19,15 +19,30 @@ bool continues_history(const wire::HelloReply& leader, const io::Remains& remain
 
 }  // namespace
 
+raft::Index count_unstored(const Context& context, const GroupState& group) {
+    const Raft& raft = *group.raft;
+    raft::Index stored = raft.match_index(context.self);
+    for (const MemberRecord& member : group.roster()) {
+        // A member that waits for its repair has been silent under its old id for longer than this.
+        const bool is_live =
+            raft.heard_at(member.id) + context.timing().election_min > context.now();
+        if (is_live && member.role == Role::member)
+            stored = std::max(stored, raft.match_index(member.id));
+    }
+    return raft.commit_index() - std::min(stored, raft.commit_index());
+}
+
 void AutoRepair::begin(io::Remains remains) {
     context_.log_warning("cannot use the data directory: " + remains.problem +
                          "; auto_repair waits for a leader among the other members");
     context_.set_join_problem(
         "the data directory is unusable, and auto_repair waits for a leader: start or reconnect "
-        "the other members or, if most are lost, run `quorate recover`");
+        "the other members. Only if most of them are permanently lost, run `quorate recover` on "
+        "the most complete data directory, which discards the writes that it lacks");
     context_.only_joins = true;
     remains_ = std::move(remains);
     since_ = context_.now();
+    needed_.reset();
 }
 
 bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
@@ -41,8 +56,19 @@ bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
     if (!reply.provenance.tokens.empty() && !reply.provenance.admitted) return false;
     if (!continues_history(reply, *remains_)) {
         context_.set_join_problem(
-            "the data directory is unusable, but may hold writes that the leader lacks: run "
-            "`quorate repair` to discard them, or `quorate recover` to keep them");
+            "the data directory is unusable, but may hold writes that the leader lacks. To discard "
+            "them, stop this member and run `quorate repair` on it. To keep them and discard the "
+            "leader's history, stop all members, run `quorate recover` on this one and `quorate "
+            "repair` on the others");
+        return false;
+    }
+    const wire::Provenance& log = reply.provenance;
+    needed_ = std::min(needed_.value_or(log.commit), log.commit);
+    if (log.commit - log.unstored < *needed_) {
+        context_.set_join_problem(
+            "the data directory is unusable, but may hold the only stored copy of acknowledged "
+            "writes: auto_repair waits until another member has stored them. Check the leader's "
+            "disk, and do not stop the leader");
         return false;
     }
     context_.log_warning(

@@ -2,17 +2,25 @@
 //
 // While it waits for that decision, the member is in no incarnation and only exchanges Hellos under
 // a new id. If a leader renews its lease during the wait, it has a quorum without this member. That
-// quorum intersects every quorum that has acknowledged a write, so discarding the directory loses
-// no acknowledged write. The argument requires that the leader's log extends the log in the
-// directory. AutoRepair checks this against the part of the directory that is still readable.
+// quorum intersects every quorum that has acknowledged a write, so the leader has committed all of
+// them. Discarding the directory then loses no acknowledged write, on two conditions:
+// - The leader's log extends the log in the directory. AutoRepair checks this against the part of
+//   the directory that is still readable.
+// - Those writes are on another disk. A leader whose disk hangs may have them only in memory, and a
+//   witness stores no data.
 #pragma once
 
 #include <optional>
 
 #include "group/core/context.h"
+#include "group/core/group_state.h"
 #include "io/log_store.h"
 
 namespace quorate::group {
+
+/// Returns how many committed entries are on the disk of no live member that stores data. This
+/// member must be the leader.
+raft::Index count_unstored(const Context& context, const GroupState& group);
 
 class AutoRepair {
 public:
@@ -30,6 +38,9 @@ private:
     Context& context_;
     std::optional<io::Remains> remains_;
     Nanos since_{};
+    /// The first commit index that a lease holder reported during the wait. It covers every write
+    /// that this member has acknowledged.
+    std::optional<raft::Index> needed_;
 };
 
 }  // namespace quorate::group

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <tuple>
 
 #include "base/drift.h"
 #include "codec/snapshot_image.h"
@@ -53,18 +54,40 @@ bool Founding::waits_for_better_claim() const {
     });
 }
 
-void Founding::note_data(const wire::Header& from, const wire::Introduction& sender,
+void Founding::remember_data_holders(const std::vector<io::DataHolder>& stored) {
+    for (const io::DataHolder& holder : stored) data_holders_[holder.endpoint] = {holder};
+}
+
+bool Founding::note_data(const wire::Header& from, const wire::Introduction& sender,
                          const wire::Standing& standing) {
     if (group_.raft || !context_.options.spec.durable || from.run == 0 ||
         sender.role == Role::observer)
-        return;
+        return false;
     if (standing.incarnation && !standing.unused && !standing.empty) {
-        if (data_holders_.size() >= context_.options.member.peers)
+        const bool is_new = !data_holders_.contains(sender.endpoint);
+        if (is_new && data_holders_.size() >= context_.options.member.peers)
             data_holders_.erase(data_holders_.begin());
-        data_holders_[sender.endpoint] = {sender, context_.now()};
-    } else if (!standing.incarnation && !standing.only_joins) {
-        data_holders_.erase(sender.endpoint);  // The operator has deleted the data.
+        data_holders_[sender.endpoint] = {
+            {sender.endpoint, sender.name, sender.role == Role::witness},
+            context_.now(),
+            standing.quorum};
+        return is_new;
     }
+    // A blank peer at a holder's endpoint shows that the operator has deleted the data.
+    return !standing.incarnation && !standing.only_joins &&
+           data_holders_.erase(sender.endpoint) > 0;
+}
+
+std::vector<io::DataHolder> Founding::data_holders() const {
+    std::vector<io::DataHolder> holders;
+    holders.reserve(data_holders_.size());
+    for (const auto& [endpoint, holder] : data_holders_) holders.push_back(holder.peer);
+    return holders;
+}
+
+bool Founding::is_running(const DataHolder& holder) const {
+    return holder.heard_at + fresh_for(context_, peers_) + context_.timing().peer_timeout >
+           context_.now();
 }
 
 /// Returns whether this member must not found the group, because a peer stores the group's data.
@@ -72,12 +95,8 @@ void Founding::note_data(const wire::Header& from, const wire::Introduction& sen
 /// as replaced once spec.size members, including this one, are reachable and in no incarnation.
 bool Founding::waits_for_data() const {
     if (data_holders_.empty()) return false;
-    const auto is_running = [&](const auto& holder) {
-        return holder.second.heard_at + fresh_for(context_, peers_) +
-                   context_.timing().peer_timeout >
-               context_.now();
-    };
-    return std::ranges::any_of(data_holders_, is_running) ||
+    const auto runs = [this](const auto& each) { return is_running(each.second); };
+    return std::ranges::any_of(data_holders_, runs) ||
            visible_outsiders(context_, peers_).size() + 1 < context_.options.spec.size;
 }
 
@@ -85,17 +104,29 @@ bool Founding::waits_for_data() const {
 /// operator should do. Returns an empty string if the member may take part.
 std::string Founding::why_forbidden() const {
     if (waits_for_data()) {
-        const auto is_witness = [](const auto& holder) {
-            return holder.second.intro.role == Role::witness;
+        // Name the holder that offers the least drastic next step.
+        const auto merit = [this](const auto& each) {
+            const DataHolder& holder = each.second;
+            const bool runs = is_running(holder);
+            return std::tuple(runs && holder.has_quorum, !holder.peer.is_witness, runs);
         };
-        const wire::Introduction& holder =
-            std::ranges::min_element(data_holders_, {}, is_witness)->second.intro;
-        return holder.name + " at " + holder.endpoint +
-               " holds the group's data, but has no quorum: start the missing members or, if they "
-               "are lost, " +
-               (holder.role == Role::witness
+        const DataHolder& holder = std::ranges::max_element(data_holders_, {}, merit)->second;
+        const std::string holds =
+            holder.peer.name + " at " + holder.peer.endpoint + " holds the group's data";
+        if (!is_running(holder)) {
+            return holds +
+                   ", but does not respond: start or reconnect it. To begin without that data, "
+                   "stop "
+                   "each waiting member and delete the file data-holders in its data directory";
+        }
+        if (holder.has_quorum)
+            return holds + " and has a quorum: if this member does not join, check the network";
+        return holds +
+               ", but has no quorum: start the missing members or, if they are permanently lost, " +
+               (holder.peer.is_witness
                     ? "delete that witness's data directory to begin without data"
-                    : "stop that member and run `quorate recover` on its data directory");
+                    : "stop that member and run `quorate recover` on its data directory, which "
+                      "discards the writes that only they had");
     }
     return context_.only_joins
                ? "this member only joins (join_only, or a repaired data directory), and has found "

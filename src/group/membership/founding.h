@@ -20,6 +20,7 @@
 #include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
 #include "group/lease/election_hold_off.h"
+#include "io/log_store.h"
 
 namespace quorate::group {
 
@@ -56,8 +57,12 @@ public:
 
     /// Records whether the sender of a Hello or HelloReply stores data of this group. While a peer
     /// does, a durable member takes no part in a founding, which would start without that data.
-    void note_data(const wire::Header& from, const wire::Introduction& sender,
+    /// Returns true if data_holders() has changed. The caller must then store it.
+    bool note_data(const wire::Header& from, const wire::Introduction& sender,
                    const wire::Standing& standing);
+    std::vector<io::DataHolder> data_holders() const;
+    /// Continues with the data holders that this member knew before it restarted.
+    void remember_data_holders(const std::vector<io::DataHolder>& stored);
 
     /// Replies to another member's proposal. Returns true if this member accepted it.
     bool proposed(const wire::Header& from, const wire::FoundingProposal& proposal);
@@ -80,6 +85,12 @@ private:
         /// The wall-clock time that each peer reported in its reply to the proposal.
         std::map<MemberId, Nanos> wall_clocks;
     };
+    struct DataHolder {
+        io::DataHolder peer;
+        Nanos heard_at = base::long_ago;
+        bool has_quorum = false;  ///< as the peer reported at `heard_at`
+    };
+    bool is_running(const DataHolder& holder) const;
     void propose(const std::vector<MemberId>& invited);
     std::vector<MemberRecord> choose_roster(bool by_all);
     void found(std::vector<MemberRecord> roster, bool by_all);
@@ -106,10 +117,6 @@ private:
     /// it. The member's current spec cannot serve for that check, because the member may already
     /// have adopted a newer size or timing from the founded group.
     GroupSpec accepted_spec_;
-    struct DataHolder {
-        wire::Introduction intro;
-        Nanos heard_at{};
-    };
     /// The peers that store the group's data, by endpoint. A listed peer keeps this member from
     /// founding an empty group (see waits_for_data()). A peer stays listed when it falls silent:
     /// the operator may have stopped it to run `quorate recover`, and it will then return with the

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "group/membership/discovery_rules.h"
-#include "group/membership/rivals.h"
+#include "group/membership/ranking.h"
 
 namespace quorate::group {
 
@@ -45,12 +45,16 @@ void Joining::check_timeouts() {
 }
 
 /// Returns a peer whose incarnation has a quorum, or null if there is none. Among several such
-/// incarnations, chooses the one that would survive a split (prevails()).
+/// incarnations, prefers those with this member's spec, apart from the size, and then the one that
+/// would survive a split.
 const Peer* Joining::find_best() const {
+    const auto is_better = [](const Peer& one, const Peer& other) {
+        if (one.same_but_size != other.same_but_size) return one.same_but_size;
+        return rank(one.standing, other.standing).prevails;
+    };
     const Peer* best = nullptr;
     for (const auto& [id, peer] : peers_.all()) {
-        if (decides(peer) && (best == nullptr || prevails(peer.standing, best->standing)))
-            best = &peer;
+        if (decides(peer) && (best == nullptr || is_better(peer, *best))) best = &peer;
     }
     return best;
 }
@@ -67,6 +71,7 @@ void Joining::take_another_id() {
 
 void Joining::ask(IncarnationId incarnation, const std::string& endpoint) {
     target_ = Target{incarnation, endpoint, context_.random.next(), context_.now(), context_.now()};
+    target_->began_at = context_.now();
 }
 
 /// Requests to rejoin the current incarnation under the same id.
@@ -183,6 +188,17 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
             if (!inside) target_->endpoint.clear();
             break;
         case Answer::refused:
+            // The refusal may come from a stray group with the same name, which merely replied
+            // first. So allow time for other groups to reply, and prefer a better one.
+            if (const Peer* best = inside ? nullptr : find_best()) {
+                if (best->standing.incarnation != target_->incarnation) {
+                    stop();
+                    break;
+                }
+                if (!best->same_spec &&
+                    context_.now() < target_->began_at + context_.timing().election_min)
+                    break;
+            }
             if (!waits_after(reply.reason)) return reply.reason;
             target_->since = context_.now();
             break;

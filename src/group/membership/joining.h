@@ -117,6 +117,7 @@ private:
         /// True if the last JoinRequest was sent to `endpoint`; false if it was sent to another
         /// member or not at all.
         bool asked_there = false;
+        Nanos began_at{};  ///< when this member, as a newcomer, chose the incarnation
     };
     bool decides(const Peer& peer) const;
     void check_timeouts();

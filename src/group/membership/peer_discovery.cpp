@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/ids.h"
+#include "group/membership/auto_repair.h"
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
 #include "group/membership/hubs.h"
@@ -252,6 +253,9 @@ wire::Hello PeerDiscovery::make_hello() {
 
 wire::Hello PeerDiscovery::hello_for(HelloTarget& greeting) {
     wire::Hello hello = make_hello();
+    // A rival may end before it replies, so the Hello itself must let it rank the incarnations.
+    if (group_.raft && context_.has_seniority() && !group_.has(greeting.owner))
+        hello.standing.seniority = seniority_for_({});
     // Forget Hellos older than election_min: a link with a longer round trip is unusable anyway.
     std::erase_if(greeting.hellos, [&](const HelloTarget::Sent& sent) {
         return sent.at + context_.timing().election_min < context_.now();
@@ -338,8 +342,12 @@ wire::HelloReply PeerDiscovery::reply_to(const wire::Hello& hello) {
     write_standing(reply.standing);
     reply.standing.empty = watch_.is_empty();
     reply.provenance = {context_.lineage.tokens, context_.admitted};
-    if (hello.standing.only_joins && reply.standing.lease)
+    if (context_.has_seniority() && !context_.is_leaderless())
+        reply.standing.seniority = seniority_for_(hello.standing.incarnation);
+    if (hello.standing.only_joins && reply.standing.lease) {
         add_history(*group_.raft, reply.provenance);
+        reply.provenance.unstored = count_unstored(context_, group_);
+    }
     return reply;
 }
 

@@ -8,6 +8,7 @@
 // Owned by a single GroupLoop.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -20,10 +21,13 @@ namespace quorate::group {
 
 class PeerDiscovery {
 public:
+    /// Returns the Seniority to send to a member of the given incarnation, which may be empty.
+    using SeniorityFor = std::function<wire::Seniority(IncarnationId)>;
+
     PeerDiscovery(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
                   io::Transport& transport, ElectionHoldOff& hold_off,
                   FailureDetector& failure_detector, const QuorumWatch& watch, ResizeTracker& sizes,
-                  Joining& joining)
+                  Joining& joining, SeniorityFor seniority_for)
         : context_(context),
           group_(group),
           peers_(peers),
@@ -34,6 +38,7 @@ public:
           watch_(watch),
           sizes_(sizes),
           joining_(joining),
+          seniority_for_(std::move(seniority_for)),
           announced_endpoint_(transport.endpoint()) {}
 
     void on_turn() {
@@ -118,6 +123,7 @@ private:
     const QuorumWatch& watch_;
     ResizeTracker& sizes_;
     Joining& joining_;
+    SeniorityFor seniority_for_;
     std::string announced_endpoint_;  ///< This member's endpoint, as last announced to its peers.
     Nanos started_at_ = base::never;
     Nanos announce_at_{};

@@ -4,31 +4,40 @@
 
 namespace quorate::group {
 
-bool prevails(const wire::Standing& one, const wire::Standing& other) {
-    if (one.incarnation == other.incarnation) return false;
-    const bool is_older =
-        std::pair(one.epoch, one.incarnation) < std::pair(other.epoch, other.incarnation);
-    const wire::Standing& older = is_older ? one : other;
-    const wire::Standing& newer = is_older ? other : one;
-    const bool newer_survives =
-        newer.recovered || (older.empty && !newer.empty && newer.token_epoch != 0);
-    return is_older != newer_survives;
+namespace {
+
+using wire::Verdict;
+
+/// A member with a leader sends a rival a Hello about every second. So a rival counts as present
+/// for this long after its reply.
+constexpr Nanos rival_silence = std::chrono::seconds(3);
+
+/// Returns how long after a Hello was sent the verdict in its reply is valid. The lower limit
+/// allows for a link between the incarnations that is slower than their timing permits.
+Nanos verdict_validity(const Timing& timing) {
+    return std::max<Nanos>(timing.election_min, std::chrono::milliseconds(250));
 }
+
+std::string name_and_endpoint(const Peer& peer) {
+    return peer.intro.name + " at " + peer.intro.endpoint;
+}
+
+std::string incarnation_of(const Peer& rival) {
+    return "another incarnation (" + rival.standing.incarnation.hex().substr(0, 8) + ", with " +
+           name_and_endpoint(rival) + ")";
+}
+
+Defeat outranked_by(const Peer& rival, wire::Ground ground, bool is_final) {
+    return {
+        incarnation_of(rival) + " prevails over this member's: " + std::string(describe(ground)),
+        is_final};
+}
+
+}  // namespace
 
 MemberId derive_id(MemberId fresh, MemberId former) {
     constexpr std::uint64_t kept_bits = 0xffff'ffff;
     return {fresh.high, (fresh.low & ~kept_bits) | (former.low & kept_bits)};
-}
-
-bool Rivals::yields_to(const wire::Standing& theirs) const {
-    const consensus::Founding& founding = group_.machine->founding();
-    wire::Standing ours;
-    ours.incarnation = founding.incarnation;
-    ours.epoch = founding.epoch;
-    ours.token_epoch = group_.epoch();
-    ours.recovered = founding.is_recovery();
-    ours.empty = watch_.is_empty();
-    return prevails(theirs, ours);
 }
 
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
@@ -59,8 +68,8 @@ bool Rivals::has_stored_data(const Peer& rival) const {
     // Entries beyond the commit index count as data if they may have committed without this member
     // knowing.
     //
-    // The exception is a rival that runs an older Quorate version. meet() never lets a member with
-    // data yield to such a rival. Counting the entries would therefore strand this member without a
+    // The exception is a rival that runs an older Quorate version. A member never gives up its
+    // data for such a rival. Counting the entries would therefore strand this member without a
     // quorum, while the other founders join the rival.
     const bool counts_uncommitted =
         rival.intro.level >= consensus::level_of_fleets &&
@@ -89,58 +98,260 @@ void Rivals::report_split(IncarnationId rival) {
     context_.outbox.post(Split{group_.incarnation(), rival});
 }
 
-std::optional<std::string> Rivals::meet(const wire::Header& from, const Peer& peer) {
-    const wire::Standing& theirs = peer.standing;
-    if (context_.leaving || !peer.same_but_size) return std::nullopt;
-    note_epoch(theirs);
-    const bool yields = yields_to(theirs);
-    const std::string rival = "another incarnation (" + theirs.incarnation.hex().substr(0, 8) + ")";
-    // A rival created by `quorate recover` is the operator's decision, so it ends an earlier
-    // incarnation even if the rival has no quorum yet.
-    if (theirs.recovered && yields && theirs.epoch > group_.machine->founding().epoch &&
-        from.run > 0 && has_stored_data(peer)) {
-        return "`quorate recover` has replaced this member's incarnation with " + rival;
-    }
-    if (!theirs.quorum) return std::nullopt;
-    if (theirs.leader != from.sender || !theirs.lease) {
-        // Only a reply from the rival's lease holder proves that the rival is active.
-        if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, context_.now());
-        return std::nullopt;
-    }
-    const bool we_lead = group_.leads() && context_.time.elapsed < group_.raft->lease_until();
-    const bool split = watch_.has_quorum() && (we_lead || (yields && has_coexisted_with(theirs)));
-    if (split) report_split(theirs.incarnation);
+void Rivals::show_other_leader(std::string leader) {
+    if (leader == context_.other_leader) return;
+    context_.measurements.values().other_leader = !leader.empty();
+    context_.other_leader = std::move(leader);
+    context_.status_changed();
+}
 
-    bool has_lost = split && yields;
-    if (has_stored_data(peer)) {
-        // Never yield to a rival that runs an older Quorate version. It does not report whether
-        // `quorate recover` created it, so prevails() could choose the wrong survivor. An older
-        // version never stops because of a split either, so both incarnations may keep running.
-        if (peer.intro.level < consensus::level_of_fleets) return std::nullopt;
-        // Yield to a rival that has data if this incarnation has had no leader for 3 * peer_timeout
-        // since the partition healed (`contact_since_`). The wait is long because yielding stops
-        // this member until an operator intervenes.
-        const Nanos now = context_.now();
-        if (std::exchange(contact_at_, now) + context_.forgets_after() < now) contact_since_ = now;
-        const bool has_no_leader = std::max(watch_.leader_heard_at(), contact_since_) +
-                                       3 * context_.timing().peer_timeout <
-                                   now;
-        const consensus::Founding& founding = group_.machine->founding();
-        const bool supersedes_rival = founding.is_recovery() && theirs.epoch < founding.epoch;
-        has_lost |= has_no_leader && !theirs.empty && !supersedes_rival;
-    } else {
-        has_lost |=
-            !watch_.has_quorum() || (context_.run == 0 && !watch_.is_led() && watch_.why_overdue());
+wire::Seniority Rivals::own_seniority() const {
+    return {ages_.age(), ages_.led_for(), context_.options.spec.size, roster_versions()};
+}
+
+/// Returns the fields that rank() reads.
+wire::Standing Rivals::own_standing() const {
+    const consensus::Founding& founding = group_.machine->founding();
+    wire::Standing ours;
+    ours.incarnation = founding.incarnation;
+    ours.epoch = founding.epoch;
+    ours.token_epoch = group_.epoch();
+    ours.recovered = founding.is_recovery();
+    ours.empty = watch_.is_empty();
+    if (const auto& growing = group_.machine->growing()) ours.other_size = growing->size;
+    if (context_.has_seniority()) ours.seniority = own_seniority();
+    return ours;
+}
+
+bool Rivals::has_replied_since(const MemberRecord& member, Nanos since) const {
+    const Peer* peer = peers_.find(member.id);
+    return peer != nullptr && peer->answered_at >= since;
+}
+
+wire::Versions Rivals::roster_versions() const {
+    if (!group_.leads() || contests_.empty()) return wire::Versions::unknown;
+    wire::Versions versions = wire::Versions::current;
+    for (const MemberRecord& member : group_.roster()) {
+        if (member.id == context_.self) continue;
+        if (!has_replied_since(member, queries_since_)) {
+            versions = wire::Versions::unknown;
+        } else if (!peers_.find(member.id)->standing.seniority) {
+            return wire::Versions::mixed;
+        }
     }
-    return has_lost ? std::optional(rival + " has a leader and a quorum") : std::nullopt;
+    return versions;
+}
+
+/// Sends a Hello to each roster member whose reply roster_versions() lacks.
+void Rivals::query_roster() {
+    for (const MemberRecord& member : group_.roster()) {
+        const Peer* peer = peers_.find(member.id);
+        if (member.id == context_.self || peer == nullptr || peer->intro.endpoint.empty() ||
+            has_replied_since(member, queries_since_))
+            continue;
+        const HelloTarget* last = peers_.find_greeting(peer->intro.endpoint);
+        if (last == nullptr || last->sent_at < queries_since_ ||
+            last->sent_at + verdict_validity(context_.timing()) < context_.now())
+            peers_.greet_now(peer->intro.endpoint, context_.now());
+    }
+}
+
+Rivals::Contest& Rivals::contest_with(IncarnationId rival, const Timing& timing) {
+    const Nanos now = context_.now();
+    queries_since_ = std::min(queries_since_, now);
+    Contest& contest = contests_.try_emplace(rival, Contest{.began_at = now}).first->second;
+    contest.active_at = now;
+    for (const Timing& each : {timing, context_.timing()})
+        contest.pause = std::max(contest.pause, 2 * (verdict_validity(each) + each.election_min));
+    return contest;
+}
+
+bool Rivals::holds_lease() const {
+    return group_.leads() && context_.time.elapsed < group_.raft->lease_until();
+}
+
+/// Returns whether this member holds the lease, knows its roster's versions, and has led for so
+/// long that a former leader's verdict has no more effect.
+bool Rivals::may_decide(const Contest& contest) const {
+    return holds_lease() && watch_.led_since() <= context_.now() - contest.pause &&
+           roster_versions() != wire::Versions::unknown;
+}
+
+Verdict Rivals::own_verdict(IncarnationId rival) const {
+    const auto found = contests_.find(rival);
+    if (found == contests_.end() || !holds_lease()) return Verdict::none;
+    const Contest& contest = found->second;
+    const bool is_valid = contest.term == group_.term() && context_.now() < contest.valid_until;
+    return is_valid ? contest.verdict : Verdict::none;
+}
+
+wire::Seniority Rivals::seniority_for(IncarnationId receiver) {
+    wire::Seniority seniority = own_seniority();
+    seniority.verdict = own_verdict(receiver);
+    if (seniority.verdict != Verdict::none) {
+        Contest& contest = contests_.at(receiver);
+        contest.active_at = context_.now();
+        seniority.ground = contest.ground;
+    }
+    return seniority;
+}
+
+/// Decides the split, or follows the decision of `rival`. Both members must hold their leases, and
+/// report a Seniority. A decision stands for the rest of the term.
+void Rivals::update_verdict(Contest& contest, const Peer& rival, Nanos asked_at) {
+    const wire::Standing ours = own_standing();
+    const wire::Seniority& theirs = *rival.standing.seniority;
+    const bool is_new = contest.term != group_.term();
+    if (has_earlier_date(ours, rival.standing)) {
+        if (!is_new || !may_decide(contest) || theirs.versions == wire::Versions::unknown) return;
+        const Ranking ranking = rank(ours, rival.standing);
+        contest.verdict = ranking.prevails ? Verdict::stays : Verdict::concedes;
+        contest.ground = ranking.ground;
+        contest.valid_until = base::never;
+    } else {
+        if (theirs.verdict != Verdict::concedes) return;
+        contest.verdict = Verdict::stays;
+        contest.ground = theirs.ground;
+        contest.valid_until = asked_at + verdict_validity(context_.timing());
+    }
+    contest.term = group_.term();
+    if (is_new && contest.verdict == Verdict::stays) {
+        context_.log_warning(incarnation_of(rival) +
+                             " must end: " + std::string(describe(contest.ground)));
+    }
+}
+
+/// Returns whether this member has heard no leader for `time`, counted from the end of the
+/// partition at the earliest.
+bool Rivals::lacks_leader_for(Nanos time, const Contest& contest) const {
+    return std::max(watch_.leader_heard_at(), contest.began_at) + time < context_.now();
+}
+
+std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, Nanos asked_at,
+                                   const Timing& timing) {
+    if (context_.leaving) return std::nullopt;
+    const wire::Standing& theirs = peer.standing;
+    // Only a reply from the rival's lease holder proves that the rival is active.
+    const bool is_holder = theirs.quorum && theirs.leader == from.sender && theirs.lease;
+    if (theirs.quorum && !is_holder && !theirs.leader_endpoint.empty())
+        peers_.greet(theirs.leader_endpoint, context_.now());
+    const bool has_room =
+        contests_.contains(theirs.incarnation) || contests_.size() < context_.options.member.peers;
+    if (peer.same_but_size && has_room) {
+        Contest& contest = contest_with(theirs.incarnation, timing);
+        if (group_.leads() && context_.has_seniority()) query_roster();
+        std::optional<Defeat> defeat;
+        if (theirs.recovered && from.run > 0) defeat = meet_recovery(peer, contest);
+        if (!defeat && is_holder) defeat = meet_lease_holder(peer, contest, asked_at);
+        if (defeat) return defeat;
+        note_epoch(theirs);
+    }
+    if (is_holder && (context_.other_leader.empty() || from.sender == other_leader_)) {
+        if (context_.other_leader.empty() && group_.leader()) {
+            context_.log_warning(name_and_endpoint(peer) +
+                                 " holds the lease of another group with this name");
+        }
+        other_leader_ = from.sender;
+        other_leader_at_ = context_.now();
+        show_other_leader(name_and_endpoint(peer));
+    }
+    return std::nullopt;
+}
+
+/// Handles a member of a recovery that can state no verdict, because one of the two members runs
+/// version 0.3.0, or the recovery has no quorum. A recovery is the operator's decision, so it ends
+/// the incarnations that it outranks even then.
+std::optional<Defeat> Rivals::meet_recovery(const Peer& rival, const Contest& contest) const {
+    const wire::Standing& theirs = rival.standing;
+    const bool by_verdict = theirs.seniority && context_.has_seniority();
+    if ((by_verdict && theirs.quorum) || theirs.epoch <= group_.machine->founding().epoch ||
+        !has_stored_data(rival))
+        return std::nullopt;
+    const Ranking ranking = rank(theirs, own_standing());
+    if (!ranking.prevails || ranking.ground != wire::Ground::recovery) return std::nullopt;
+    if (!by_verdict) return outranked_by(rival, ranking.ground, true);
+    // The rest of the recovery may have lost an earlier split, so this defeat is not final. A
+    // follower may not know how long its incarnation has been led, and leaves the decision to its
+    // leader.
+    const bool yields =
+        (may_decide(contest) && own_verdict(theirs.incarnation) != Verdict::stays) ||
+        lacks_leader_for(contest.pause + context_.timing().peer_timeout, contest);
+    return yields ? std::optional(outranked_by(rival, ranking.ground, false)) : std::nullopt;
+}
+
+std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& contest,
+                                                Nanos asked_at) {
+    const wire::Standing& theirs = rival.standing;
+    const Timing& timing = context_.timing();
+    const bool by_verdict = theirs.seniority && context_.has_seniority();
+    const bool is_recent = context_.now() < asked_at + verdict_validity(timing);
+    const bool is_ended = by_verdict && is_recent && theirs.seniority->verdict == Verdict::stays;
+    const Ranking ranking = rank(theirs, own_standing());
+    const bool split = watch_.has_quorum() && (holds_lease() || is_ended ||
+                                               (ranking.prevails && has_coexisted_with(theirs)));
+    if (split) report_split(theirs.incarnation);
+    if (is_ended) return outranked_by(rival, theirs.seniority->ground, true);
+    // Never give up data for a rival below level 6. It does not report whether `quorate recover`
+    // created it, and never stops because of a split, so both incarnations may keep running.
+    if (rival.intro.level < consensus::level_of_fleets && has_stored_data(rival))
+        return std::nullopt;
+
+    if (by_verdict) {
+        if (holds_lease()) update_verdict(contest, rival, asked_at);
+        // A verdict is valid only briefly, so query its source once per heartbeat.
+        if (HelloTarget* target = peers_.find_greeting(rival.intro.endpoint))
+            target->next_at = std::min(target->next_at, target->sent_at + timing.heartbeat);
+        // A member that starts beside a prevailing rival must not help to elect a second leader.
+        if (ranking.prevails && context_.run > 0 && !context_.admitted && !group_.leader())
+            group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
+    }
+    const bool is_outranked =
+        by_verdict ? theirs.seniority->versions != wire::Versions::unknown &&
+                         lacks_leader_for(verdict_validity(timing) + timing.peer_timeout, contest)
+                   : split;
+    if (ranking.prevails && is_outranked) return outranked_by(rival, ranking.ground, true);
+    if (!yields_for_lack_of_leader(rival, contest, ranking)) return std::nullopt;
+    return Defeat{incarnation_of(rival) + " has a leader and a quorum, and this member has none",
+                  ranking.prevails};
+}
+
+/// Returns whether this member yields to the lease holder `rival` because its own incarnation does
+/// not work. `ranking` is the rival's.
+bool Rivals::yields_for_lack_of_leader(const Peer& rival, const Contest& contest,
+                                       Ranking ranking) const {
+    const auto wins_by = [&](wire::Ground ground) {
+        return !ranking.prevails && ranking.ground == ground;
+    };
+    if (wins_by(wire::Ground::size)) return false;  // A group of one would refuse this member.
+    if (has_stored_data(rival)) {
+        // The wait is long, because yielding stops this member until an operator intervenes.
+        return !rival.standing.empty && !wins_by(wire::Ground::recovery) &&
+               lacks_leader_for(3 * context_.timing().peer_timeout, contest);
+    }
+    return !watch_.has_quorum() || (context_.run == 0 && !watch_.is_led() && watch_.why_overdue());
+}
+
+void Rivals::on_heartbeat() {
+    const Nanos now = context_.now();
+    if (other_leader_at_ + rival_silence + 2 * context_.timing().heartbeat < now)
+        show_other_leader({});
+    std::erase_if(contests_, [&](const auto& each) {
+        return each.second.active_at + rival_silence + each.second.pause < now;
+    });
+    if (contests_.empty()) queries_since_ = base::never;
 }
 
 void Rivals::note_epoch(const wire::Standing& theirs) {
     if (theirs.incarnation == group_.incarnation() || theirs.token_epoch < group_.epoch()) return;
     // Ignore the rival's epoch if this incarnation is about to lose to it. Raising this
     // incarnation's epoch would put the loser's fencing tokens above the survivor's.
-    if ((theirs.quorum || theirs.recovered) && yields_to(theirs)) return;
+    const bool has_won = own_verdict(theirs.incarnation) == Verdict::stays;
+    if (!has_won && (theirs.quorum || theirs.recovered) && rank(theirs, own_standing()).prevails)
+        return;
     rival_epoch_ = std::max(rival_epoch_, theirs.token_epoch);
+    // The verdict may differ from this member's ranking, so wait while the rival holds its lease.
+    if (theirs.lease && theirs.seniority && context_.has_seniority())
+        raise_at_ = std::max(raise_at_, context_.now() + verdict_validity(context_.timing()));
 }
 
 std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {

@@ -1,20 +1,24 @@
 // Decides which incarnation ends when this member meets a rival: another incarnation of its group
 // (docs/internals/protocol.md, Split). The survivor's fencing tokens must exceed the loser's.
 //
+// Members may rank the two differently (ranking.h), so only one decides: the lease holder of the
+// incarnation with the earlier date. Its HelloReplies carry the verdict `stays` or `concedes`. The
+// other lease holder states `stays` only while it has a recent `concedes`. A member that has a
+// leader yields only to a recent `stays`. tests/model/verdicts.pml shows that one side survives.
+//
 // A member creates a new Rivals object for each incarnation that it enters.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 
+#include "group/membership/age_tracker.h"
 #include "group/membership/quorum_watch.h"
+#include "group/membership/ranking.h"
 
 namespace quorate::group {
-
-/// Returns whether the incarnation `one` survives a split with `other`. The older one does, unless
-/// the newer one was created by `quorate recover` or is the only one with durable data.
-bool prevails(const wire::Standing& one, const wire::Standing& other);
 
 /// Returns the id `fresh` with its last 32 bits replaced by those of the id `former`.
 ///
@@ -33,19 +37,31 @@ MemberId derive_id(MemberId fresh, MemberId former);
 bool may_have_committed_data(const Context& context, const GroupState& group, const Peers& peers,
                              IncarnationId destination);
 
+/// The reason that this member must leave its incarnation.
+struct Defeat {
+    std::string why;
+    /// True if the incarnation would lose even with a leader, so that restarts must not revive it.
+    bool is_final = false;
+};
+
 class Rivals {
 public:
-    Rivals(Context& context, const GroupState& group, Peers& peers, const QuorumWatch& watch)
-        : context_(context), group_(group), peers_(peers), watch_(watch) {}
+    Rivals(Context& context, const GroupState& group, Peers& peers, const QuorumWatch& watch,
+           const AgeTracker& ages)
+        : context_(context), group_(group), peers_(peers), watch_(watch), ages_(ages) {}
+    ~Rivals() { show_other_leader({}); }
+    Rivals(const Rivals&) = delete;
+    Rivals& operator=(const Rivals&) = delete;
 
-    /// Handles a verified HelloReply from a rival. Returns the reason if this member must leave its
-    /// incarnation, and otherwise nullopt.
-    std::optional<std::string> meet(const wire::Header& from, const Peer& peer);
+    /// Handles a verified HelloReply from a rival, whose spec may differ. The Hello was sent at
+    /// `asked_at`, and `timing` is the rival's. Returns nullopt if this member stays.
+    std::optional<Defeat> meet(const wire::Header& from, const Peer& peer, Nanos asked_at,
+                               const Timing& timing);
+    /// Returns the Seniority to send to a member of the incarnation `receiver`, which may be empty.
+    wire::Seniority seniority_for(IncarnationId receiver);
     /// Returns whether leaving the incarnation would discard committed data in the data directory.
     /// If so, this member must stop when its incarnation loses, instead of joining `rival`.
     bool has_stored_data(const Peer& rival) const;
-    /// Returns whether the rival that `theirs` describes prevails() over this incarnation.
-    bool yields_to(const wire::Standing& theirs) const;
 
     /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
     /// Does nothing if that epoch is below this incarnation's. Also does nothing if this
@@ -55,27 +71,64 @@ public:
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
     std::optional<consensus::RaiseEpoch> raise_epoch();
+    /// Forgets the rivals that have fallen silent. Call it every heartbeat.
+    void on_heartbeat();
 
 private:
+    /// The state of the contact with one rival.
+    struct Contest {
+        Nanos began_at{};
+        Nanos
+            active_at{};  ///< the time of the rival's last reply, or of this member's last verdict
+        /// The time that must separate opposite verdicts. It outlasts the first verdict's validity
+        /// at both lease holders, and the leases that the stopped members had granted.
+        Nanos pause{};
+        /// This member's verdict, which it may state until `valid_until`, and only in `term`.
+        wire::Verdict verdict = wire::Verdict::none;
+        wire::Ground ground = wire::Ground::date;
+        raft::Term term = 0;
+        Nanos valid_until{};
+    };
+
+    Contest& contest_with(IncarnationId rival, const Timing& timing);
+    wire::Standing own_standing() const;
+    wire::Seniority own_seniority() const;
+    wire::Versions roster_versions() const;
+    bool has_replied_since(const MemberRecord& member, Nanos since) const;
+    void query_roster();
+    bool holds_lease() const;
+    bool may_decide(const Contest& contest) const;
+    wire::Verdict own_verdict(IncarnationId rival) const;
+    void update_verdict(Contest& contest, const Peer& rival, Nanos asked_at);
+    bool lacks_leader_for(Nanos time, const Contest& contest) const;
+    std::optional<Defeat> meet_recovery(const Peer& rival, const Contest& contest) const;
+    std::optional<Defeat> meet_lease_holder(const Peer& rival, Contest& contest, Nanos asked_at);
+    bool yields_for_lack_of_leader(const Peer& rival, const Contest& contest,
+                                   Ranking ranking) const;
     bool has_coexisted_with(const wire::Standing& theirs);
     void report_split(IncarnationId rival);
+    void show_other_leader(std::string leader);
 
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
     const QuorumWatch& watch_;
+    const AgeTracker& ages_;
+    std::map<IncarnationId, Contest> contests_;
+    /// When the oldest of `contests_` began, or `never`. The leader needs a later reply from each
+    /// roster member, which shows that member's version and the ages that it knows.
+    Nanos queries_since_ = base::never;
     std::set<IncarnationId> reported_splits_;
     /// A rival whose leader replied while this member also had a leader; empty if there is none. If
     /// both leaders persist, the group has split (see has_coexisted_with()).
     IncarnationId other_seen_;
     Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.
-    /// The times of the first and the latest reply from a rival's lease holder. A gap longer than
-    /// Context::forgets_after() resets `contact_since_`.
-    Nanos contact_since_ = base::long_ago;
-    Nanos contact_at_ = base::long_ago;
+    /// The member that Context::other_leader names, and the time of its last reply with a lease.
+    MemberId other_leader_;
+    Nanos other_leader_at_ = base::long_ago;
     /// The highest epoch of a rival that this incarnation's epoch must exceed; 0 if there is none.
     std::uint64_t rival_epoch_ = 0;
-    Nanos raise_at_ = base::long_ago;  ///< The earliest time to propose RaiseEpoch again.
+    Nanos raise_at_ = base::long_ago;  ///< The earliest time to propose RaiseEpoch.
 };
 
 }  // namespace quorate::group

@@ -27,7 +27,8 @@ class StatusPublisher {
 public:
     StatusPublisher(Context& context, const GroupState& group, const io::Transport& transport,
                     const QuorumWatch& watch, SeatWatch& seats, Leadership& leadership,
-                    const DiskWatch& disk, io::Mailbox& mailbox)
+                    const DiskWatch& disk, io::Mailbox& mailbox,
+                    std::function<std::string()> waiting_for)
         : context_(context),
           group_(group),
           transport_(transport),
@@ -35,7 +36,8 @@ public:
           seats_(seats),
           leadership_(leadership),
           disk_(disk),
-          mailbox_(mailbox) {}
+          mailbox_(mailbox),
+          waiting_for_(std::move(waiting_for)) {}
 
     GroupStatus status() const;
     void publish();
@@ -60,7 +62,8 @@ private:
     Leadership& leadership_;
     const DiskWatch& disk_;
     io::Mailbox& mailbox_;
-    GroupStatus shown_;  ///< The most recently computed status.
+    std::function<std::string()> waiting_for_;  ///< Returns GroupStatus::waiting_for.
+    GroupStatus shown_;                         ///< The most recently computed status.
     /// The status before shown_, kept for comparison and to reuse its memory.
     GroupStatus former_;
     bool has_shown_ = false;

@@ -36,6 +36,7 @@ void expect_same(const Standing& one, const Standing& other) {
     EXPECT_EQ(one.lease, other.lease);
     EXPECT_EQ(one.uptime_ms, other.uptime_ms);
     EXPECT_EQ(one.company, other.company);
+    EXPECT_EQ(one.seniority, other.seniority);
 }
 
 void expect_same(const std::vector<Contact>& some, const std::vector<Contact>& others) {
@@ -45,6 +46,15 @@ void expect_same(const std::vector<Contact>& some, const std::vector<Contact>& o
         EXPECT_EQ(some[i].endpoint, others[i].endpoint);
         EXPECT_EQ(some[i].key, others[i].key);
     }
+}
+
+TEST(Frame, OfAHelloReplyCarriesTheSeniorityAndTheUnstoredEntries) {
+    HelloReply sent{introduction(), standing(), spec(), 43, {}, {{7}, true, {}, 9, {}, 2}};
+    sent.standing.seniority = {base::Nanos(5),  base::Nanos(4),    3,
+                               Versions::mixed, Verdict::concedes, Ground::age};
+    const HelloReply received = sent_and_received(sent);
+    expect_same(received.standing, sent.standing);
+    EXPECT_EQ(received.provenance.unstored, 2U);
 }
 
 TEST(Frame, OfARegistrySaysWhichDataItWithholds) {

@@ -16,8 +16,17 @@ struct Linked : AmongOthers {
 
     ResizeTracker sizes{context, known};
     Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
-    PeerDiscovery introductions{context,  known,     peers, post,  transport,
-                                promises, detection, watch, sizes, joining};
+    PeerDiscovery introductions{context,
+                                known,
+                                peers,
+                                post,
+                                transport,
+                                promises,
+                                detection,
+                                watch,
+                                sizes,
+                                joining,
+                                [](IncarnationId) { return wire::Seniority{}; }};
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
     ElectionRecorder elections{{[](MemberId) { return std::string(); }, [] { return Nanos(0); }}};
     Proposer proposer{context, known, watch};

@@ -32,8 +32,17 @@ struct Stranger : AmongOthers {
 
     ResizeTracker sizes{context, known};
     Joining joining{context, known, peers, post, promises, [](auto, auto, Nanos) {}};
-    PeerDiscovery introductions{context,  known,     peers, post,  transport,
-                                promises, detection, watch, sizes, joining};
+    PeerDiscovery introductions{context,
+                                known,
+                                peers,
+                                post,
+                                transport,
+                                promises,
+                                detection,
+                                watch,
+                                sizes,
+                                joining,
+                                [](IncarnationId) { return wire::Seniority{}; }};
 };
 
 TEST(PeerDiscovery, AcceptOnlyAReplyWithTheHellosNonce) {

@@ -40,7 +40,9 @@ struct ShownBoard : AmongOthers {
     SeatWatch seats{context, known, peers, detection, watch};
     Leadership leadership{context, known, shown};
     DiskWatch disk{context};
-    StatusPublisher board{context, known, transport, watch, seats, leadership, disk, shown};
+    StatusPublisher board{context, known, transport,
+                          watch,   seats, leadership,
+                          disk,    shown, [] { return std::string(); }};
 };
 
 TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {

@@ -1,0 +1,56 @@
+// Measures the two durations by which incarnations are ranked (ranking.h):
+// - the *age*: the time since the founding or, after `quorate recover`, since the first start;
+// - the time for which the incarnation has been *led*, that is, has never lacked a leader for
+//   longer than a failover may take.
+//
+// Both come from monotonic clocks, so a wrong date does not affect them. A member knows only lower
+// bounds, and adopts greater ones from the HelloReplies of its incarnation. A durable member also
+// stores the age, which then lacks only the time between its last write and a reboot's end.
+//
+// A member creates a new AgeTracker for each incarnation that it enters.
+#pragma once
+
+#include <optional>
+
+#include "group/core/frame_sender.h"
+#include "group/core/group_state.h"
+#include "io/log_store.h"
+
+namespace quorate::group {
+
+class AgeTracker {
+public:
+    /// `store` is null for a volatile member.
+    AgeTracker(const Context& context, const GroupState& group, Peers& peers,
+               const FrameSender& sender, io::LogStore* store);
+
+    /// Continues from the age in the data directory. Call it if the incarnation was read from
+    /// there.
+    void recovered(const std::optional<io::Age>& stored);
+    /// Adopts the durations in the latest reply of `peer`, if it is in this incarnation.
+    void learn_from(const Peer& peer);
+    void on_heartbeat();
+    void store_age();
+
+    Nanos age() const;
+    /// Returns 0 if this member has heard no leader recently.
+    Nanos led_for() const;
+
+private:
+    Nanos longest_failover() const;
+    bool is_led() const { return led_at_ + longest_failover() >= context_.now(); }
+
+    const Context& context_;
+    const GroupState& group_;
+    Peers& peers_;
+    const FrameSender& sender_;
+    io::LogStore* store_;
+    Nanos founded_at_;
+    /// The start and the end (so far) of the latest period in which the incarnation was led.
+    Nanos led_since_{};
+    Nanos led_at_ = base::long_ago;
+    Nanos entered_at_;
+    Nanos store_at_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,65 @@
+#include "group/status/waiting_for.h"
+
+#include <algorithm>
+
+#include "group/membership/discovery_rules.h"
+
+namespace quorate::group {
+
+namespace {
+
+std::string waiting_outside(const Context& context, const Peers& peers, const Joining& joining) {
+    if (joining.is_under_way()) return "for the leader to admit this member and send the state";
+    if (!may_found(context)) return "for a group with a quorum: start its members";
+    const GroupSpec& spec = context.options.spec;
+    const std::size_t present = visible_outsiders(context, peers).size() + 1;
+    if (present >= spec.founders()) return "for the members that are present to found the group";
+    const bool specs_differ = std::ranges::any_of(peers.all(), [&](const auto& each) {
+        return answers(context, peers, each.second) && !each.second.same_spec;
+    });
+    return "for more members: founding the group needs " + std::to_string(spec.founders()) +
+           ", and this member sees " + std::to_string(present) + ". " +
+           (specs_differ ? "A peer has another specification: compare the members' options"
+                         : "Start the others, or check the seeds and the beacon");
+}
+
+/// Returns whether a peer of this incarnation that was heard recently has reported a leader.
+bool is_led_elsewhere(const Context& context, const GroupState& group, const Peers& peers) {
+    const Nanos since = context.now() - fresh_for(context, peers) - context.timing().peer_timeout;
+    return std::ranges::any_of(peers.all(), [&](const auto& each) {
+        const Peer& peer = each.second;
+        return !peer.dead && peer.heard_at > since && peer.standing.quorum &&
+               peer.standing.leader && peer.standing.leader != context.self &&
+               peer.standing.incarnation == group.incarnation();
+    });
+}
+
+}  // namespace
+
+std::string waiting_for(const Context& context, const GroupState& group, const Peers& peers,
+                        const QuorumWatch& watch, const Joining& joining) {
+    if (!context.join_problem.empty()) return context.join_problem;
+    if (context.is_leaderless() || context.leaving) return {};
+    if (!group.raft) return waiting_outside(context, peers, joining);
+    if (group.leader() && watch.has_confirmed_quorum())
+        return context.joined ? "" : "for the leader's log, to complete this member's join";
+    if (is_led_elsewhere(context, group, peers))
+        return "for the leader, which other members report: check the network to it";
+    if (!context.other_leader.empty())
+        return "for a leader of its own, beside another group with this name";
+    if (watch.has_confirmed_quorum()) {
+        return "for an election. If it does not end, start the missing members, and check the "
+               "disks and that the timing suits the network";
+    }
+    if (!context.joined)
+        return "for the leader, to complete this member's join: check the others and the network";
+    std::string text = "for a quorum of the voters: start or reconnect the others";
+    if (context.run > 0 && context.options.member.role == Role::member && !watch.is_led()) {
+        text +=
+            ". This member holds the group's data. Only if no member has a quorum and most are "
+            "permanently lost, see `quorate recover --help`";
+    }
+    return text;
+}
+
+}  // namespace quorate::group
