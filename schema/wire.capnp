@@ -139,6 +139,7 @@ struct Seniority {
   versions @3 :Versions;        # set by a leader that has met another incarnation
   verdict @4 :Verdict;          # of a lease holder, about the receiver's incarnation
   ground @5 :Ground;            # the rule behind the verdict
+  grows @6 :Bool;               # a resize to a larger size is pending, or the sender is configured with one
 
   enum Versions { unknown @0; current @1; mixed @2; }
   enum Verdict { none @0; stays @1; concedes @2; }

@@ -46,12 +46,13 @@ struct Remains {
     raft::TermHistory terms = {};
 };
 
-/// How long an incarnation has existed (group/membership/seniority.h).
+/// How long an incarnation has existed (group/membership/age_tracker.h).
 struct Age {
     IncarnationId incarnation;
     base::Nanos age{};
     /// When it had that age, on the monotonic clock; `never` if the host may have rebooted since.
     base::Nanos measured_at = base::never;
+    base::Nanos wall_time{};  ///< CLOCK_REALTIME at that moment
 };
 
 /// A peer that has reported application data to a member without data.

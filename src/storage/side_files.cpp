@@ -10,7 +10,7 @@ namespace quorate::storage {
 
 namespace {
 
-constexpr std::size_t age_words = 5;  ///< without the checksum
+constexpr std::size_t age_words = 6;  ///< without the checksum
 
 std::optional<io::Age> read_age(Folder& folder) {
     const auto bytes = read_file(folder, age_name);
@@ -18,7 +18,7 @@ std::optional<io::Age> read_age(Folder& folder) {
     const auto at = [&](std::size_t index) { return word_at(*bytes, index); };
     if (at(age_words) != checksum({}, std::string_view(*bytes).substr(0, age_words * word)))
         return std::nullopt;
-    io::Age age{{at(0), at(1)}, base::Nanos(at(2))};
+    io::Age age{{at(0), at(1)}, base::Nanos(at(2)), base::never, base::Nanos(at(5))};
     if (at(3) != 0 && at(3) == folder.boot()) age.measured_at = base::Nanos(at(4));
     return age;
 }
@@ -29,7 +29,8 @@ Result<> write_age(Folder& folder, const io::Age& age) {
     std::string bytes;
     for (const std::uint64_t each :
          {age.incarnation.high, age.incarnation.low, static_cast<std::uint64_t>(age.age.count()),
-          folder.boot(), static_cast<std::uint64_t>(age.measured_at.count())})
+          folder.boot(), static_cast<std::uint64_t>(age.measured_at.count()),
+          static_cast<std::uint64_t>(age.wall_time.count())})
         put_word(bytes, each);
     put_word(bytes, checksum({}, bytes));
     const auto file = folder.open(age_name);
@@ -60,9 +61,12 @@ Result<> read_side_files(Folder& folder, io::LogStore::Stored& stored) {
     for (io::DataHolder holder;
          lines >> role >> holder.endpoint && std::getline(lines.ignore(), holder.name);) {
         holder.is_witness = role == "witness";
-        if (!base::count_printable(holder.endpoint + holder.name)) holder = {"unknown", "a peer"};
-        stored.data_holders.push_back(holder);
+        if (base::count_printable(holder.endpoint + holder.name))
+            stored.data_holders.push_back(holder);
     }
+    // Even a damaged file shows that some peer holds the data.
+    if (stored.data_holders.empty() && !text->empty())
+        stored.data_holders.push_back({"unknown", "a peer"});
     return Done{};
 }
 

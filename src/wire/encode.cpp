@@ -180,6 +180,7 @@ void write(capn::Standing::Builder to, const Standing& standing) {
         written.setAgeNs(seniority->age.count());
         written.setLedForNs(seniority->led_for.count());
         written.setSize(seniority->size);
+        written.setGrows(seniority->grows);
         written.setVersions(to_schema<capn::Seniority::Versions>(seniority->versions));
         written.setVerdict(to_schema<capn::Seniority::Verdict>(seniority->verdict));
         written.setGround(to_schema<capn::Seniority::Ground>(seniority->ground));

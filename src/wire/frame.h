@@ -78,6 +78,8 @@ struct Seniority {
     Versions versions = Versions::unknown;
     Verdict verdict = Verdict::none;
     Ground ground = Ground::date;  ///< of `verdict`
+    /// True if a resize to a larger size is pending, or the sender is configured with such a size.
+    bool grows = false;
     bool operator==(const Seniority&) const = default;
 };
 

@@ -93,7 +93,8 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
                                    seniority.getSize(),
                                    enumerator(seniority.getVersions(), Versions::mixed),
                                    enumerator(seniority.getVerdict(), Verdict::concedes),
-                                   enumerator(seniority.getGround(), Ground::age)};
+                                   enumerator(seniority.getGround(), Ground::age),
+                                   seniority.getGrows()};
     }
     read.leader_endpoint = endpoint_or_none(source.getLeaderEndpoint());
     require(read.incarnation || (!read.leader && !read.quorum && !read.lease),

@@ -79,6 +79,23 @@ TEST(Mistakes, AnOlderGroupOfOneYieldsToTheWorkingGroup) {
     }
 }
 
+TEST(Mistakes, AGroupOfOneThatIsBeingGrownOutranksTheMembersThatShouldJoinIt) {
+    Site site;
+    GroupSpec spec{.size = 1, .durable = true};
+    const Site::Hosts first{site.cluster.add({}, [&](Coordinator& host) {
+        (void)host.join_group("plant", "A", spec, {.data_dir = "data"});
+    })};
+    ASSERT_TRUE(site.write(first, "/recipe"));
+    site.cluster.run_for(10s);
+    site.cluster.stop(first[0]);
+    spec.size = 3;
+    ASSERT_TRUE(site.write(site.add(2, spec), "/started"));
+    site.cluster.restart(first[0]);
+    site.cluster.run_for(5s);
+    EXPECT_TRUE(Site::is_led(first));
+    EXPECT_EQ(site.refusals.size(), 2U);
+}
+
 TEST(Mistakes, AMemberThatIsCutOffDoesNotYieldToAGroupOfOne) {
     for (const bool durable : {false, true}) {
         Site site;

@@ -133,7 +133,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
             // requesting votes, but a witness never does, so check each Hello as well.
             if (!m.standing.leader) loop.note_leaderless(from);
-            loop.note_data(from, m.self, m.standing);
+            loop.founding_.note_data(from, m.self, m.standing);
             if (!loop.inside_ || m.standing.incarnation == loop.group_.incarnation()) return;
             const GroupSpec theirs =
                 spec_once_retimed(loop.context_, {m.self, m.standing, m.spec, m.nonce, {}});
@@ -208,18 +208,9 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
     std::visit(Visitor{*this, from}, body);
 }
 
-/// Records whether the sender holds the group's data. A blank member stores that knowledge, because
-/// it could otherwise found an empty group after a restart.
-void GroupLoop::Impl::note_data(const wire::Header& from, const wire::Introduction& sender,
-                                const wire::Standing& standing) {
-    if (!founding_.note_data(from, sender, standing) || store_ == nullptr) return;
-    auto holders = std::make_shared<std::vector<io::DataHolder>>(founding_.data_holders());
-    store_->write(++last_write_, {.data_holders = std::move(holders)});
-}
-
 void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::HelloReply& reply) {
     if (drain_.acknowledge(from.sender, reply.nonce)) return;
-    note_data(from, reply.self, reply.standing);
+    founding_.note_data(from, reply.self, reply.standing);
     if (reply.standing.retimings > 0 || context_.retimed.ever) {
         const bool fresh = discovery_.asked_at(reply) != base::long_ago;
         if (fresh) timings_.consider(from.sender, reply, joining_.is_under_way());
@@ -265,16 +256,20 @@ void GroupLoop::Impl::meet_rival(const wire::Header& from, const wire::HelloRepl
         inside_->rivals.meet(from, peer, discovery_.asked_at(reply), reply.spec.timing);
     if (!defeat) return;
     if (inside_->rivals.has_stored_data(peer)) {
-        const std::string reason =
+        std::string reason =
             defeat->why +
             ". This member's data is intact, and may include writes that the other incarnation "
-            "lacks. " +
-            (peer.same_spec ? "" : "The sizes differ: check this member's group name and size. ") +
-            "To discard this data and join that incarnation, run `quorate repair` on this data "
-            "directory. To keep it and discard that incarnation's writes, stop all members of "
-            "both, "
-            "run `quorate recover` on the most complete directory of this one, and `quorate "
-            "repair` on all others";
+            "lacks. To discard this data and join that incarnation, run `quorate repair` on this "
+            "data directory";
+        // Members of another size could not join a recovery of this data, so do not advise one.
+        reason +=
+            peer.same_spec
+                ? ". To keep it and discard that incarnation's writes, stop all members of both, "
+                  "run `quorate recover` on the most complete directory of this one, and `quorate "
+                  "repair` on all others"
+                : ", and start with that incarnation's size. To keep it, disconnect this machine "
+                  "and "
+                  "run `quorate recover` on it, which leaves the other incarnation untouched";
         // The losing incarnation must end. Exiting is not enough: a supervisor could restart its
         // members so quickly that it never loses its quorum. So mark the data directory as
         // unusable.

@@ -172,6 +172,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     leadership_.on_turn();
     for (const io::Written& written : inputs.written) {
         context_.measurements.values().disk_syncs = written.syncs;
+        if (written.number >= holders_write_) holders_write_ = 0;
         if (!disk_.take(written)) {
             finish();
         } else if (inside_) {
@@ -340,6 +341,16 @@ void GroupLoop::Impl::look_for_group() {
     if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
 }
 
+/// Stores which peers hold the group's data, because this blank member could otherwise found an
+/// empty group after a restart. At most one such write is pending, however many peers reply.
+void GroupLoop::Impl::store_data_holders() {
+    if (store_ == nullptr || holders_write_ != 0) return;
+    auto holders = founding_.take_changed_data_holders();
+    if (!holders) return;
+    holders_write_ = ++last_write_;
+    store_->write(holders_write_, {.data_holders = std::move(holders)});
+}
+
 void GroupLoop::Impl::on_heartbeat() {
     context_.housekeeping_at = now() + std::min<Nanos>(context_.timing().heartbeat, request_grain);
     context_.status_changed();
@@ -385,6 +396,7 @@ void GroupLoop::Impl::on_heartbeat() {
         if (watch_.has_quorum() && group_.leader()) failure_detector_.reconsider();
         if (group_.raft && watch_.check_stuck()) transport_.report_no_progress();
     }
+    if (!inside_) store_data_holders();
     if (is_overruled()) give_way_to(group_.leader());
     if (finished_) return;
     peers_.recount_peers();

@@ -69,6 +69,7 @@ private:
     void notice_leader();
     void on_other_timing();
     void look_for_group();
+    void store_data_holders();
     void rejoin_if_needed();
     Nanos find_next_deadline() const;
     void read_clock() { context_.time = context_.clock.now(); }
@@ -81,8 +82,6 @@ private:
     void take_datagram(const Payload& bytes);
     void dispatch_frame(const wire::Header& from, const wire::Body& body);
     void take_hello_reply(const wire::Header& from, const wire::HelloReply& reply);
-    void note_data(const wire::Header& from, const wire::Introduction& sender,
-                   const wire::Standing& standing);
     void meet_rival(const wire::Header& from, const wire::HelloReply& reply, const Peer& peer);
     void take_join_request(const wire::Header& from, const wire::JoinRequest& request);
     void take_sync_reply(const wire::Header& from, const wire::SyncReply& reply);
@@ -170,6 +169,7 @@ private:
     io::Transport& transport_;
     io::LogStore* store_;  ///< Null for a volatile member.
     std::uint64_t last_write_ = 0;
+    std::uint64_t holders_write_ = 0;  ///< The pending write of store_data_holders(), or 0.
     /// The state read from disk at startup. Empty once the first loop iteration has recovered it.
     std::optional<io::LogStore::Stored> stored_;
     io::Mailbox& mailbox_;

@@ -32,6 +32,10 @@ AgeTracker::AgeTracker(const Context& context, const GroupState& group, Peers& p
 void AgeTracker::recovered(const std::optional<io::Age>& stored) {
     if (stored && stored->incarnation == group_.incarnation()) {
         founded_at_ = std::min(stored->measured_at, context_.now()) - plausible(stored->age);
+        // Only the wall clock shows how long the host was off. A recovery relies on it, because an
+        // age that is too low would let the returning predecessor prevail.
+        if (stored->measured_at == base::never && group_.machine->founding().is_recovery())
+            founded_at_ -= plausible(context_.clock.realtime() - stored->wall_time);
         return;
     }
     const MemberRecord* own = group_.find(context_.self);
@@ -70,7 +74,8 @@ void AgeTracker::store_age() {
     const Nanos now = context_.now();
     store_at_ =
         now + std::clamp((now - entered_at_) / 4, shortest_store_interval, longest_store_interval);
-    if (store_ != nullptr) store_->store_age({group_.incarnation(), age(), now});
+    if (store_ != nullptr)
+        store_->store_age({group_.incarnation(), age(), now, context_.clock.realtime()});
 }
 
 Nanos AgeTracker::age() const {

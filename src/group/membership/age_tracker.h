@@ -5,7 +5,8 @@
 //
 // Both come from monotonic clocks, so a wrong date does not affect them. A member knows only lower
 // bounds, and adopts greater ones from the HelloReplies of its incarnation. A durable member also
-// stores the age, which then lacks only the time between its last write and a reboot's end.
+// stores the age, which then lacks only the time between its last write and a reboot's end. A
+// recovery adds that time from the wall clock.
 //
 // A member creates a new AgeTracker for each incarnation that it enters.
 #pragma once

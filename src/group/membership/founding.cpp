@@ -58,11 +58,11 @@ void Founding::remember_data_holders(const std::vector<io::DataHolder>& stored) 
     for (const io::DataHolder& holder : stored) data_holders_[holder.endpoint] = {holder};
 }
 
-bool Founding::note_data(const wire::Header& from, const wire::Introduction& sender,
+void Founding::note_data(const wire::Header& from, const wire::Introduction& sender,
                          const wire::Standing& standing) {
     if (group_.raft || !context_.options.spec.durable || from.run == 0 ||
         sender.role == Role::observer)
-        return false;
+        return;
     if (standing.incarnation && !standing.unused && !standing.empty) {
         const bool is_new = !data_holders_.contains(sender.endpoint);
         if (is_new && data_holders_.size() >= context_.options.member.peers)
@@ -71,17 +71,17 @@ bool Founding::note_data(const wire::Header& from, const wire::Introduction& sen
             {sender.endpoint, sender.name, sender.role == Role::witness},
             context_.now(),
             standing.quorum};
-        return is_new;
+        holders_changed_ |= is_new;
+    } else if (!standing.incarnation && !standing.only_joins) {
+        // The operator has deleted the data.
+        holders_changed_ |= data_holders_.erase(sender.endpoint) > 0;
     }
-    // A blank peer at a holder's endpoint shows that the operator has deleted the data.
-    return !standing.incarnation && !standing.only_joins &&
-           data_holders_.erase(sender.endpoint) > 0;
 }
 
-std::vector<io::DataHolder> Founding::data_holders() const {
-    std::vector<io::DataHolder> holders;
-    holders.reserve(data_holders_.size());
-    for (const auto& [endpoint, holder] : data_holders_) holders.push_back(holder.peer);
+std::shared_ptr<const std::vector<io::DataHolder>> Founding::take_changed_data_holders() {
+    if (!std::exchange(holders_changed_, false)) return nullptr;
+    auto holders = std::make_shared<std::vector<io::DataHolder>>();
+    for (const auto& [endpoint, holder] : data_holders_) holders->push_back(holder.peer);
     return holders;
 }
 
@@ -125,8 +125,10 @@ std::string Founding::why_forbidden() const {
                ", but has no quorum: start the missing members or, if they are permanently lost, " +
                (holder.peer.is_witness
                     ? "delete that witness's data directory to begin without data"
-                    : "stop that member and run `quorate recover` on its data directory, which "
-                      "discards the writes that only they had");
+                    : "stop the remaining ones and run `quorate recover` on the most complete data "
+                      "directory "
+                      "(see `quorate inspect`), which discards the writes that only the lost ones "
+                      "had");
     }
     return context_.only_joins
                ? "this member only joins (join_only, or a repaired data directory), and has found "

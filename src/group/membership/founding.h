@@ -12,6 +12,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -57,10 +58,10 @@ public:
 
     /// Records whether the sender of a Hello or HelloReply stores data of this group. While a peer
     /// does, a durable member takes no part in a founding, which would start without that data.
-    /// Returns true if data_holders() has changed. The caller must then store it.
-    bool note_data(const wire::Header& from, const wire::Introduction& sender,
+    void note_data(const wire::Header& from, const wire::Introduction& sender,
                    const wire::Standing& standing);
-    std::vector<io::DataHolder> data_holders() const;
+    /// Returns the peers that store data if they have changed since the last call, otherwise null.
+    std::shared_ptr<const std::vector<io::DataHolder>> take_changed_data_holders();
     /// Continues with the data holders that this member knew before it restarted.
     void remember_data_holders(const std::vector<io::DataHolder>& stored);
 
@@ -122,6 +123,7 @@ private:
     /// the operator may have stopped it to run `quorate recover`, and it will then return with the
     /// data.
     std::map<std::string, DataHolder> data_holders_;
+    bool holders_changed_ = false;
     Nanos majority_seen_at_ = base::never;
     Nanos majority_last_seen_at_ = base::long_ago;
     /// The extra wait before proposing if a full member with a smaller id could propose instead.

@@ -15,7 +15,7 @@ bool has_older_members(const wire::Standing& side) {
 }
 
 bool is_group_of_one(const wire::Standing& side) {
-    return side.seniority->size == 1 && side.other_size == 0;
+    return side.seniority->size == 1 && !side.seniority->grows;
 }
 
 /// Returns whether `earlier` survives a split with `later`, which has the later date.

@@ -8,9 +8,10 @@ namespace {
 
 using wire::Verdict;
 
-/// A member with a leader sends a rival a Hello about every second. So a rival counts as present
-/// for this long after its reply.
-constexpr Nanos rival_silence = std::chrono::seconds(3);
+/// The longest interval between Hellos to a rival's lease holder.
+constexpr Nanos query_interval = std::chrono::seconds(1);
+/// How long after its last reply a rival's lease holder is still reported.
+constexpr Nanos rival_silence = 3 * query_interval;
 
 /// Returns how long after a Hello was sent the verdict in its reply is valid. The lower limit
 /// allows for a link between the incarnations that is slower than their timing permits.
@@ -106,7 +107,12 @@ void Rivals::show_other_leader(std::string leader) {
 }
 
 wire::Seniority Rivals::own_seniority() const {
-    return {ages_.age(), ages_.led_for(), context_.options.spec.size, roster_versions()};
+    const std::uint32_t size = context_.options.spec.size;
+    return {.age = ages_.age(),
+            .led_for = ages_.led_for(),
+            .size = size,
+            .versions = roster_versions(),
+            .grows = group_.machine->growing() || context_.configured_size > size};
 }
 
 /// Returns the fields that rank() reads.
@@ -115,10 +121,9 @@ wire::Standing Rivals::own_standing() const {
     wire::Standing ours;
     ours.incarnation = founding.incarnation;
     ours.epoch = founding.epoch;
-    ours.token_epoch = group_.epoch();
+    if (group_.raft->commit_index() > 0) ours.token_epoch = group_.epoch();
     ours.recovered = founding.is_recovery();
     ours.empty = watch_.is_empty();
-    if (const auto& growing = group_.machine->growing()) ours.other_size = growing->size;
     if (context_.has_seniority()) ours.seniority = own_seniority();
     return ours;
 }
@@ -154,6 +159,12 @@ void Rivals::query_roster() {
             last->sent_at + verdict_validity(context_.timing()) < context_.now())
             peers_.greet_now(peer->intro.endpoint, context_.now());
     }
+}
+
+/// Schedules the next Hello to `peer` for at most `interval` after the previous one.
+void Rivals::query_within(Nanos interval, const Peer& peer) {
+    if (HelloTarget* target = peers_.find_greeting(peer.intro.endpoint))
+        target->next_at = std::min(target->next_at, target->sent_at + interval);
 }
 
 Rivals::Contest& Rivals::contest_with(IncarnationId rival, const Timing& timing) {
@@ -235,6 +246,7 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
     const bool is_holder = theirs.quorum && theirs.leader == from.sender && theirs.lease;
     if (theirs.quorum && !is_holder && !theirs.leader_endpoint.empty())
         peers_.greet(theirs.leader_endpoint, context_.now());
+    if (is_holder) query_within(query_interval, peer);
     const bool has_room =
         contests_.contains(theirs.incarnation) || contests_.size() < context_.options.member.peers;
     if (peer.same_but_size && has_room) {
@@ -298,9 +310,7 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
 
     if (by_verdict) {
         if (holds_lease()) update_verdict(contest, rival, asked_at);
-        // A verdict is valid only briefly, so query its source once per heartbeat.
-        if (HelloTarget* target = peers_.find_greeting(rival.intro.endpoint))
-            target->next_at = std::min(target->next_at, target->sent_at + timing.heartbeat);
+        query_within(timing.heartbeat, rival);  // A verdict is valid only briefly.
         // A member that starts beside a prevailing rival must not help to elect a second leader.
         if (ranking.prevails && context_.run > 0 && !context_.admitted && !group_.leader())
             group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
@@ -309,10 +319,13 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
         by_verdict ? theirs.seniority->versions != wire::Versions::unknown &&
                          lacks_leader_for(verdict_validity(timing) + timing.peer_timeout, contest)
                    : split;
-    if (ranking.prevails && is_outranked) return outranked_by(rival, ranking.ground, true);
+    // A member that has been cut off from its leader cannot know whether the others kept a quorum.
+    const bool is_certain =
+        !by_verdict || ranking.ground != wire::Ground::recovery || !context_.admitted;
+    if (ranking.prevails && is_outranked) return outranked_by(rival, ranking.ground, is_certain);
     if (!yields_for_lack_of_leader(rival, contest, ranking)) return std::nullopt;
     return Defeat{incarnation_of(rival) + " has a leader and a quorum, and this member has none",
-                  ranking.prevails};
+                  ranking.prevails && is_certain};
 }
 
 /// Returns whether this member yields to the lease holder `rival` because its own incarnation does
@@ -333,10 +346,10 @@ bool Rivals::yields_for_lack_of_leader(const Peer& rival, const Contest& contest
 
 void Rivals::on_heartbeat() {
     const Nanos now = context_.now();
-    if (other_leader_at_ + rival_silence + 2 * context_.timing().heartbeat < now)
-        show_other_leader({});
+    if (other_leader_at_ + rival_silence < now) show_other_leader({});
+    const Nanos silence = std::max(rival_silence, context_.forgets_after());
     std::erase_if(contests_, [&](const auto& each) {
-        return each.second.active_at + rival_silence + each.second.pause < now;
+        return each.second.active_at + silence + each.second.pause < now;
     });
     if (contests_.empty()) queries_since_ = base::never;
 }

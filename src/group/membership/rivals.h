@@ -96,6 +96,7 @@ private:
     wire::Versions roster_versions() const;
     bool has_replied_since(const MemberRecord& member, Nanos since) const;
     void query_roster();
+    void query_within(Nanos interval, const Peer& peer);
     bool holds_lease() const;
     bool may_decide(const Contest& contest) const;
     wire::Verdict own_verdict(IncarnationId rival) const;

@@ -50,8 +50,8 @@ void expect_same(const std::vector<Contact>& some, const std::vector<Contact>& o
 
 TEST(Frame, OfAHelloReplyCarriesTheSeniorityAndTheUnstoredEntries) {
     HelloReply sent{introduction(), standing(), spec(), 43, {}, {{7}, true, {}, 9, {}, 2}};
-    sent.standing.seniority = {base::Nanos(5),  base::Nanos(4),    3,
-                               Versions::mixed, Verdict::concedes, Ground::age};
+    sent.standing.seniority = {base::Nanos(5),    base::Nanos(4), 3,   Versions::mixed,
+                               Verdict::concedes, Ground::age,    true};
     const HelloReply received = sent_and_received(sent);
     expect_same(received.standing, sent.standing);
     EXPECT_EQ(received.provenance.unstored, 2U);

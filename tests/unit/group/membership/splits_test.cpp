@@ -107,7 +107,7 @@ TEST_F(SplitRanking, AGroupOfOneYieldsUnlessItIsGrowing) {
     second.seniority->size = 1;
     first.empty = true;
     expect_survivor(first, Ground::size);
-    second.other_size = 3;
+    second.seniority->grows = true;
     expect_survivor(second, Ground::data);
 }
 
