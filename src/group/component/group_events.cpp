@@ -17,7 +17,7 @@ Error left_before_done() {
 }
 
 bool is_real_time_worker(const ThreadOptions& options) {
-    if (options.policy == Scheduling::inherited) return io::is_real_time();
+    if (options.policy == Scheduling::inherited) return io::new_threads_are_real_time();
     return options.policy != Scheduling::other;
 }
 

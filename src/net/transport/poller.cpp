@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "io/monotonic_clock.h"
+#include "io/real_time_policy.h"
 #include "io/timespec.h"
 
 namespace quorate::net {
@@ -75,7 +76,7 @@ void Poller::open_epoll() {
     epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
     // Do not use a timerfd on a real-time thread, because it could fire late. Under PREEMPT_RT, its
     // expiry is handled by a kernel thread that real-time load can starve.
-    if (sched_getscheduler(0) == SCHED_OTHER)
+    if (io::scheduling_policy() == SCHED_OTHER)
         timer_ = io::Descriptor([] { return timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC); });
     const auto add = [this](int fd, std::uint32_t events, std::uint32_t index) {
         epoll_event event{};
