@@ -38,12 +38,8 @@ std::optional<LineSplitter::Line> LineSplitter::next() {
     return line;
 }
 
-std::optional<LineSplitter::Line> LineSplitter::rest() {
-    if (cut_) return std::move(cut_);
-    if (start_ >= buffer_.size()) return std::nullopt;
-    Line line = take(buffer_.size() - start_);
-    start_ = buffer_.size();
-    return line;
+void LineSplitter::end() {
+    if (start_ < buffer_.size() ? buffer_.back() != '\n' : cut_.has_value()) buffer_ += '\n';
 }
 
 LineWriter::LineWriter(int fd) : fd_(fd) {

@@ -21,8 +21,8 @@ public:
     void add(const char* bytes, std::size_t size) { buffer_.append(bytes, size); }
     /// The next whole line; nothing until there is one.
     std::optional<Line> next();
-    /// At the end of the input: a last line without a line feed.
-    std::optional<Line> rest();
+    /// Marks the end of the input, so that next() also returns a last line without a line feed.
+    void end();
 
 private:
     /// From start_ on.

@@ -146,6 +146,8 @@ void MemberSession::take_lines() {
     }
 }
 
+/// Only buffers the input. Its commands must run after take_events(), which updates the registry
+/// that they read: a change to an unwatched node does not wake this thread.
 std::size_t MemberSession::read_input() {
     // Signals wait until the commands of one read have run, so the buffer is small.
     char bytes[4096];
@@ -153,11 +155,10 @@ std::size_t MemberSession::read_input() {
     if (size < 0 && (errno == EINTR || errno == EAGAIN || in_background())) return 0;
     if (size > 0) {
         input_.add(bytes, static_cast<std::size_t>(size));
-        take_lines();
         return static_cast<std::size_t>(size);
     }
     input_open_ = false;
-    if (const auto line = input_.rest()) take_line(*line);
+    input_.end();
     // Outside there is nothing to read any more.
     if (!options_.hold) end_ms_ = now_ms() + last_reads_ms;
     return 0;
@@ -173,6 +174,7 @@ void MemberSession::answer_what_waits() {
     for (std::int64_t unread = waiting; input_open_ && unread >= 0;) {
         if (in_background() || poll(&input, 1, 0) <= 0) return;
         unread -= static_cast<std::int64_t>(read_input());
+        take_lines();
     }
 }
 

@@ -24,7 +24,8 @@ std::vector<LineSplitter::Line> lines_of(std::string_view text, std::size_t piec
         splitter.add(part.data(), part.size());
         while (auto line = splitter.next()) lines.push_back(std::move(*line));
     }
-    if (auto line = splitter.rest()) lines.push_back(std::move(*line));
+    splitter.end();
+    if (auto line = splitter.next()) lines.push_back(std::move(*line));
     return lines;
 }
 
