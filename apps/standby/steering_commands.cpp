@@ -35,6 +35,10 @@ Value or_raise(Result<Value> result) {
     return std::move(*result);
 }
 
+bool follows_orders(const MemberInfo& member) {
+    return member.alive && standby::published_program(member);
+}
+
 /// Queries a group through a member that holds the registry. Its methods throw Error.
 class Steering {
 public:
@@ -72,12 +76,22 @@ private:
     void change_control(const std::function<void(Control&)>& change);
     bool await(const std::function<bool()>& condition);
 
-    /// Returns the newest member called `name`, or null. After a restart, the roster may still hold
-    /// the previous one.
+    /// Returns the newest member called `name` that follows orders, or else the newest of that
+    /// name, or null. After a restart, the roster may still hold the previous one.
     const MemberInfo* find(const std::string& name) const {
-        const auto& all = status_.members;
-        const auto found = std::ranges::find(all.rbegin(), all.rend(), name, &MemberInfo::name);
-        return found == all.rend() ? nullptr : &*found;
+        const MemberInfo* found = nullptr;
+        for (const MemberInfo& member : status_.members) {
+            if (member.name == name &&
+                (found == nullptr || follows_orders(member) || !follows_orders(*found)))
+                found = &member;
+        }
+        return found;
+    }
+    /// Returns whether an order for `name` would apply to several members.
+    bool is_ambiguous(const std::string& name) const {
+        return std::ranges::count_if(status_.members, [&](const MemberInfo& member) {
+                   return member.name == name && follows_orders(member);
+               }) > 1;
     }
     std::optional<ProgramStatus> program_of(const std::string& name) const {
         const MemberInfo* member = find(name);
@@ -92,6 +106,7 @@ private:
         return is(name, ProgramState::active) && program_of(name)->reason.empty();
     }
     void require_program(const std::string& name) const;
+    std::string describe(const MemberInfo& member) const;
     std::string describe(const std::string& name) const;
     std::string describe_all() const;
     std::string choose_target(const Control& control) const;
@@ -136,7 +151,13 @@ bool Steering::await(const std::function<bool()>& condition) {
 }
 
 std::string Steering::describe(const std::string& name) const {
-    const auto program = program_of(name);
+    const MemberInfo* member = find(name);
+    return member != nullptr ? describe(*member) : name + " is not in the group";
+}
+
+std::string Steering::describe(const MemberInfo& member) const {
+    const std::string& name = member.name;
+    const auto program = standby::program_of(member, status_);
     if (!program) return name + " is not in the group";
     const bool in_maintenance = program->state == ProgramState::maintenance;
     return name + " is " + (in_maintenance ? "in " : "") + std::string(to_string(program->state)) +
@@ -147,7 +168,7 @@ std::string Steering::describe_all() const {
     std::string text;
     for (const MemberInfo& member : status_.members) {
         if (standby::published_program(member))
-            text += (text.empty() ? "" : "; ") + describe(member.name);
+            text += (text.empty() ? "" : "; ") + describe(member);
     }
     return text.empty() ? "no member runs under quorate run" : text;
 }
@@ -155,7 +176,7 @@ std::string Steering::describe_all() const {
 void Steering::require_program(const std::string& name) const {
     if (find(name) == nullptr)
         throw Refusal{group_ + " has no member named " + quoted(name) + ": " + describe_all()};
-    if (std::ranges::count(status_.members, name, &MemberInfo::name) > 1) {
+    if (is_ambiguous(name)) {
         throw Refusal{"several members are named " + quoted(name) +
                       ": give each its own --name, or retry if one has just restarted"};
     }
@@ -164,10 +185,16 @@ void Steering::require_program(const std::string& name) const {
 
 std::string Steering::choose_target(const Control& control) const {
     if (options_.to.empty()) {
+        std::optional<std::string> ambiguous;
         for (const MemberInfo& member : status_.members) {
-            if (is(member.name, ProgramState::ready) && !control.maintenance.contains(member.name))
+            if (is_ambiguous(member.name)) {
+                ambiguous = member.name;
+            } else if (is(member.name, ProgramState::ready) &&
+                       !control.maintenance.contains(member.name)) {
                 return member.name;
+            }
         }
+        if (ambiguous) require_program(*ambiguous);
         throw Refusal{"no standby is ready: " + describe_all()};
     }
     const std::string& name = options_.to;

@@ -96,12 +96,13 @@ protected:
 
     Arguments security;  ///< authentication options passed to every member and subcommand
 
-    /// Starts `quorate COMMAND` as member `name` of the test group, and returns its process.
+    /// Starts `quorate COMMAND` as member `name` of the test group, and returns its process. The
+    /// group sees only the part of `name` before a '+', so that members can share a name.
     Process& launch(const std::string& name, const std::string& command) {
         std::string options =
             " --group test.A --size 3 --beacon off --json --election-min-ms 600 --election-max-ms "
             "700 --peer-timeout-ms 3000 --name " +
-            name;
+            name.substr(0, name.find('+'));
         for (const std::string& word : security) options += ' ' + word;
         std::string line = command;
         line.insert(line.find(' '), options);

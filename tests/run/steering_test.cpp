@@ -70,6 +70,28 @@ TEST_F(StandbySteering, SwitchoverRejectsStoppingTargetAndMaintenanceWarnsWithou
     remove("busy");
 }
 
+TEST_F(StandbySteering, RefusesOrdersForANameThatTwoProgramsShare) {
+    start("anna");
+    ASSERT_TRUE(becomes("anna", "active"));
+    start("anna+2");
+    ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
+    for (const Arguments& order : {Arguments{"switchover"}, Arguments{"switchover", "--to", "anna"},
+                                   Arguments{"maintenance", "on", "anna"}}) {
+        expect_refused(order, "several members are named");
+    }
+    EXPECT_EQ(log_until("anna up"), "anna up\n");
+}
+
+TEST_F(StandbySteering, ObeysOrdersForANameThatAMemberWithoutAProgramShares) {
+    start_pair();
+    launch("bert+2", "member --hold --role observer --seed " + third());
+    ASSERT_TRUE(eventually([&] { return lines_of("members").size() == 4; }));
+    EXPECT_EQ(command({"switchover"}).status, 0);
+    EXPECT_EQ(switchover(2), "anna>bert planned");
+    EXPECT_EQ(command({"maintenance", "on", "bert"}).status, 0);
+    EXPECT_TRUE(becomes("anna", "active"));
+}
+
 TEST_F(StandbySteering, RestoresSwitchoverHistoryAfterItIsOverwritten) {
     start_pair();
     ASSERT_EQ(switchover(1), ">anna start");
