@@ -368,6 +368,7 @@ struct WallSample {
   strayedNs @2 :Int64;          # Tick.strayedNs of that group clock
   isTai @3 :Bool;
   isTrusted @4 :Bool;           # false if the sender knows that it has no time service
+  boundUs @5 :UInt32;           # how far the sender's clock may be off without a fault; 0 if not stated
 }
 
 struct AppendReply {
@@ -387,6 +388,8 @@ struct AppendReply {
   writeTimeUs @13 :UInt32;      # see VoteReply.writeTimeUs
   diskStalled @14 :Bool;        # a disk write of the sender has been pending for seconds
   wall @15 :WallSample;         # set in the first reply after a Tick
+  heldFor @16 :UInt16;          # the part of the time since sentNs that was not spent on the network,
+                                # in units of 100 us and rounded up; 0 if not reported
 }
 
 struct InstallSnapshot {

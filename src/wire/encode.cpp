@@ -245,6 +245,8 @@ void write(capn::WallSample::Builder to, const WallSample& sample) {
     to.setStrayedNs(sample.strayed.count());
     to.setIsTai(sample.clock == ActionClock::tai);
     to.setIsTrusted(sample.is_trusted);
+    to.setBoundUs(static_cast<std::uint32_t>(std::clamp<std::int64_t>(
+        std::chrono::ceil<std::chrono::microseconds>(sample.bound).count(), 0, UINT32_MAX)));
 }
 
 void write(capn::ClockReport::Builder to, const ClockReport& report) {
@@ -327,6 +329,9 @@ struct RaftWriter {
         to.setDiskStalled(m.disk_stalled);
         to.setRawNs(frame.raw.count());
         if (frame.wall) write(to.initWall(), *frame.wall);
+        constexpr base::Nanos unit = RaftFrame::held_for_unit;
+        to.setHeldFor(static_cast<std::uint16_t>(std::clamp<std::int64_t>(
+            (frame.held_for + unit - base::Nanos{1}) / unit, 0, UINT16_MAX)));
         if (frame.clock) write(to.initClock(), *frame.clock);
         to.setSentNs(m.sent.count());
     }

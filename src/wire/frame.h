@@ -228,6 +228,7 @@ struct WallSample {
     base::Nanos strayed{};  ///< GroupTime::strayed, which identifies the group clock
     ActionClock clock = ActionClock::realtime;
     bool is_trusted = true;  ///< false if the member knows that it has no time service
+    base::Nanos bound{};     ///< how far the clock may be off without a fault; 0 if not stated
     bool operator==(const WallSample&) const = default;
 };
 /// A Raft message of the frame's incarnation, with the timestamps that measure the clocks.
@@ -237,6 +238,10 @@ struct RaftFrame {
     base::Nanos raw{};              ///< of an AppendReply: the sender's Moment::raw; 0: not told
     std::optional<ClockReport> clock = {};  ///< of an ElectionReply or AppendReply
     std::optional<WallSample> wall = {};    ///< of an AppendReply
+    /// Of an AppendReply: the part of the time since AppendReply::sent that was not spent on the
+    /// network, but for example on a disk write. 0 if not reported.
+    base::Nanos held_for{};
+    static constexpr base::Nanos held_for_unit = std::chrono::microseconds(100);
 };
 
 /// A command for the leader to append, on behalf of the sender.

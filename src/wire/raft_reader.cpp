@@ -30,9 +30,12 @@ ActionClock wall_clock_kind(bool is_tai) {
 std::optional<WallSample> wall_sample_in(capn::AppendReply::Reader reply) {
     if (!reply.hasWall()) return std::nullopt;
     const auto source = reply.getWall();
-    return WallSample{wall_offset(source.getOffsetNs()), clock_distance(source.getErrorNs()),
-                      base::Nanos(source.getStrayedNs()), wall_clock_kind(source.getIsTai()),
-                      source.getIsTrusted()};
+    return WallSample{wall_offset(source.getOffsetNs()),
+                      clock_distance(source.getErrorNs()),
+                      base::Nanos(source.getStrayedNs()),
+                      wall_clock_kind(source.getIsTai()),
+                      source.getIsTrusted(),
+                      std::chrono::microseconds(source.getBoundUs())};
 }
 
 std::optional<base::ClockMedian> median_in(capn::Tick::Reader tick) {
@@ -179,6 +182,7 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
             message = append_reply(source.getAppendReply());
             frame.clock = clock_report_in(source.getAppendReply());
             frame.wall = wall_sample_in(source.getAppendReply());
+            frame.held_for = source.getAppendReply().getHeldFor() * RaftFrame::held_for_unit;
             if (is_sound_time(source.getAppendReply().getRawNs())) {
                 frame.raw = base::Nanos(source.getAppendReply().getRawNs());
             }

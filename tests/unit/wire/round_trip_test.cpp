@@ -201,6 +201,16 @@ TEST(RaftFrames, OfReplicationArriveAsTheyWereSent) {
     EXPECT_EQ(reply.sent, base::Nanos(12));
 }
 
+TEST(RaftFrames, CarryAClocksBoundAndRoundUpTheTimeThatAReplyWasHeld) {
+    using std::chrono::microseconds;
+    RaftFrame frame{raft::AppendReply{7, true, 102}};
+    frame.raw = base::Nanos(1);
+    frame.wall = WallSample{.bound = std::chrono::hours(1)};
+    frame.held_for = microseconds(101);
+    EXPECT_EQ(sent_and_received(frame).wall, frame.wall);
+    EXPECT_EQ(sent_and_received(frame).held_for, microseconds(200));
+}
+
 TEST(RaftFrames, CarryGroupTimeWhereItIsWanted) {
     EXPECT_EQ(sent_and_received(RaftFrame{append(3, 100)}).tick, std::nullopt);
     const Tick tick{.told = base::Nanos(5),
