@@ -156,6 +156,97 @@ TEST(WallClocks, OneWrongClockIsOutvotedInAGroupWithOneVoter) {
     }
 }
 
+/// A durable group of three whose members differ in their role and stated clock error.
+struct UnequalClocks {
+    struct Clock {
+        Role role;
+        std::optional<Duration> stated;
+        Duration offset;
+    };
+    explicit UnequalClocks(const std::array<Clock, 3>& clocks) {
+        for (std::size_t i = 0; i < clocks.size(); ++i) {
+            Coordinator& added =
+                cluster.add({}, [this, i, clock = clocks[i]](Coordinator& started) {
+                    MemberOptions options;
+                    options.role = clock.role;
+                    options.clock_error = clock.stated;
+                    options.data_dir = "data";
+                    Group& group =
+                        started.join_group("feeder", "A", {.size = 3, .durable = true}, options);
+                    groups[i] = &group;
+                    group.on_vote_request(
+                        [&group](const VoteRequest& e) { group.send_vote(e.poll, true); });
+                    group.on_action_due([this, i](const auto&) { ++due[i]; });
+                });
+            cluster.step_clock(added, clocks[i].offset);
+        }
+        cluster.run_for(5s);
+    }
+    Coordinator& host(std::size_t i) const { return cluster.hosts()[i]; }
+    bool first_may_request() {
+        cluster.run_for(5s);
+        return static_cast<bool>(request_at(*groups[0], "close", 3s));
+    }
+
+    std::array<Group*, 3> groups{};
+    std::array<int, 3> due{};
+    Cluster cluster{{.seed = 1}};
+};
+
+TEST(WallClocks, AWitnessBlocksARestartedControllerOnlyFromOutsideItsBound) {
+    using Stated = std::optional<Duration>;
+    for (const Stated controllers : {Stated(100us), Stated()}) {
+        for (const Stated witness : {Stated(1s), Stated(), Stated(100ms)}) {
+            for (const Duration offset : {400ms, -400ms}) {
+                // Without a stated error, the simulated kernel reports the true one.
+                UnequalClocks plant({{{Role::member, controllers, 0s},
+                                      {Role::member, controllers, 0s},
+                                      {Role::witness, witness, offset}}});
+                plant.cluster.power_off(plant.host(1));
+                plant.cluster.restart(plant.host(0));
+                const bool is_within_bound = witness != 100ms;
+                EXPECT_EQ(plant.first_may_request(), is_within_bound)
+                    << witness.value_or(0s).count();
+                plant.cluster.run_for(4s);
+                EXPECT_EQ(plant.due[0], is_within_bound ? 1 : 0);
+            }
+        }
+    }
+}
+
+TEST(WallClocks, AMajorityOfCoarseClocksDoesNotBlockAnExactOne) {
+    UnequalClocks plant(
+        {{{Role::member, 100us, 0s}, {Role::member, 1s, 400ms}, {Role::witness, 1s, 400ms}}});
+    EXPECT_TRUE(plant.first_may_request());
+    plant.cluster.elect(plant.host(1));
+    plant.cluster.restart(plant.host(0));
+    EXPECT_TRUE(plant.first_may_request());
+}
+
+TEST(WallClocks, TwoClocksAtOppositeEndsOfTheirBoundsDoNotBlockEachOther) {
+    UnequalClocks plant(
+        {{{Role::member, 90ms, -80ms}, {Role::member, 90ms, 80ms}, {Role::witness, 90ms, 80ms}}});
+    EXPECT_TRUE(plant.first_may_request());
+}
+
+TEST(WallClocks, AWitnessWithAWideBoundStillRevealsAStepAndItsCorrection) {
+    UnequalClocks plant(
+        {{{Role::member, 100us, 0s}, {Role::member, 100us, 0s}, {Role::witness, 1s, 0s}}});
+    plant.cluster.power_off(plant.host(1));
+    ASSERT_TRUE(plant.first_may_request());
+    plant.cluster.step_clock(plant.host(0), 400ms);
+    EXPECT_FALSE(plant.first_may_request());
+    plant.cluster.step_clock(plant.host(0), -400ms);
+    EXPECT_TRUE(plant.first_may_request());
+}
+
+TEST(WallClocks, AWitnessWithAWideBoundStillBreaksATie) {
+    UnequalClocks plant(
+        {{{Role::member, 100us, 400ms}, {Role::member, 100us, 0s}, {Role::witness, 1s, 0s}}});
+    EXPECT_FALSE(plant.first_may_request());
+    EXPECT_TRUE(request_at(*plant.groups[1], "close", 3s));
+}
+
 TEST(WallClocks, StatusAndMetricsShowTheOffset) {
     Feeder feeder(ActionClock::realtime, false);
     feeder.cluster.step_clock(feeder.host(1), -37s);

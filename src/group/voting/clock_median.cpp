@@ -71,4 +71,47 @@ base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t m
     return majority_agrees ? of_all : of_trusted;
 }
 
+base::ClockMedian fit_to_bounds(const base::ClockMedian& median,
+                                std::span<const ObservedClock> clocks, std::size_t counted) {
+    using std::chrono::abs;
+    const auto has_bound = [](const ObservedClock& clock) {
+        return clock.sample.bound > base::Nanos{};
+    };
+    if (std::ranges::none_of(clocks, has_bound)) return median;
+    const auto supports = [&](const ObservedClock& clock, base::Nanos time) {
+        const wire::WallSample& sample = clock.sample;
+        const base::Nanos distance = sample.offset - median.offset;
+        const bool has_stepped_away = abs(distance - clock.stepped) < abs(distance) / 2;
+        return sample.is_trusted && !has_stepped_away &&
+               abs(sample.offset - time) <= sample.bound + sample.error;
+    };
+    const auto accepts_median = [&](const ObservedClock& clock) {
+        const wire::WallSample& sample = clock.sample;
+        return abs(sample.offset - median.offset) + median.spread <=
+               sample.bound + sample.error + median.error;
+    };
+    const std::size_t to_exceed = std::max(
+        static_cast<std::size_t>(std::ranges::count_if(clocks, accepts_median)), counted / 2);
+    if (to_exceed >= clocks.size()) return median;
+
+    // Of each intersection of bounds, the point nearest to the median is also the nearest point of
+    // one of those bounds. So it suffices to try one time for each clock.
+    base::ClockMedian best = median;
+    std::size_t best_support = 0;
+    for (const ObservedClock& clock : clocks) {
+        const wire::WallSample& sample = clock.sample;
+        const base::Nanos time =
+            std::clamp(median.offset, sample.offset - sample.bound, sample.offset + sample.bound);
+        const auto support = static_cast<std::size_t>(std::ranges::count_if(
+            clocks, [&](const ObservedClock& each) { return supports(each, time); }));
+        const bool is_nearer = abs(time - median.offset) < abs(best.offset - median.offset);
+        if (support <= to_exceed || support < best_support ||
+            (support == best_support && !is_nearer))
+            continue;
+        best = {time, std::max(median.error, sample.error), {}, median.scatter};
+        best_support = support;
+    }
+    return best;
+}
+
 }  // namespace quorate::group

@@ -23,4 +23,18 @@ namespace quorate::group {
 base::ClockMedian find_median(std::span<wire::WallSample> samples, std::size_t missing,
                               const std::optional<base::ClockMedian>& previous);
 
+/// A sample, and the sum of the steps that its clock has made while this leader observed it.
+struct ObservedClock {
+    wire::WallSample sample;
+    base::Nanos stepped{};
+};
+
+/// Keeps a clock that is within its stated bound (WallSample::bound) from making a more exact clock
+/// appear wrong. Returns the time nearest to `median` that lies within the bounds of the most
+/// `clocks`, if those are a majority of all `counted` clocks. Otherwise returns `median`.
+///
+/// A clock that has been stepped away from `median` is presumed wrong, and supports no other time.
+base::ClockMedian fit_to_bounds(const base::ClockMedian& median,
+                                std::span<const ObservedClock> clocks, std::size_t counted);
+
 }  // namespace quorate::group

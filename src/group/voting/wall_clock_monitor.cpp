@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "group/voting/clock_median.h"
 #include "raft/quorum.h"
 
 namespace quorate::group {
@@ -76,10 +75,20 @@ bool WallClockMonitor::trusts_own_clock() {
     if (context_.now() >= queried_kernel_at_ + std::chrono::seconds(1) ||
         (has_seen_action && queried_kernel_at_ <= first_action_at)) {
         queried_kernel_at_ = context_.now();
-        if (has_seen_action || !context_.clock.is_filtered())
+        if (has_seen_action || !context_.clock.is_filtered()) {
             is_synchronised_ = context_.clock.is_synchronised(member.clock);
+            if (member.role == Role::witness)
+                kernel_bound_ = context_.clock.error_bound(member.clock).value_or(Nanos{});
+        }
     }
     return is_synchronised_;
+}
+
+/// Returns wire::WallSample::bound. The kernel's bound counts only on a witness, which never acts.
+/// A full member may act because it is close to the majority time, however wide the kernel's bound
+/// is, so it must not let that time move away from its clock.
+Nanos WallClockMonitor::own_bound() const {
+    return context_.options.member.clock_error.value_or(kernel_bound_);
 }
 
 /// Discards the stored median of the voters' wall clocks. Call this when the median cannot be
@@ -98,15 +107,37 @@ std::optional<wire::WallSample> WallClockMonitor::sample() {
     const GroupTime& known = clock_.known();
     const std::optional<Nanos> error = known.error_at(reading.now);
     if (!error) return std::nullopt;
-    return wire::WallSample{reading.offset - known.offset, *error + reading.error, known.strayed,
-                            wall.clock, trusts_own_clock()};
+    return wire::WallSample{reading.offset - known.offset,
+                            *error + reading.error,
+                            known.strayed,
+                            wall.clock,
+                            trusts_own_clock(),
+                            own_bound()};
+}
+
+/// Replaces the report of `id`. A change that errors and drift cannot explain counts as a step.
+void WallClockMonitor::store(MemberId id, const wire::WallSample& sample) {
+    const Nanos now = context_.time.raw;
+    Report& report = reports_.try_emplace(id, Report{sample, now}).first->second;
+    const Nanos change = sample.offset - report.sample.offset;
+    const Nanos explained =
+        sample.error + report.sample.error +
+        GroupTime::grown(now - report.received_at, context_.options.raw_drift_ppm);
+    // Limit the sum, because forged samples could make it overflow.
+    constexpr Nanos max_stepped = base::never / 8;
+    if (sample.strayed == report.sample.strayed && std::chrono::abs(change) > explained) {
+        report.stepped = std::clamp(report.stepped + std::clamp(change, -max_stepped, max_stepped),
+                                    -max_stepped, max_stepped);
+    }
+    report.sample = sample;
+    report.received_at = now;
 }
 
 void WallClockMonitor::record(MemberId follower, const wire::WallSample& sample) {
     if (sample.clock != context_.options.member.clock || sample.strayed != clock_.known().strayed)
         return;
-    const bool is_new =
-        reports_.insert_or_assign(follower, Report{sample, context_.time.raw}).second;
+    const bool is_new = !reports_.contains(follower);
+    store(follower, sample);
     if (is_new && !median() &&
         reports_.size() + 1 >= group_.raft->configuration().voters.size() / 2 + 1)
         update_median();
@@ -119,17 +150,19 @@ bool WallClockMonitor::collect_samples() {
     if (!own) return false;
     const Nanos now = context_.time.raw;
     const raft::Configuration& configuration = group_.raft->configuration();
-    reports_[context_.self] = {*own, now};
+    store(context_.self, *own);
     std::erase_if(reports_, [&](const auto& each) {
         return each.second.sample.strayed != own->strayed ||
                each.second.received_at + report_lifetime(context_.timing()) < now;
     });
     samples_.clear();
+    observed_.clear();
     for_each_counted_clock(group_, [&](MemberId id) {
         const auto report = reports_.find(id);
         if (report == reports_.end()) return;
         samples_.emplace_back(report->second.sample).error +=
             GroupTime::grown(now - report->second.received_at, context_.options.raw_drift_ppm);
+        observed_.push_back({samples_.back(), report->second.stepped});
     });
     return raft::is_quorum(configuration, [this](MemberId id) { return reports_.contains(id); });
 }
@@ -144,7 +177,7 @@ void WallClockMonitor::update_median() {
         context_.now() < led_since_ + first_report_time(context_.timing()))
         return;
     measured_on_ = clock_.known().strayed;
-    adopt(median);
+    adopt(fit_to_bounds(median, observed_, samples_.size() + missing));
 }
 
 /// Returns the stored median of the voters' wall clocks as an offset from the group clock, with its

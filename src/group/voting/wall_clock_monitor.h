@@ -12,6 +12,7 @@
 
 #include "group/core/context.h"
 #include "group/core/group_state.h"
+#include "group/voting/clock_median.h"
 #include "group/voting/group_clock.h"
 #include "io/mailbox.h"
 
@@ -46,9 +47,12 @@ private:
     struct Report {
         wire::WallSample sample;
         Nanos received_at{};  ///< Moment::raw
+        Nanos stepped{};      ///< see ObservedClock
     };
 
     bool trusts_own_clock();
+    Nanos own_bound() const;
+    void store(MemberId id, const wire::WallSample& sample);
     void forget_median();
     bool collect_samples();
     std::optional<base::ClockMedian> known_median() const;
@@ -62,6 +66,8 @@ private:
     Nanos led_since_{};
     /// True if the kernel reported the wall clock as synchronised when it was last queried.
     bool is_synchronised_ = false;
+    /// On a witness, the kernel's error bound at that time; 0 if there was none.
+    Nanos kernel_bound_{};
     Nanos queried_kernel_at_ = base::long_ago;
     /// Lets median() detect a stale median. The median is an offset from the group clock, so it is
     /// valid only while that clock's accumulated error (GroupTime::strayed) still equals this
@@ -69,6 +75,7 @@ private:
     Nanos measured_on_{};
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;
+    base::RecyclingVector<ObservedClock> observed_;  ///< the same samples, with their steps
 };
 
 }  // namespace quorate::group
