@@ -116,17 +116,6 @@ void erase_note(UserMachine::Control& control, MemberId member) {
     std::erase_if(control.notes, [member](const auto& note) { return note.replica == member; });
 }
 
-/// Deletes the ReplicaNote of `member`, if it has one, and adds the replica's version to
-/// Control::absent, because the replica may return. Observers are not added.
-void record_departure(UserMachine::Control& control, MemberId member) {
-    const ReplicaNote* const note = control.note_of(member);
-    if (note != nullptr && !note->observer && control.absent.size() < GroupSpec::max_size) {
-        control.absent.insert(std::ranges::lower_bound(control.absent, note->version),
-                              note->version);
-    }
-    erase_note(control, member);
-}
-
 /// Records that a replica with `version` has started. A restart can change a member's id, so this
 /// function guesses which of the expected replicas it is, in this order:
 /// - a stopped replica (Control::absent) with the same version;
@@ -144,6 +133,11 @@ void record_arrival(UserMachine::Control& control, std::uint32_t version) {
 void set_note(UserMachine& machine, const ReplicaNote& note) {
     UserMachine::Control& control = edit(machine);
     const bool is_first = control.note_of(note.replica) == nullptr;
+    if (!note.observer && control.unseen > 0 && control.members_version() == UINT32_MAX) {
+        // Observers have started the new machine just before the first member's replica.
+        for (CommandVersions* versions : {&control.before_checkpoint, &control.after_checkpoint})
+            versions->submitter = std::min(versions->submitter, note.version);
+    }
     if (is_first && !note.observer) record_arrival(control, note.version);
     erase_note(control, note.replica);
     control.notes.insert(
@@ -151,11 +145,12 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
     if (!is_first || note.version == 0) return;
     // A new replica's commands can reach the log before its first ReplicaNote, which states its
     // version. Record that version for the replica's commands that are already stored.
+    const std::uint32_t version = std::min(note.version, control.members_version());
     for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
         const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
         CommandVersions& versions =
             at < control.checkpoint.offset ? control.before_checkpoint : control.after_checkpoint;
-        if (record.sender == note.replica) versions = highest_of(versions, {note.version, 0});
+        if (record.sender == note.replica) versions = highest_of(versions, {version, 0});
         at += record.size();
     }
 }
@@ -191,9 +186,28 @@ void add_waivers(UserMachine& machine, const std::vector<std::uint64_t>& indexes
     edit(machine).waived = std::move(all);
 }
 
+/// Deletes the ReplicaNote of `member`, if it has one. A full member's replica may return, so its
+/// version is added to Control::absent.
+///
+/// The members need not be able to apply the commands of an observer that is newer than all of
+/// them. Only the note identifies those commands, so they are waived before it is deleted.
+void record_departure(UserMachine& machine, MemberId member) {
+    const auto before = machine.control;
+    const ReplicaNote* const note = before->note_of(member);
+    if (note == nullptr) return;
+    if (note->version > before->members_version())
+        add_waivers(machine, commands_of(machine, member, 0));
+    UserMachine::Control& control = edit(machine);
+    if (!note->observer && control.absent.size() < GroupSpec::max_size) {
+        control.absent.insert(std::ranges::lower_bound(control.absent, note->version),
+                              note->version);
+    }
+    erase_note(control, member);
+}
+
 void annotate(UserMachine& machine, const ControlMachine& command) {
     if (command.note) set_note(machine, *command.note);
-    if (command.closed) record_departure(edit(machine), command.from);
+    if (command.closed) record_departure(machine, command.from);
     if (command.max_absent) {
         UserMachine::Control& control = edit(machine);
         control.absent.resize(std::min<std::size_t>(control.absent.size(), *command.max_absent));
@@ -217,7 +231,8 @@ void record_versions(UserMachine& machine, MemberId sender) {
     if (note == nullptr || note->version <= control.after_checkpoint.common) return;
     std::uint32_t common = control.common_version();
     if (note->awaits_absent) common = std::min(common, control.oldest_absent());
-    const CommandVersions versions = highest_of(control.after_checkpoint, {note->version, common});
+    const std::uint32_t submitter = std::min(note->version, control.members_version());
+    const CommandVersions versions = highest_of(control.after_checkpoint, {submitter, common});
     if (versions != control.after_checkpoint) edit(machine).after_checkpoint = versions;
 }
 
@@ -294,6 +309,17 @@ std::uint32_t UserMachine::Control::common_version() const {
 
 std::uint32_t UserMachine::Control::required_version() const {
     return std::max(before_checkpoint.common, after_checkpoint.common);
+}
+
+std::uint32_t UserMachine::Control::members_version() const {
+    bool has_member = !absent.empty();
+    std::uint32_t highest = has_member ? absent.back() : 0;
+    for (const ReplicaNote& note : notes) {
+        if (note.observer) continue;
+        has_member = true;
+        highest = std::max(highest, note.version);
+    }
+    return has_member ? highest : UINT32_MAX;
 }
 
 /// The limit grows with the state, because more commands arrive while a larger snapshot is taken
@@ -416,7 +442,7 @@ void UserMachines::remove_replica(std::uint64_t index, MemberId member) {
     for (UserMachine& machine : machines_) {
         const bool is_attached = machine.control->has_replica(member);
         if (!is_attached && machine.control->note_of(member) == nullptr) continue;
-        record_departure(edit(machine), member);
+        record_departure(machine, member);
         if (is_attached) detach_replica(machine, member);
         changed_at_ = control_changed_at_ = index;
     }
@@ -428,9 +454,10 @@ UserMachines UserMachines::carried_over(std::uint64_t last) const {
     next.machines_ = machines_;
     next.index_base_ = index_base_ + last;
     for (UserMachine& machine : next.machines_) {
+        while (!machine.control->notes.empty())
+            record_departure(machine, machine.control->notes.back().replica);
         UserMachine::Control& control = edit(machine);
         control.replicas.clear();
-        while (!control.notes.empty()) record_departure(control, control.notes.back().replica);
         control.stored_at = 0;
         if (machine.control->checkpoint.is_running()) abandon_checkpoint(machine);
     }

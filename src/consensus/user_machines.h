@@ -42,7 +42,8 @@ struct Checkpoint {
 /// or to apply a range of stored commands.
 struct CommandVersions {
     /// The highest version among the replicas that submitted these commands. A replica of a lower
-    /// version may not understand them, so its snapshot must not replace them.
+    /// version may not understand them, so its snapshot must not replace them. An observer counts
+    /// with no more than UserMachine::Control::members_version().
     std::uint32_t submitter = 0;
     /// The version that a replica needs to apply all of these commands. A command may use any
     /// feature that all replicas supported when it was stored. For example, a command that was
@@ -72,7 +73,8 @@ struct UserMachine {
         // member proposes, but never how a log entry changes the fields above.
         std::vector<ReplicaNote> notes = {};  ///< sorted by replica
         /// The sorted indexes of the stored commands that their submitters will never report as
-        /// successful (ControlMachine::waived).
+        /// successful (ControlMachine::waived), or that came from an observer which has since left
+        /// with a version above members_version().
         std::vector<std::uint64_t> waived = {};
         /// The log index at which this machine was created, counted across incarnations. It
         /// distinguishes this machine from a removed one of the same name. It is 0 if the group's
@@ -104,6 +106,9 @@ struct UserMachine {
         std::uint32_t common_version() const;
         /// Returns the lowest version that may apply the stored commands.
         std::uint32_t required_version() const;
+        /// Returns the highest version among the running and absent replicas of full members.
+        /// Returns UINT32_MAX if there are none, so that no observer's version exceeds the result.
+        std::uint32_t members_version() const;
     };
     std::shared_ptr<const Control> control;
     base::ByteLog commands = {};  ///< the CommandRecords since the snapshot

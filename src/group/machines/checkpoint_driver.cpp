@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "group/machines/checkpoint_rules.h"
+#include "group/machines/observer_rules.h"
 
 namespace quorate::group {
 
@@ -30,13 +31,19 @@ Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::s
 /// Returns whether more than half of the replicas that the checkpoint waits for agree with this
 /// replica's report `own`. A replica agrees if it has reported the same checksum. A replica with an
 /// older version of the state machine always counts as agreeing, because a checkpoint prefers the
-/// snapshot of the newer version anyway.
+/// snapshot of the newer version anyway. Observers that offer no snapshot are not counted at all.
 bool agrees_with_majority(const UserMachine::Control& control,
                           const consensus::SnapshotReport& own) {
-    const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
-        return each.checksum == own.checksum || each.version < own.version;
-    });
-    return 2 * static_cast<std::size_t>(agreeing) > control.replicas.size();
+    std::size_t agreeing = 0;
+    std::size_t uncounted = 0;
+    for (const consensus::SnapshotReport& each : control.checkpoint.reports) {
+        if (!each.has_snapshot && is_observer(control, each.replica)) {
+            ++uncounted;
+        } else if (each.checksum == own.checksum || each.version < own.version) {
+            ++agreeing;
+        }
+    }
+    return 2 * agreeing + uncounted > control.replicas.size();
 }
 
 }  // namespace
@@ -152,6 +159,7 @@ MemberId CheckpointDriver::find_acknowledger(const io::LocalSnapshot& own,
                                              const UserMachine::Control& control) const {
     for (const io::FailedCommand& command : own.failed) {
         if (std::ranges::binary_search(control.waived, command.index)) continue;
+        if (is_newer_observer(control, command.sender)) continue;
         // The submitter has not waived this command, so assume that it has reported the command to
         // its user as successful.
         //
@@ -179,7 +187,8 @@ bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
     const bool may_hide_state =
         !is_urgent(machine) || control.snapshot_report.state_bytes > own.report.state_bytes;
     return (is_placeholder && may_hide_state) || is_outdated(own, control) ||
-           must_yield(own, context_.self, machine) || find_acknowledger(own, control);
+           must_yield(own, context_.self, machine) || find_acknowledger(own, control) ||
+           must_defer_to_members(control, context_.self, own.report, !is_urgent(machine));
 }
 
 /// `waited` is the time since the checkpoint last advanced.
@@ -199,7 +208,10 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 const MemberId submitter = find_acknowledger(replica.snapshot, *machine.control);
                 const bool may_waive =
                     group_.has(submitter) && !checkpoint.has_report_of(submitter);
-                if (may_waive && waited < checkpoint_timeout) return std::nullopt;
+                const bool must_wait =
+                    may_waive ||
+                    (!is_urgent(machine) && awaits_members(*machine.control, context_.self));
+                if (must_wait && waited < checkpoint_timeout) return std::nullopt;
                 return Step::report;
             }
             const bool blocks = !replica.valid && machine.control->has_replica(context_.self);

@@ -92,7 +92,8 @@ private:
     std::optional<Step> next_step(const io::LocalReplica& replica,
                                   const consensus::UserMachine& machine, Nanos waited) const;
     /// Returns the submitter of a command for which this replica's apply() threw, if that submitter
-    /// may have reported the command as successful. Returns an empty id if there is none.
+    /// may have reported the command as successful. Returns an empty id if there is none. Ignores
+    /// an observer that is newer than all full members.
     MemberId find_acknowledger(const io::LocalSnapshot& own,
                                const consensus::UserMachine::Control& control) const;
     bool must_abstain(const io::LocalSnapshot& own, const consensus::UserMachine& machine) const;

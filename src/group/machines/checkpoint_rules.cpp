@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "group/machines/observer_rules.h"
+
 namespace quorate::group {
 
 namespace {
@@ -15,6 +17,14 @@ bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& 
     const auto digest = own.reply_digests.find(other.replica);
     return other.own_replies != 0 && digest != own.reply_digests.end() &&
            digest->second.value() != other.own_replies;
+}
+
+/// Returns whether `other` is an observer, and the full members agree on the state of `own`.
+bool is_overruled(const io::LocalSnapshot& own, MemberId other,
+                  const consensus::UserMachine::Control& control) {
+    if (!is_observer(control, other)) return false;
+    const consensus::SnapshotReport* const agreed = find_agreement(control);
+    return agreed != nullptr && agreed->checksum == own.report.checksum;
 }
 
 /// Returns whether to withhold this replica's snapshot `own`, because a stopped replica may return
@@ -81,7 +91,7 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self,
     if (own.round_trip == io::RoundTrip::shorter) return true;
     const consensus::UserMachine::Control& control = *machine.control;
     const auto is_verified = [&](MemberId id) {
-        return id != self && is_verified_replica(machine, id);
+        return id != self && is_verified_replica(machine, id) && !is_newer_observer(control, id);
     };
     // Look for another verified replica in `control.notes` (the replicas' status records) as well.
     // A replica that was too slow for a checkpoint is removed from `control.replicas`, but keeps
@@ -91,11 +101,17 @@ bool must_yield(const io::LocalSnapshot& own, MemberId self,
 }
 
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
-                                        const consensus::Checkpoint& checkpoint) {
+                                        const consensus::UserMachine::Control& control) {
     if (!own.report.has_snapshot) return own.dispute;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    const std::uint32_t trusted_version = std::max(own.report.version, control.members_version());
     std::size_t agreeing = 0;
     for (const consensus::SnapshotReport& other : checkpoint.reports) {
-        if (contradicts(own, other)) return io::Dispute{other.replica, checkpoint.reports.size()};
+        // An observer that runs Quorate 0.3.0 offers its snapshot even if the members outrank it.
+        if (contradicts(own, other) && other.version <= trusted_version &&
+            !is_overruled(own, other.replica, control)) {
+            return io::Dispute{other.replica, checkpoint.reports.size()};
+        }
         if (other.checksum == own.report.checksum) ++agreeing;
     }
     // No current report contradicts `own`, but a replica (`claimant`) may have done so at an
@@ -130,6 +146,7 @@ MemberId find_unmet_claim(const io::LocalSnapshot& own,
         const auto digest = own.reply_digests.find(claim.submitter);
         if (digest == own.reply_digests.end() || !digest->second.contradicts(claim.digest))
             continue;
+        if (is_overruled(own, claim.submitter, control)) continue;
         const consensus::SnapshotReport* const report =
             control.checkpoint.report_of(claim.submitter);
         if (report == nullptr || !report->has_snapshot ||
@@ -182,9 +199,11 @@ MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoin
 
 bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine) {
     const consensus::UserMachine::Control& control = *machine.control;
-    if (is_outdated(own, control) || find_dispute(own, control.checkpoint)) return false;
+    if (is_outdated(own, control) || find_dispute(own, control)) return false;
     if (find_unmet_claim(own, control) && !is_urgent(machine)) return false;
-    if (must_yield(own, control.checkpoint.chosen->replica, machine)) return false;
+    const MemberId self = control.checkpoint.chosen->replica;
+    if (must_yield(own, self, machine)) return false;
+    if (must_defer_to_members(control, self, own.report, !is_urgent(machine))) return false;
     // Keep the stored snapshot, and do not upload `own`, if:
     // - this replica may have lost data when it restored the stored snapshot (RoundTrip::altered);
     //   or

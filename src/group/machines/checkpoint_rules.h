@@ -32,10 +32,10 @@ bool is_outdated(const io::LocalSnapshot& own, const consensus::UserMachine::Con
 bool must_yield(const io::LocalSnapshot& own, MemberId self, const consensus::UserMachine& machine);
 
 /// Returns evidence that the snapshot `own` lacks the effect of a command that was reported to a
-/// user as successful, or nullopt if there is none. The checkpoint must have finished collecting
-/// reports.
+/// user as successful, or nullopt if there is none. Ignores the observers that the full members
+/// outrank (observer_rules.h). The checkpoint must have finished collecting reports.
 std::optional<io::Dispute> find_dispute(const io::LocalSnapshot& own,
-                                        const consensus::Checkpoint& checkpoint);
+                                        const consensus::UserMachine::Control& control);
 
 /// Returns a member whose *claim* differs from the replies that this replica computed, or an empty
 /// id if there is none. A claim (consensus::ReplyClaim) is a digest of the replies that a member

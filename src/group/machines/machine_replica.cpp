@@ -281,10 +281,10 @@ std::size_t MachineReplica::advance(std::size_t& budget) {
         --budget;
         apply_next(machine);
     }
-    // If snapshot() does not reproduce the restored bytes (is_unverified()), almost every
-    // checkpoint finds a checksum mismatch and invalidates the state. Restore the state at once, so
-    // that the user does not see is_current() turn false at each checkpoint.
-    if (was_valid && !status_.valid && status_.is_unverified()) {
+    // If a difference is expected, almost every checkpoint finds a checksum mismatch and
+    // invalidates the state. Restore the state at once, so that the user does not see is_current()
+    // turn false at each checkpoint.
+    if (was_valid && !status_.valid && expects_difference(machine.control->snapshot_report)) {
         advance(budget);
     } else if (machine_ != nullptr) {
         update_status(machine);

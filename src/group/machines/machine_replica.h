@@ -117,6 +117,9 @@ private:
     // machine_replica_checks.cpp
     void pass_checkpoints(const UserMachine& stored);
     void take_snapshot(std::uint64_t checkpoint);
+    /// Returns whether this replica's snapshot may differ from `chosen` although nothing is wrong:
+    /// the replica is unverified, or it is an observer whose format may be newer.
+    bool expects_difference(const consensus::SnapshotReport& chosen) const;
     void check_verdict(const UserMachine& stored);
     void compare_with(const consensus::SnapshotReport& chosen,
                       const consensus::Checkpoint& checkpoint);

@@ -8,6 +8,7 @@
 
 #include "group/machines/checkpoint_rules.h"
 #include "group/machines/machine_replica.h"
+#include "group/machines/observer_rules.h"
 
 namespace quorate::group {
 
@@ -29,6 +30,14 @@ std::string_view stored_state(const consensus::UserMachine::Control& control) {
 /// compare_snapshots off fills that field with a copy of `failures` instead.
 bool has_checksum(const consensus::SnapshotReport& report) {
     return report.checksum != report.failures;
+}
+
+/// Returns whether the replica of `report` applied all commands, and the replica of `chosen` is
+/// known to have thrown for one or to have given another reply.
+bool has_other_replies(const consensus::SnapshotReport& report,
+                       const consensus::SnapshotReport& chosen) {
+    return report.all_replies != 0 && report.all_replies != chosen.all_replies &&
+           (chosen.all_replies != 0 || chosen.failures > 0);
 }
 
 /// Classifies how `state` differs from `source`. `source` is the snapshot that the replica has
@@ -200,6 +209,11 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     status_changed_ = true;
 }
 
+bool MachineReplica::expects_difference(const consensus::SnapshotReport& chosen) const {
+    return status_.is_unverified() ||
+           (backend_.feed.view().is_observer && chosen.version < status_.version);
+}
+
 /// Compares this replica's last snapshot with the one that the group chooses, once the choice is
 /// known. Then frees this replica's snapshot, unless it is being uploaded.
 void MachineReplica::check_verdict(const UserMachine& stored) {
@@ -210,11 +224,10 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     // Delay the comparison until the upload has begun, because until then the chosen replica can
     // still abandon the checkpoint.
     //
-    // If this replica's snapshot() does not reproduce the bytes that it restored (is_unverified()),
-    // wait until the checkpoint ends. The comparison will probably fail, and the replica then needs
-    // the uploaded snapshot to repair its state.
+    // If the comparison will probably fail, wait until the checkpoint ends, because the replica
+    // then needs the uploaded snapshot to repair its state.
     if (is_latest && checkpoint.is_running() &&
-        (stored.upload.size() == 0 || status_.is_unverified()))
+        (stored.upload.size() == 0 || expects_difference(*checkpoint.chosen)))
         return;
     if (std::exchange(awaits_verdict_, false)) {
         if (is_latest && checkpoint.phase == consensus::Checkpoint::Phase::abandoned) {
@@ -239,7 +252,7 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     const io::LocalSnapshot& own = status_.snapshot;
     const bool was_disputed = is_disputed_;
-    dispute_ = find_dispute(own, checkpoint);
+    dispute_ = find_dispute(own, control);
     is_disputed_ = dispute_ && own.dispute;
     if (is_disputed_ && !was_disputed) {
         report(ErrorCode::diverged, "this replica lacks the result of a command that " +
@@ -363,10 +376,18 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
         // version, or a restore that may have lost data.
         if (own.failures == 0 && own.version == chosen.version && !has_doubtful_restore()) {
             report(ErrorCode::diverged, "this replica's state" + describe_difference(chosen));
+        } else if (own.version > chosen.version && backend_.feed.view().is_observer &&
+                   !status_.snapshot.inert && has_other_replies(own, chosen)) {
+            report(ErrorCode::diverged,
+                   "this observer's replies differ from those of version " +
+                       std::to_string(chosen.version) +
+                       " on the members, whose state replaces its own: submit a new command only "
+                       "once common_version() has reached " +
+                       std::to_string(own.version));
         }
         invalidate();
         awaited_snapshot_ = id;
-        if (!status_.is_unverified()) accepts_commands_ = false;
+        if (!expects_difference(chosen)) accepts_commands_ = false;
         return;
     }
     report_others(chosen, checkpoint);
@@ -379,6 +400,16 @@ void MachineReplica::report_others(const consensus::SnapshotReport& chosen,
             other.checksum != chosen.checksum) {
             report(ErrorCode::diverged,
                    "the state of " + backend_.name_of(other.replica) + describe_difference(chosen),
+                   false);
+        } else if (!other.has_snapshot && other.own_replies != 0 &&
+                   other.version >= chosen.version && other.checksum != chosen.checksum &&
+                   has_other_replies(other, chosen) &&
+                   is_observer(*stored().control, other.replica)) {
+            report(ErrorCode::diverged,
+                   backend_.name_of(other.replica) + " is an observer of version " +
+                       std::to_string(other.version) +
+                       " whose state and replies differ from the full members', so its state will "
+                       "be replaced: check its program",
                    false);
         }
     }
