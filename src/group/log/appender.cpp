@@ -122,9 +122,10 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
             }
         }
     }
-    if (std::holds_alternative<consensus::Retime>(command)) {
+    if (const auto* retime = std::get_if<consensus::Retime>(&command)) {
         if (auto refusal = consensus::find_refusal_of_retiming(group_.machine->level()))
             return refusal;
+        if (auto refusal = round_trips_.find_refusal_of(retime->timing)) return refusal;
     }
     if (is_deferring() && !consensus::is_of_the_roster(command)) return defer(command, bytes);
     return take_now(command, bytes);

@@ -21,6 +21,7 @@
 
 #include "base/recycling.h"
 #include "group/core/frame_sender.h"
+#include "group/log/round_trips.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/poll_manager.h"
 
@@ -56,6 +57,7 @@ public:
     /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
     /// commit. Call it in every loop iteration.
     void take_early();
+    RoundTrips& round_trips() { return round_trips_; }
 
 private:
     void drop_queues_of_earlier_term();
@@ -69,6 +71,7 @@ private:
     FrameSender& sender_;
     const ActionClocks& clocks_;
     PollManager& polls_;
+    RoundTrips round_trips_{context_, group_};
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     std::size_t early_bytes_ = 0;
     /// Commands that open or cancel a timed action, and are waiting for a timestamp. The leader

@@ -257,6 +257,7 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
         origin.component_request, group_.term(), deadline, {}, origin.as_leader};
     const auto* change = std::get_if<consensus::ChangeRegistry>(&command);
     pending.has_parts = change != nullptr && !change->parts.empty();
+    pending.is_retime = std::holds_alternative<consensus::Retime>(command);
     const bool can_be_repeated = consensus::can_be_repeated(command);
     auto* message = std::get_if<consensus::OrderedMessage>(&command);
     if (message != nullptr && message->for_machine) {
@@ -305,6 +306,14 @@ void Proposer::refused(const wire::ProposalReply& reply) {
     }
     if (reply.error == ErrorCode::refused && is_machine_command(ended->command)) {
         return refuse(reply.request, *ended, reply.error, io::machines_unsupported().message);
+    }
+    // This member has checked the protocol level of a retime, so only the round trip can be at
+    // fault.
+    if (reply.error == ErrorCode::refused && ended->is_retime) {
+        return refuse(reply.request, *ended, reply.error,
+                      "election_min is too short for the leader's round trip to a quorum, which "
+                      "the leader's metrics show: choose a longer election_min, or first transfer "
+                      "leadership to a member with faster links");
     }
     if (reply.error == ErrorCode::refused && ended->command.size() == 0) {
         return refuse(reply.request, *ended, reply.error,

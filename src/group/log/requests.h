@@ -41,6 +41,7 @@ public:
         /// True if Forwarder::send_copy_ahead() has sent a duplicate, which may commit even if the
         /// original is rejected.
         bool has_copy = false;
+        bool is_retime = false;  ///< True if the request changes the group's timing.
     };
     struct Ended {
         RequestId serial = 0;

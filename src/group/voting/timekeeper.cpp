@@ -73,8 +73,20 @@ std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower, bool has_entri
     return tick;
 }
 
+/// Returns wire::RaftFrame::held_for. The result makes the leader measure the round trip that
+/// consists of its latest Append and this reply, even if the reply answers an earlier Append.
+Nanos Timekeeper::held_for(const raft::AppendReply& reply) const {
+    if (reply.term != last_append_.term || reply.sent < Nanos{}) return {};
+    const Nanos since_append = context_.time.elapsed - last_append_.received;
+    const Nanos between = std::clamp<Nanos>(last_append_.sent - reply.sent, -since_append,
+                                            context_.timing().peer_timeout);
+    return std::max(between + since_append, Nanos{1});
+}
+
 wire::RaftFrame Timekeeper::frame_for(const raft::Outgoing& outgoing) {
     wire::RaftFrame frame{outgoing.message};
+    if (const auto* reply = std::get_if<raft::AppendReply>(&frame.message))
+        frame.held_for = held_for(*reply);
     if (std::holds_alternative<raft::Append>(frame.message)) {
         frame.tick = tick_for(outgoing.to);
     } else if (keeps() && std::holds_alternative<raft::AppendReply>(frame.message)) {
@@ -99,10 +111,12 @@ void Timekeeper::take_report(const wire::ClockReport& report, const raft::Messag
 }
 
 void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
+    const auto* append = std::get_if<raft::Append>(&frame.message);
+    if (append != nullptr && append->sent >= Nanos{})
+        last_append_ = {append->term, append->sent, context_.time.elapsed};
     if (!keeps() || !group_.raft) return;
     if (frame.clock && group_.raft->configuration().contains(from))
         take_report(*frame.clock, frame.message);
-    const auto* append = std::get_if<raft::Append>(&frame.message);
     const bool answer = frame.raw > Nanos{0};
     if (!answer && (append == nullptr || !frame.tick)) return;
     // This frame may have made this member step down as leader. Update clock_'s role first, because

@@ -49,6 +49,7 @@ private:
 
     bool keeps() const { return context_.options.member.clock != ActionClock::monotonic; }
     void show();
+    Nanos held_for(const raft::AppendReply& reply) const;
     void take_report(const wire::ClockReport& report, const raft::Message& reply);
 
     Context& context_;
@@ -67,6 +68,11 @@ private:
     /// Reading the term from the log would not work for the winning vote. By the time hear() sees
     /// that vote, Raft has appended an entry of the new term, so the bound would always be ignored.
     raft::Term last_term_ = 0;
+    struct {
+        raft::Term term = 0;
+        Nanos sent{};      ///< the leader's Moment::elapsed
+        Nanos received{};  ///< this member's Moment::elapsed
+    } last_append_;
 };
 
 }  // namespace quorate::group

@@ -1,0 +1,68 @@
+#include "group/log/round_trips.h"
+
+#include <algorithm>
+
+#include "base/drift.h"
+#include "base/text.h"
+#include "raft/quorum.h"
+
+namespace quorate::group {
+
+bool RoundTrips::is_stale(const Link& link) const {
+    return link.sampled_at + context_.timing().peer_timeout < context_.now();
+}
+
+void RoundTrips::record(MemberId from, const wire::RaftFrame& frame) {
+    const auto* const reply = std::get_if<raft::AppendReply>(&frame.message);
+    if (reply == nullptr || !group_.leads() || reply->term != group_.term() ||
+        reply->sent <= Nanos{} || reply->sent > context_.time.elapsed ||
+        !group_.raft->configuration().is_voter(from)) {
+        return;
+    }
+    // Quorate 0.3.0 does not report how long it held a reply. It may have waited for its disk for
+    // half a heartbeat, unless it stores nothing.
+    Nanos held_for = frame.held_for;
+    if (held_for == Nanos{} && context_.options.spec.durable)
+        held_for = context_.timing().heartbeat / 2;
+    const Nanos took = std::max(context_.time.elapsed - reply->sent - held_for, Nanos{});
+
+    if (!links_.contains(from))
+        std::erase_if(links_, [this](const auto& each) { return is_stale(each.second); });
+    Link& link = links_[from];
+    if (is_stale(link)) link = {};
+    const Nanos period = std::max<Nanos>(std::chrono::seconds(1), 4 * context_.timing().heartbeat);
+    if (link.period_began + period <= context_.now()) {
+        link.least = {base::never, link.least[0]};
+        link.period_began = context_.now();
+    }
+    link.least[0] = std::min(link.least[0], took);
+    link.has_several_samples = link.sampled_at != base::long_ago;
+    link.sampled_at = context_.now();
+}
+
+std::optional<Error> RoundTrips::find_refusal_of(const Timing& timing) const {
+    if (timing.election_min >= context_.timing().election_min) return std::nullopt;
+    // quorum_value() finds the greatest value that a quorum reaches, so negate the round trips.
+    const auto negated_round_trip = [this](MemberId id) {
+        if (id == context_.self) return Nanos{};
+        const auto found = links_.find(id);
+        if (found == links_.end() || is_stale(found->second)) return -base::never;
+        const Link& link = found->second;
+        return link.has_several_samples ? -std::ranges::min(link.least) : Nanos{};
+    };
+    const Nanos round_trip =
+        -raft::quorum_value(group_.raft->configuration(), -base::never, negated_round_trip);
+    // Raft ignores a vote or an acknowledgement that is older than this limit.
+    const Nanos limit =
+        base::shorter_than(timing.election_min, context_.options.member.clock_drift);
+    if (round_trip == base::never || round_trip < limit) return std::nullopt;
+    return Error{
+        ErrorCode::refused,
+        "election_min of " + base::in_milliseconds(timing.election_min) +
+            " ms is too short, because the leader's round trip to a quorum takes at least " +
+            base::in_milliseconds(std::chrono::floor<std::chrono::microseconds>(round_trip)) +
+            " ms: choose a longer election_min, or first transfer leadership to a member "
+            "with faster links"};
+}
+
+}  // namespace quorate::group

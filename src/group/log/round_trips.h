@@ -1,0 +1,43 @@
+// Measures the leader's network round trips to the voters, so that it can refuse a timing under
+// which it could neither commit nor be elected again (docs/internals/leases.md, Retiming).
+#pragma once
+
+#include <array>
+#include <optional>
+
+#include "base/recycling.h"
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "wire/frame.h"
+
+namespace quorate::group {
+
+class RoundTrips {
+public:
+    RoundTrips(const Context& context, const GroupState& group)
+        : context_(context), group_(group) {}
+
+    /// Takes a sample if this member leads, and `frame` is a voter's AppendReply.
+    void record(MemberId from, const wire::RaftFrame& frame);
+    /// Returns an error if `timing` shortens election_min so far that no recent round trip to a
+    /// quorum would have counted. Returns nullopt otherwise, or if there are too few samples.
+    std::optional<Error> find_refusal_of(const Timing& timing) const;
+
+private:
+    /// The minimum round trip to one voter, in the current and in the previous period. A minimum
+    /// ignores queues and outliers, and the periods let it follow a link that has become slower.
+    struct Link {
+        std::array<Nanos, 2> least{base::never, base::never};
+        Nanos period_began = base::long_ago;
+        Nanos sampled_at = base::long_ago;
+        bool has_several_samples = false;
+    };
+
+    bool is_stale(const Link& link) const;
+
+    const Context& context_;
+    const GroupState& group_;
+    base::RecyclingMap<MemberId, Link> links_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,60 @@
+// Tests that the leader refuses a timing that its round trips rule out, and no other.
+#include "table_group.h"
+
+namespace quorate::testing {
+namespace {
+
+/// A group of three with the `wan` timing, in which member 0 leads.
+struct WideGroup : TableGroup {
+    explicit WideGroup(bool durable) : TableGroup(3) {
+        spec.timing = Timing::wan();
+        spec.durable = durable;
+        start_all();
+        cluster.elect(host(0));
+    }
+    void set_round_trip(Duration round_trip, Duration measured_for = 3s) {
+        cluster.set_network({.min_delay = round_trip / 2, .max_delay = round_trip / 2});
+        cluster.run_for(measured_for);
+    }
+    RequestDone retime(std::size_t i, const Timing& timing) {
+        return outcome_of(
+            [&](Completion done) { return group(i).retime(timing, std::move(done)); });
+    }
+};
+
+TEST(Retime, RefusesAnElectionTimeoutBelowTheRoundTripAtAnyMember) {
+    for (const bool durable : {false, true}) {
+        WideGroup plant(durable);
+        plant.cluster.every(plant.host(0), 5ms, [&] { plant.group(0).send_ordered("load"); });
+        plant.set_round_trip(30ms);
+        for (const std::size_t i : {0, 1}) {
+            const Error error = plant.retime(i, Timing::rt()).error.value_or(Error{});
+            EXPECT_EQ(error.code, ErrorCode::refused);
+            EXPECT_TRUE(error.message.starts_with("election_min")) << error.message;
+        }
+        plant.cluster.run_for(5s);
+        EXPECT_TRUE(plant.group(0).am_leader());
+        EXPECT_EQ(plant.group(1).status().timing, Timing::wan());
+        EXPECT_TRUE(plant.retime(1, {5ms, 40ms, 80ms, 300ms}).ok());
+    }
+}
+
+TEST(Retime, DoesNotCountOnAVoterThatIsDown) {
+    WideGroup plant(true);
+    plant.cluster.power_off(plant.host(2));
+    plant.set_round_trip(30ms, 6s);
+    EXPECT_EQ(plant.retime(0, Timing::rt()).error.value_or(Error{}).code, ErrorCode::refused);
+}
+
+TEST(Retime, AcceptsATimingAfterABriefDelayOrOnceTheLinksAreFaster) {
+    for (const Duration slow_for : {500ms, 10'000ms}) {
+        WideGroup plant(false);
+        plant.set_round_trip(1ms);
+        plant.set_round_trip(100ms, slow_for);
+        plant.set_round_trip(1ms, slow_for > 1s ? 500ms : 0ms);
+        EXPECT_TRUE(plant.retime(0, Timing::rt()).ok());
+    }
+}
+
+}  // namespace
+}  // namespace quorate::testing
