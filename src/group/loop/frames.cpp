@@ -153,6 +153,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::RaftFrame& m) {
             loop.take_raft(from, m.message);
             loop.timekeeper_.hear(from.sender, m);
+            if (loop.inside_) loop.inside_->appender.round_trips().record(from.sender, m);
         }
         void operator()(const wire::Proposals& m) {
             for (const wire::Proposal& each : m.each) {
