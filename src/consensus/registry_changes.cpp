@@ -2,6 +2,7 @@
 // nodes when its session ends.
 #include <algorithm>
 
+#include "consensus/epochs.h"
 #include "consensus/state_machine.h"
 
 namespace quorate::consensus {
@@ -105,17 +106,15 @@ bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& comman
 }
 
 /// Returns the registry's change number (ZooKeeper's zxid) for log index `index`:
-///   ((epoch - first_epoch) << 22) + index
-/// An epoch at or below first_epoch is used without the subtraction.
+///   (change_base(epoch) << 22) + index
 ///
 /// If the founders' wall clocks are correct, the result increases across incarnations: the epoch
 /// then grows by about one per second between two foundings, and no group commits 2^22 entries per
-/// second. Subtracting first_epoch (July 2017) keeps the result below 2^53 until 2085, so programs
-/// that store all numbers as doubles can compare it exactly.
+/// second. change_base() keeps the result below 2^53 until 2085, so programs that store all numbers
+/// as doubles can compare it exactly.
 std::uint64_t StateMachine::change_number(std::uint64_t index) const {
-    constexpr std::uint64_t first_epoch = 1'500'000'000;
     constexpr int bits_a_second = 22;
-    return ((epoch() > first_epoch ? epoch() - first_epoch : epoch()) << bits_a_second) + index;
+    return (change_base(epoch()) << bits_a_second) + index;
 }
 
 void StateMachine::begin_session(MemberId member) {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/voters.h"
+#include "consensus/epochs.h"
 #include "consensus/ordered_bytes.h"
 
 namespace quorate::consensus {
@@ -12,7 +13,11 @@ namespace quorate::consensus {
 std::uint64_t epoch_after(std::uint64_t highest, base::Nanos realtime) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(realtime).count();
     const auto now = static_cast<std::uint64_t>(std::max<std::int64_t>(seconds, 0));
-    return std::min(std::max(highest + 1, now), max_epoch);
+    const std::uint64_t next = highest == last_early_epoch ? 2 * highest + 1 : highest + 1;
+    // Use the date only if that raises the change numbers too. A date after 2017 does not if
+    // `highest` stems from a clock that showed, say, 2000. An epoch that covers both would lie in
+    // the future, and a later founding that knows no epoch would then fall below it.
+    return std::min(covering_epoch(next, now) == now ? now : next, max_epoch);
 }
 
 StateMachine::StateMachine(Founding founding)

@@ -1,6 +1,7 @@
 #include "storage/refounding.h"
 
 #include "codec/snapshot_image.h"
+#include "consensus/epochs.h"
 #include "consensus/recovery_id.h"
 #include "storage/metadata_file.h"
 
@@ -31,7 +32,9 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
             "it belongs to a witness or an observer: recover from the directory of a full member");
     }
     consensus::Founding founding = machine.founding();
-    founding.epoch = consensus::epoch_after(machine.epoch(), realtime);
+    // Cover today's date too: the directory may predate later incarnations of the group.
+    founding.epoch = consensus::covering_epoch(consensus::epoch_after(machine.epoch(), realtime),
+                                               consensus::epoch_after(0, realtime));
     founding.all_vote = false;
     founding.incarnation = consensus::recovery_id(random.id<IncarnationId>(), founding.incarnation);
     founding.spec.size = machine.coming_size();

@@ -15,6 +15,7 @@
 #include <cstdint>
 
 #include "base/time.h"
+#include "consensus/epochs.h"
 #include "quorate/id.h"
 
 namespace quorate::group {
@@ -64,7 +65,9 @@ public:
     void forget_founding() { accepted_ = {}; }
 
     // ---- the highest known epoch, which a new incarnation must exceed ----
-    void heard_of(std::uint64_t epoch) { highest_epoch_ = std::max(highest_epoch_, epoch); }
+    void heard_of(std::uint64_t epoch) {
+        highest_epoch_ = consensus::covering_epoch(highest_epoch_, epoch);
+    }
     std::uint64_t highest_epoch() const { return highest_epoch_; }
 
 private:

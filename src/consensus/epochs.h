@@ -1,0 +1,27 @@
+// Epochs order the fencing tokens of different incarnations. A leader's token contains the epoch
+// itself, and a lock's token is a change number, which derives from change_base().
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+namespace quorate::consensus {
+
+/// The last epoch that change_base() leaves as it is; as a time, it is in July 2017.
+inline constexpr std::uint64_t last_early_epoch = 1'500'000'000;
+
+/// Returns the upper part of the change numbers in `epoch`. The result falls after
+/// last_early_epoch, so a greater epoch can have lower change numbers. Stored data and older
+/// members depend on this function, so new epochs must be chosen to suit it (covering_epoch()).
+constexpr std::uint64_t change_base(std::uint64_t epoch) {
+    return epoch > last_early_epoch ? epoch - last_early_epoch : epoch;
+}
+
+/// Returns the lowest epoch that is at least `one` and `other`, both as an epoch and in its
+/// change_base(). That is the greater of the two, unless only the lesser one is an early epoch.
+constexpr std::uint64_t covering_epoch(std::uint64_t one, std::uint64_t other) {
+    const std::uint64_t greater = std::max(one, other);
+    return greater - change_base(greater) + std::max(change_base(one), change_base(other));
+}
+
+}  // namespace quorate::consensus
