@@ -6,6 +6,7 @@
 
 #include "base/drift.h"
 #include "codec/snapshot_image.h"
+#include "consensus/epochs.h"
 #include "consensus/seats.h"
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
@@ -251,7 +252,7 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
         return;
     }
     own_->answered.insert(from.sender);
-    own_->highest_epoch = std::max(own_->highest_epoch, answer.highest_epoch);
+    own_->highest_epoch = consensus::covering_epoch(own_->highest_epoch, answer.highest_epoch);
     if (answer.wall_seconds != 0)
         own_->wall_clocks[from.sender] = std::chrono::seconds(answer.wall_seconds);
     // After accepting, the sender supports no other founding for election_min. So count the

@@ -1,4 +1,5 @@
 #include "group/membership/rivals.h"
+#include "consensus/epochs.h"
 #include "group/membership/discovery_rules.h"
 #include "raft/quorum.h"
 
@@ -355,13 +356,16 @@ void Rivals::on_heartbeat() {
 }
 
 void Rivals::note_epoch(const wire::Standing& theirs) {
-    if (theirs.incarnation == group_.incarnation() || theirs.token_epoch < group_.epoch()) return;
+    if (theirs.incarnation == group_.incarnation()) return;
+    // A lower epoch can have higher lock tokens.
+    const std::uint64_t both = consensus::covering_epoch(theirs.token_epoch, group_.epoch());
+    if (theirs.token_epoch < group_.epoch() && both == group_.epoch()) return;
     // Ignore the rival's epoch if this incarnation is about to lose to it. Raising this
     // incarnation's epoch would put the loser's fencing tokens above the survivor's.
     const bool has_won = own_verdict(theirs.incarnation) == Verdict::stays;
     if (!has_won && (theirs.quorum || theirs.recovered) && rank(theirs, own_standing()).prevails)
         return;
-    rival_epoch_ = std::max(rival_epoch_, theirs.token_epoch);
+    rival_epoch_ = consensus::covering_epoch(rival_epoch_, both);
     // The verdict may differ from this member's ranking, so wait while the rival holds its lease.
     if (theirs.lease && theirs.seniority && context_.has_seniority())
         raise_at_ = std::max(raise_at_, context_.now() + verdict_validity(context_.timing()));

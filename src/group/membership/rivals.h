@@ -64,8 +64,8 @@ public:
     bool has_stored_data(const Peer& rival) const;
 
     /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
-    /// Does nothing if that epoch is below this incarnation's. Also does nothing if this
-    /// incarnation is about to lose to the rival: the loser must not raise its epoch above the
+    /// Does nothing if the rival's tokens are all below this incarnation's. Also does nothing if
+    /// this incarnation is about to lose to the rival: the loser must not raise its epoch above the
     /// survivor's.
     void note_epoch(const wire::Standing& theirs);
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
