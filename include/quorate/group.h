@@ -373,7 +373,8 @@ public:
     ///
     /// Further errors: bad_argument if the times are not in their order, election_min is below 10 ms, or
     /// election_max above GroupSpec::refound_after; refused while the group has members of an older version,
-    /// or has not been complete since they were updated; too_late if another timing was asked for meanwhile.
+    /// or has not been complete since they were updated; refused if election_min falls below the leader's round
+    /// trip to a quorum; too_late if another timing was asked for meanwhile.
     ///
     ///   if (auto done = feeder.await(feeder.retime(Timing::wan())); !done) log(done.error().message);
     Request retime(const Timing& timing, Completion done = {});

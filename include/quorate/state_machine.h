@@ -93,7 +93,8 @@ struct ReplicatedOptions {
     bool compare_snapshots = true;
     /// The version of your state machine. Raise it when you add commands or change the snapshot's
     /// format. If the replicas' snapshots differ, the group prefers to store the snapshot from the
-    /// replica with the highest version. A nonzero value is refused while any member runs Quorate
+    /// replica with the highest version, unless that is an observer which is newer than the replicas
+    /// of all full members. A nonzero value is refused while any member runs Quorate
     /// 0.1.0. Once a nonzero value is in use, members that run 0.1.0 cannot join.
     std::uint32_t version = 0;
     /// If true, this member holds the lease only while Replicated::is_current() is true. A leader

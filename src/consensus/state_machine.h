@@ -29,8 +29,8 @@ namespace quorate::consensus {
 /// Epochs count up from the seconds since 1970: one beyond this is a forgery, from which nobody
 /// could count on.
 inline constexpr std::uint64_t max_epoch = std::uint64_t{1} << 40;
-/// Of an incarnation that is founded behind `highest`: the seconds since 1970, or the next one. So
-/// incarnations are in the order of their epochs, as far as their founders knew of each other.
+/// Returns the epoch of an incarnation that follows `highest`: the seconds since 1970 if that
+/// raises both the epoch and the change numbers (epochs.h), and otherwise the next epoch that does.
 std::uint64_t epoch_after(std::uint64_t highest, base::Nanos realtime);
 
 /// What the founders agreed on (rule 2): the state at index 0 of every incarnation.
