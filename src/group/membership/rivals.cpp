@@ -213,9 +213,10 @@ wire::Seniority Rivals::seniority_for(IncarnationId receiver) {
 void Rivals::update_verdict(Contest& contest, const Peer& rival, Nanos asked_at) {
     const wire::Standing ours = own_standing();
     const wire::Seniority& theirs = *rival.standing.seniority;
-    const bool is_new = contest.term != group_.term();
     if (has_earlier_date(ours, rival.standing)) {
-        if (!is_new || !may_decide(contest) || theirs.versions == wire::Versions::unknown) return;
+        if (contest.term == group_.term() || !may_decide(contest) ||
+            theirs.versions == wire::Versions::unknown)
+            return;
         const Ranking ranking = rank(ours, rival.standing);
         contest.verdict = ranking.prevails ? Verdict::stays : Verdict::concedes;
         contest.ground = ranking.ground;
@@ -227,10 +228,12 @@ void Rivals::update_verdict(Contest& contest, const Peer& rival, Nanos asked_at)
         contest.valid_until = asked_at + verdict_validity(context_.timing());
     }
     contest.term = group_.term();
-    if (is_new && contest.verdict == Verdict::stays) {
-        context_.log_warning(incarnation_of(rival) +
-                             " must end: " + std::string(describe(contest.ground)));
-    }
+    if (contest.verdict == Verdict::stays) log_victory(contest, rival, contest.ground);
+}
+
+void Rivals::log_victory(Contest& contest, const Peer& rival, wire::Ground ground) {
+    if (std::exchange(contest.is_victory_logged, true)) return;
+    context_.log_warning(incarnation_of(rival) + " must end: " + std::string(describe(ground)));
 }
 
 /// Returns whether this member has heard no leader for `time`, counted from the end of the
@@ -257,6 +260,11 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
         if (theirs.recovered && from.run > 0) defeat = meet_recovery(peer, contest);
         if (!defeat && is_holder) defeat = meet_lease_holder(peer, contest, asked_at);
         if (defeat) return defeat;
+        // A durable rival without a leader stops without a verdict, but still needs an operator.
+        if (from.run > 0 && !theirs.leader && may_decide(contest)) {
+            const Ranking ranking = rank(own_standing(), theirs);
+            if (ranking.prevails) log_victory(contest, peer, ranking.ground);
+        }
         note_epoch(theirs);
     }
     if (is_holder && (context_.other_leader.empty() || from.sender == other_leader_)) {

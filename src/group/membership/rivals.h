@@ -88,6 +88,7 @@ private:
         wire::Ground ground = wire::Ground::date;
         raft::Term term = 0;
         Nanos valid_until{};
+        bool is_victory_logged = false;
     };
 
     Contest& contest_with(IncarnationId rival, const Timing& timing);
@@ -101,6 +102,7 @@ private:
     bool may_decide(const Contest& contest) const;
     wire::Verdict own_verdict(IncarnationId rival) const;
     void update_verdict(Contest& contest, const Peer& rival, Nanos asked_at);
+    void log_victory(Contest& contest, const Peer& rival, wire::Ground ground);
     bool lacks_leader_for(Nanos time, const Contest& contest) const;
     std::optional<Defeat> meet_recovery(const Peer& rival, const Contest& contest) const;
     std::optional<Defeat> meet_lease_holder(const Peer& rival, Contest& contest, Nanos asked_at);
