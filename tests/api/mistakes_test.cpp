@@ -219,6 +219,18 @@ TEST(Mistakes, ARestartedMemberFindsItsGroupBesideAStrayOne) {
     EXPECT_TRUE(Site::all_have(plant, "/recipe"));
 }
 
+TEST(Mistakes, ObserversThatStartTogetherAllJoinADurableGroup) {
+    Site site;
+    ASSERT_TRUE(site.write(site.add(1, {.size = 1, .durable = true}), "/recipe"));
+    Site::Hosts observers;
+    while (observers.size() < 6) {
+        observers.emplace_back(site.cluster.add({}, [](Coordinator& host) {
+            (void)host.join_group("plant", "A", {.size = 1}, {.role = Role::observer});
+        }));
+    }
+    EXPECT_TRUE(site.cluster.run_until([&] { return Site::all_have(observers, "/recipe"); }));
+}
+
 TEST(Mistakes, ARetimedSurvivorRaisesItsEpochAboveTheLosers) {
     Site site;
     const GroupSpec spec{.size = 1, .durable = true};

@@ -498,7 +498,9 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     sizes_.consider_former(from.sender, reply);
     // An observer without a data directory may join both durable and volatile groups.
     const bool looks_on = context_.options.member.role == Role::observer && context_.run == 0;
-    if (looks_on && !group_.raft) context_.set_durable(reply.spec.durable);
+    // Another observer does not know the group's durability until it has joined.
+    const bool knows_durability = reply.self.role != Role::observer || reply.standing.incarnation;
+    if (looks_on && !group_.raft && knows_durability) context_.set_durable(reply.spec.durable);
     const GroupSpec& ours = context_.options.spec;
     const GroupSpec theirs = spec_once_retimed(context_, reply);
     const bool same_but_size = differ_in_size_alone(theirs, ours);
