@@ -10,6 +10,9 @@ namespace quorate::consensus {
 /// The last epoch that change_base() leaves as it is; as a time, it is in July 2017.
 inline constexpr std::uint64_t last_early_epoch = 1'500'000'000;
 
+/// A change number is (change_base(epoch) << change_index_bits) + the log index.
+inline constexpr int change_index_bits = 22;
+
 /// Returns the upper part of the change numbers in `epoch`. The result falls after
 /// last_early_epoch, so a greater epoch can have lower change numbers. Stored data and older
 /// members depend on this function, so new epochs must be chosen to suit it (covering_epoch()).

@@ -113,8 +113,7 @@ bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& comman
 /// second. change_base() keeps the result below 2^53 until 2085, so programs that store all numbers
 /// as doubles can compare it exactly.
 std::uint64_t StateMachine::change_number(std::uint64_t index) const {
-    constexpr int bits_a_second = 22;
-    return (change_base(epoch()) << bits_a_second) + index;
+    return (change_base(epoch()) << change_index_bits) + index;
 }
 
 void StateMachine::begin_session(MemberId member) {

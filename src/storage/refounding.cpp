@@ -1,7 +1,6 @@
 #include "storage/refounding.h"
 
 #include "codec/snapshot_image.h"
-#include "consensus/epochs.h"
 #include "consensus/recovery_id.h"
 #include "storage/metadata_file.h"
 
@@ -32,9 +31,11 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
             "it belongs to a witness or an observer: recover from the directory of a full member");
     }
     consensus::Founding founding = machine.founding();
-    // Cover today's date too: the directory may predate later incarnations of the group.
-    founding.epoch = consensus::covering_epoch(consensus::epoch_after(machine.epoch(), realtime),
-                                               consensus::epoch_after(0, realtime));
+    founding.epoch = consensus::epoch_after(machine.epoch(), realtime);
+    // The date alone would lower an early epoch's change numbers (consensus/epochs.h). Add it
+    // instead, so that a later recovery from the same copy still gets higher tokens.
+    if (const std::uint64_t now = consensus::epoch_after(0, realtime); founding.epoch < now)
+        founding.epoch = std::min(founding.epoch + now, consensus::max_epoch);
     founding.all_vote = false;
     founding.incarnation = consensus::recovery_id(random.id<IncarnationId>(), founding.incarnation);
     founding.spec.size = machine.coming_size();

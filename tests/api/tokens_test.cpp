@@ -42,6 +42,26 @@ TEST(Tokens, RiseAtAResetAfterTheDateWasCorrected) {
     EXPECT_GT(plant.group(0).status().epoch, second);
 }
 
+TEST(Tokens, DoNotFallToTheDateOfAStrayGroup) {
+    TableGroup plant(3);
+    plant.start_all();
+    const std::uint64_t epoch = plant.group(0).status().epoch;
+    Coordinator& stray = plant.cluster.add({}, [](Coordinator& host) {
+        (void)host.join_group("plant", "A", {.size = 1, .durable = true}, {.data_dir = "data"});
+    });
+    step_years(plant, 3, -years_since_2000);
+    plant.cluster.isolate(stray);
+    plant.cluster.run_for(3s);
+    plant.cluster.heal();
+    plant.cluster.run_for(3s);
+    ASSERT_NE(plant.group(0).status().other_leader, "");
+    plant.cluster.stop(stray);
+    plant.cluster.run_for(3s);
+    for (const std::size_t i : {1, 2}) plant.start(i);
+    ASSERT_TRUE(plant.await([&] { return plant.group(0).status().epoch > epoch; }));
+    EXPECT_LT(plant.group(0).status().epoch, epoch + 100);
+}
+
 TEST(Tokens, OfTheSurvivorOfASplitExceedThoseOfBothSides) {
     for (const std::size_t in_2000 : {0, 2}) {
         TableGroup plant(4);

@@ -279,7 +279,10 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
 void GroupLoop::Impl::leave_incarnation() {
-    hold_off_.heard_of(group_.epoch());
+    // The next epoch may be greater by only 1, so allow for the change numbers of a long log.
+    const raft::Index last = group_.raft ? group_.raft->log().last_index() : 0;
+    hold_off_.heard_of(
+        std::min(group_.epoch() + (last >> consensus::change_index_bits), consensus::max_epoch));
     context_.set_join_problem({});
     poll_recorder_.will_give_up();
     if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/ids.h"
+#include "consensus/epochs.h"
 #include "group/membership/auto_repair.h"
 #include "group/membership/carried_state.h"
 #include "group/membership/discovery_rules.h"
@@ -511,7 +512,12 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     if (!there) peers_.greet(reply.self.endpoint, context_.now());
     if (!there) look_for(from, reply.self);
     if (!group_.raft) joining_.reached(endpoint);
-    hold_off_.heard_of(std::max(reply.standing.epoch, reply.standing.token_epoch));
+    // The peer may be a stray with a wrong date. Its epoch must not keep the next founding from
+    // taking today's date, which the group's earlier tokens may be close to.
+    const std::uint64_t epoch = std::max(reply.standing.epoch, reply.standing.token_epoch);
+    const std::uint64_t today = consensus::epoch_after(0, context_.clock.realtime());
+    if (epoch >= today || consensus::covering_epoch(epoch, today) == today)
+        hold_off_.heard_of(epoch);
     learn_contacts(reply.contacts);
     // Record the peers in `reply.contacts` as alive. That is valid only if the sender is in no
     // incarnation, because it then lists only the peers that reply to its Hellos.

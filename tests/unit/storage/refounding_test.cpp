@@ -28,6 +28,12 @@ TEST(Refounding, RaisesTheEpochAndTheChangeNumbersWhateverTheDates) {
             EXPECT_GT(after.epoch(), founded);
             EXPECT_GE(after.epoch(), now);
             EXPECT_GT(after.change_number(0), before.change_number(1000)) << founded << ' ' << now;
+            const auto later = plan_recovery(found, "data", std::chrono::seconds(now + 60), random);
+            const consensus::StateMachine again =
+                *consensus::StateMachine::restore(later->received->state.read_all());
+            if (now > founded && founded != 1'500'000'000U) {
+                EXPECT_GT(again.change_number(0), after.change_number(0)) << founded << ' ' << now;
+            }
         }
     }
 }
