@@ -186,6 +186,10 @@ int serve(const ServeArguments& given) {
         complain("serve", config.error().message);
         return exit_code_of(config.error());
     }
+    if (const auto problem = check_access_to_notes(config->member.data_dir)) {
+        complain("serve", problem->message);
+        return exit_code_of(*problem);
+    }
     const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
     if (const auto problem = allow_descriptors(descriptors_for_clients)) {
         complain("serve", *problem);

@@ -36,6 +36,15 @@ bool sync_path(const std::string& path, int flags, const std::string& text = {})
 
 }  // namespace
 
+std::optional<Error> check_access_to_notes(const std::string& data_dir) {
+    const std::string path = notes_in(data_dir);
+    if (sync_path(path, O_RDONLY) || (errno != EACCES && errno != EPERM)) return std::nullopt;
+    return Error{ErrorCode::unusable_data,
+                 "cannot open " + path + ": " + std::strerror(errno) +
+                     "; run the server as the user that owns the data directory and all its files "
+                     "(chown -R)"};
+}
+
 std::optional<ServerNotes> read_notes(const std::string& data_dir) {
     const auto text = read_short_file(notes_in(data_dir));
     if (!text) return std::nullopt;

@@ -17,8 +17,11 @@ struct ServerNotes {
     bool operator==(const ServerNotes&) const = default;
 };
 
-/// Returns the saved state, or std::nullopt if it is missing or unreadable. The server then uses
-/// only its zoo.cfg.
+/// Returns an error if this process lacks the permission to read the saved state. The server must
+/// not start then, because its zoo.cfg may name an outdated role.
+std::optional<Error> check_access_to_notes(const std::string& data_dir);
+/// Returns the saved state, or std::nullopt if it is missing or damaged. The server then uses only
+/// its zoo.cfg.
 std::optional<ServerNotes> read_notes(const std::string& data_dir);
 /// Replaces the saved state atomically, and syncs it to disk. Errors: unusable_data.
 std::optional<Error> write_notes(const std::string& data_dir, const ServerNotes& notes);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 
 #include "base/random.h"
 #include "codec/snapshot_image.h"
@@ -28,7 +29,7 @@ storage::Survey survey(storage::Folder& folder, MemberId owner) {
                            [] { return std::make_shared<codec::StoredImageReader>(); });
 }
 
-std::vector<KeptFile> files_in(storage::Folder& folder,
+std::vector<KeptFile> files_in(storage::Folder& folder, const std::filesystem::path& path,
                                const std::vector<storage::CheckedFile>& checked) {
     std::vector<KeptFile> files;
     auto names = folder.names();
@@ -36,9 +37,9 @@ std::vector<KeptFile> files_in(storage::Folder& folder,
     std::sort(names->begin(), names->end());
     for (const std::string& name : *names) {
         if (!storage::is_member_file(name)) continue;
-        const auto file = folder.open(name);
-        if (!file) continue;
-        KeptFile kept{name, (*file)->size()};
+        std::error_code gone;  // a running member may have removed the file
+        KeptFile kept{name, std::filesystem::file_size(path / name, gone)};
+        if (gone) continue;
         for (const storage::CheckedFile& each : checked) {
             if (each.name != name) continue;
             kept.first_index = each.first;
@@ -53,7 +54,7 @@ std::vector<KeptFile> files_in(storage::Folder& folder,
 
 Result<> write_beginning(const std::string& path, const Metadata& metadata, base::Random& random,
                          const io::LogStore::Write& beginning) {
-    auto folder = RealFolder::lock(path);
+    auto folder = RealFolder::lock_for_member(path);
     if (!folder) return folder.error();
     storage::LogWriter log_writer(**folder, metadata.owner, random.next(), {});
     if (auto begun = log_writer.begin(); !begun) return begun;
@@ -62,13 +63,19 @@ Result<> write_beginning(const std::string& path, const Metadata& metadata, base
     return write_metadata(**folder, metadata);
 }
 
+/// Locks the data directory `path`. Unlike a member, fails if it does not exist.
+Result<std::unique_ptr<RealFolder>> lock_existing(const std::string& path) {
+    if (auto there = RealFolder::open_read_only(path); !there) return there.error();
+    return RealFolder::lock_for_member(path);
+}
+
 }  // namespace
 
 Result<KeptData> inspect_data(const std::string& path) {
     auto folder = RealFolder::open_read_only(path);
     if (!folder) return folder.error();
     const auto metadata_file = storage::find_metadata(**folder, path);
-    if (!metadata_file) return metadata_file.error();
+    if (!metadata_file) return (*folder)->obstacle().value_or(metadata_file.error());
     const storage::Survey found = survey(**folder, metadata_file->metadata.owner);
     const storage::LogEnd& end = found.log_state.end;
     KeptData kept;
@@ -83,7 +90,8 @@ Result<KeptData> inspect_data(const std::string& path) {
     kept.last_index = end.last;
     kept.told_index = std::max(end.applied, end.state.index);
     kept.damage = found.damage ? found.damage : metadata_file->damage;
-    kept.files = files_in(**folder, found.files);
+    kept.files = files_in(**folder, path, found.files);
+    if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
     if (const auto machine = storage::apply_all(found.stored)) {
         kept.state_bytes = found.stored.base->state.size();
         for (const consensus::MemberRecord& member : machine->roster())
@@ -94,27 +102,26 @@ Result<KeptData> inspect_data(const std::string& path) {
 }
 
 Result<std::string> repair_data(const std::string& path) {
-    if (auto there = RealFolder::open_read_only(path); !there) return there.error();
-    auto folder = RealFolder::lock(path);
+    auto folder = lock_existing(path);
     if (!folder) return folder.error();
     return storage::set_aside(**folder, path);
 }
 
 Result<std::string> recover_data(const std::string& path) {
-    if (auto there = RealFolder::open_read_only(path); !there) return there.error();
-    auto folder = RealFolder::lock(path);
+    auto folder = lock_existing(path);
     if (!folder) return folder.error();
     const auto finished = storage::finish_replacement(**folder, path);
     if (!finished) return finished.error();
     if (*finished) return **finished;
     const auto metadata_file = storage::find_metadata(**folder, path);
-    if (!metadata_file) return metadata_file.error();
+    if (!metadata_file) return (*folder)->obstacle().value_or(metadata_file.error());
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
         return unusable_directory(path, "getrandom() failed, so recovery cannot generate new ids");
     }
     base::Random random(seed);
     const storage::Survey found = survey(**folder, metadata_file->metadata.owner);
+    if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
     const auto beginning = storage::plan_recovery(
         found, path, std::chrono::system_clock::now().time_since_epoch(), random);
     if (!beginning) return beginning.error();

@@ -81,6 +81,7 @@ Result<DataDirectory> open_data_directory(const std::string& group, const Member
     if (!owner && !member.auto_repair) return owner.error();
     auto found = owner ? load_at_startup(**folder, *owner, member)
                        : load_without_metadata(**folder, path, owner.error());
+    if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
     if (!found) return owner ? unusable_directory(path, found.error().message) : owner.error();
     const auto joins = only_joins_groups(**folder, found->stored.base != nullptr);
     if (!joins) return joins.error();

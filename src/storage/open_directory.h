@@ -22,7 +22,9 @@ struct DataDirectory {
 
 /// Opens `member.data_dir`, creating it if necessary. Blocks until the stored state is loaded and
 /// this start is recorded on disk. `wake` is passed to Disk::open(). Returns unusable_data on
-/// failure, for example if the directory is in use, belongs to another group, or is damaged.
+/// failure, for example if the directory is in use, belongs to another group, or is damaged. A file
+/// that this process lacks the permission or the resources to read is a failure even with
+/// `member.auto_repair`.
 Result<DataDirectory> open_data_directory(const std::string& group, const MemberOptions& member,
                                           base::Random& random, std::function<void()> wake);
 

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <optional>
 #include <system_error>
+#include <tuple>
 #include <vector>
 
 #include "storage/blocks.h"
@@ -26,10 +27,58 @@ constexpr const char* lock_name = "lock";
 constexpr mode_t for_its_user = 0600;
 
 Error problem(const std::string& what, const std::string& path) {
-    return {ErrorCode::unusable_data, what + " " + path + ": " + std::strerror(errno)};
+    return file_error(what, path, errno);
 }
 
-using WhenShort = std::shared_ptr<std::function<bool(Shortage)>>;
+/// Returns true if the errno value `why` shows that a file is missing, is not a regular file, or is
+/// unreadable on its medium. File systems report their own checksum errors as EBADMSG or EUCLEAN.
+bool indicates_damage(int why) {
+    return why == ENOENT || why == EISDIR || why == ELOOP || why == ENXIO || why == EIO ||
+           why == EBADMSG || why == EUCLEAN || why == ENODATA || why == EILSEQ;
+}
+
+/// Returns the operator's next step after the errno value `why`, as the end of a sentence, or an
+/// empty string if there is no general one.
+std::string next_step_after(int why) {
+    switch (why) {
+        case EACCES:
+        case EPERM:
+            return "; this process has user id " + std::to_string(geteuid()) +
+                   ": run it as the member's user, who must own the data directory and be able to "
+                   "write all its files (chown -R)";
+        case EROFS:
+            return "; check the kernel's log, and mount the file system read-write";
+        case EMFILE:
+        case ENFILE:
+            return "; raise the limit on open files (ulimit -n, LimitNOFILE or fs.file-max)";
+        case ENOMEM:
+            return "; free memory, or raise the process's memory limit";
+        case ENOSPC:
+        case EDQUOT:
+            return "; free disk space, or raise the quota";
+        default:
+            return {};
+    }
+}
+
+using User = std::pair<uid_t, gid_t>;
+
+/// Returns the user and group of the member that uses the data directory `path`. Returns nullopt if
+/// they are unknown, or if this process is not root and so cannot give files away.
+std::optional<User> find_members_user(const std::string& path) {
+    struct stat about {};
+    if (geteuid() != 0 ||
+        (lstat((path + '/' + lock_name).c_str(), &about) != 0 && stat(path.c_str(), &about) != 0))
+        return std::nullopt;
+    return User(about.st_uid, about.st_gid);
+}
+
+/// Makes `user` the owner of `file`, which this process must have just created. An existing name
+/// could be a link that `user` has made to any other file. Ignores a failure, because some file
+/// systems have no owners.
+void give(const Descriptor& file, const User& user) {
+    if (file.get() >= 0) std::ignore = fchown(file.get(), user.first, user.second);
+}
 
 std::optional<Shortage> shortage(int why) {
     if (why == ENOSPC || why == EDQUOT) return Shortage::room;
@@ -41,13 +90,13 @@ std::optional<Shortage> shortage(int why) {
 /// `when_short` callback returns true. Retrying is safe because such a failed call has no effect.
 /// That does not hold for fsync, which must not be retried.
 template <class Attempt>
-auto retry_on_shortage(const WhenShort& when_short, Attempt&& attempt) {
+auto retry_on_shortage(const std::function<bool(Shortage)>& when_short, Attempt&& attempt) {
     while (true) {
         const auto outcome = attempt();
         const int why = errno;
         const auto missing = outcome < 0 ? shortage(why) : std::nullopt;
         if (!missing) return outcome;
-        if (!*when_short || !(*when_short)(*missing)) {
+        if (!when_short || !when_short(*missing)) {
             errno = why;
             return outcome;
         }
@@ -63,13 +112,59 @@ struct flock whole_file() {
     return lock;
 }
 
-class RealFile final : public File {
+/// Creates the directory `path` and any missing ancestors. Syncs the parent of each new directory
+/// to make the creation durable.
+Result<> make_folders(const std::filesystem::path& path) {
+    std::error_code refused;
+    std::vector<std::filesystem::path> naming;
+    std::filesystem::path each = std::filesystem::absolute(path, refused).lexically_normal();
+    if (!each.has_filename()) each = each.parent_path();  // strip a trailing slash
+    for (; !std::filesystem::exists(each, refused) && each.has_relative_path();
+         each = each.parent_path()) {
+        naming.push_back(each.parent_path());
+    }
+    if (naming.empty()) return Done{};
+    std::filesystem::create_directories(path, refused);
+    if (refused) return file_error("cannot create the data directory", path, refused.value());
+    for (const std::filesystem::path& above : naming) {
+        const Descriptor folder(
+            [&] { return ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+        if (folder.get() < 0 || fsync(folder.get()) != 0) return problem("cannot sync", above);
+    }
+    return Done{};
+}
+
+}  // namespace
+
+Error file_error(const std::string& what, const std::string& path, int why) {
+    return {ErrorCode::unusable_data,
+            what + " " + path + ": " + std::strerror(why) + next_step_after(why)};
+}
+
+Result<> make_subdirectory(const std::string& path, const std::string& name) {
+    const std::string inner = path + '/' + name;
+    std::error_code refused;
+    const bool is_new = std::filesystem::create_directory(inner, refused);
+    if (refused) return file_error("cannot create", inner, refused.value());
+    if (const auto user = find_members_user(path); user && is_new) {
+        const Descriptor made(
+            [&] { return ::open(inner.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); });
+        give(made, *user);
+    }
+    return Done{};
+}
+
+Error RealFolder::Shared::read_error(const std::string& what, const std::string& path) {
+    const int why = errno;
+    Error error = file_error(what, path, why);
+    if (!obstacle && !indicates_damage(why)) obstacle = error;
+    return error;
+}
+
+class RealFolder::OpenFile final : public File {
 public:
-    RealFile(std::string path, Descriptor file, std::uint64_t size, WhenShort when_short)
-        : path_(std::move(path)),
-          file_(std::move(file)),
-          size_(size),
-          when_short_(std::move(when_short)) {}
+    OpenFile(std::string path, Descriptor file, std::uint64_t size, std::shared_ptr<Shared> shared)
+        : path_(std::move(path)), file_(std::move(file)), size_(size), shared_(std::move(shared)) {}
 
     std::uint64_t size() const override { return size_; }
 
@@ -77,7 +172,7 @@ public:
         while (bytes > 0) {
             const ssize_t got = pread(file_.get(), into, bytes, static_cast<off_t>(offset));
             if (got < 0 && errno == EINTR) continue;
-            if (got < 0) return problem("cannot read", path_);
+            if (got < 0) return shared_->read_error("cannot read", path_);
             if (got == 0) {
                 return Error{ErrorCode::unusable_data, "cannot read " + path_ +
                                                            ": unexpected end of file at byte " +
@@ -92,7 +187,7 @@ public:
 
     Result<> write(std::uint64_t offset, std::string_view bytes) override {
         while (!bytes.empty()) {
-            const ssize_t put = retry_on_shortage(when_short_, [&] {
+            const ssize_t put = retry_on_shortage(shared_->when_short, [&] {
                 return pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
             });
             if (put < 0 && errno == EINTR) continue;
@@ -116,43 +211,30 @@ private:
     const std::string path_;
     const Descriptor file_;
     std::uint64_t size_;
-    const WhenShort when_short_;
+    const std::shared_ptr<Shared> shared_;
 };
 
-/// Creates the directory `path` and any missing ancestors. Syncs the parent of each new directory
-/// to make the creation durable.
-Result<> make_folders(const std::filesystem::path& path) {
-    std::error_code refused;
-    std::vector<std::filesystem::path> naming;
-    std::filesystem::path each = std::filesystem::absolute(path, refused).lexically_normal();
-    if (!each.has_filename()) each = each.parent_path();  // strip a trailing slash
-    for (; !std::filesystem::exists(each, refused) && each.has_relative_path();
-         each = each.parent_path()) {
-        naming.push_back(each.parent_path());
-    }
-    if (naming.empty()) return Done{};
-    std::filesystem::create_directories(path, refused);
-    if (refused) {
-        return Error{ErrorCode::unusable_data, "cannot create the data directory " + path.string() +
-                                                   ": " + refused.message()};
-    }
-    for (const std::filesystem::path& above : naming) {
-        const Descriptor folder(
-            [&] { return ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
-        if (folder.get() < 0 || fsync(folder.get()) != 0) return problem("cannot sync", above);
-    }
-    return Done{};
+Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
+    return lock_as(path, std::nullopt);
 }
 
-}  // namespace
+Result<std::unique_ptr<RealFolder>> RealFolder::lock_for_member(const std::string& path) {
+    return lock_as(path, find_members_user(path));
+}
 
-Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
+Result<std::unique_ptr<RealFolder>> RealFolder::lock_as(const std::string& path,
+                                                        std::optional<User> user) {
     if (auto made = make_folders(path); !made) return made.error();
     Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     if (folder.get() < 0) return problem("cannot open the data directory", path);
-    Descriptor held([&] {
-        return openat(folder.get(), lock_name, O_RDWR | O_CREAT | O_CLOEXEC, for_its_user);
-    });
+    const auto open_lock = [&](int flags) {
+        return Descriptor([&] {
+            return openat(folder.get(), lock_name, O_RDWR | O_CREAT | O_CLOEXEC | flags,
+                          for_its_user);
+        });
+    };
+    if (user) give(open_lock(O_EXCL), *user);
+    Descriptor held = open_lock(0);
     if (held.get() < 0) return problem("cannot write to the data directory", path);
     struct flock whole = whole_file();
     if (fcntl(held.get(), F_OFD_SETLK, &whole) != 0) {
@@ -165,21 +247,23 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
                 " is in use by another member, or by a repair or recovery: stop the member, wait "
                 "for the repair or recovery to finish, or use another directory"};
     }
-    return std::unique_ptr<RealFolder>(new RealFolder(path, std::move(folder), std::move(held)));
+    std::unique_ptr<RealFolder> locked(new RealFolder(path, std::move(folder), std::move(held)));
+    locked->user_ = user;
+    return locked;
 }
 
 Result<std::unique_ptr<RealFolder>> RealFolder::open_read_only(const std::string& path) {
     Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     if (folder.get() < 0) return problem("cannot open the data directory", path);
-    Descriptor lock([&] { return openat(folder.get(), lock_name, O_RDONLY | O_CLOEXEC); });
+    std::unique_ptr<RealFolder> opened(new RealFolder(path, std::move(folder), Descriptor(-1)));
+    opened->only_read_ = true;
+    const Descriptor lock(
+        [&] { return openat(opened->folder_.get(), lock_name, O_RDONLY | O_CLOEXEC); });
+    if (lock.get() < 0) (void)opened->shared_->read_error("cannot open", path + '/' + lock_name);
     struct flock whole = whole_file();
-    const bool in_use =
+    opened->in_use_ =
         lock.get() >= 0 && fcntl(lock.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
-    std::unique_ptr<RealFolder> read_only_folder(
-        new RealFolder(path, std::move(folder), Descriptor(-1)));
-    read_only_folder->only_read_ = true;
-    read_only_folder->in_use_ = in_use;
-    return read_only_folder;
+    return opened;
 }
 
 Result<std::vector<std::string>> RealFolder::names() const {
@@ -188,7 +272,7 @@ Result<std::vector<std::string>> RealFolder::names() const {
     Descriptor again(
         [&] { return openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     DIR* entries = again.get() < 0 ? nullptr : fdopendir(again.get());
-    if (entries == nullptr) return problem("cannot read", path_);
+    if (entries == nullptr) return shared_->read_error("cannot read", path_);
     (void)again.release();  // closedir() closes the descriptor
     std::vector<std::string> names;
     errno = 0;  // readdir() leaves errno unchanged at the end of the directory
@@ -200,7 +284,7 @@ Result<std::vector<std::string>> RealFolder::names() const {
     const int why = errno;
     closedir(entries);
     errno = why;
-    if (why != 0) return problem("cannot read", path_);
+    if (why != 0) return shared_->read_error("cannot read", path_);
     return names;
 }
 
@@ -211,16 +295,18 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
     // briefly, output to stdout or stderr could corrupt it.
     io::hold_standard_descriptors();
     Descriptor file;
-    retry_on_shortage(when_short_, [&] {
+    retry_on_shortage(shared_->when_short, [&] {
         file = Descriptor([&] {
             return openat(folder_.get(), name.c_str(), access | O_CLOEXEC | flags, for_its_user);
         });
         return file.get();
     });
     struct stat about {};
-    if (file.get() < 0 || fstat(file.get(), &about) != 0) return problem("cannot open", path);
-    return std::unique_ptr<File>(std::make_unique<RealFile>(
-        path, std::move(file), static_cast<std::uint64_t>(about.st_size), when_short_));
+    if (file.get() < 0 || fstat(file.get(), &about) != 0)
+        return shared_->read_error("cannot open", path);
+    if (user_ && (flags & O_EXCL) != 0) give(file, *user_);
+    return std::unique_ptr<File>(std::make_unique<OpenFile>(
+        path, std::move(file), static_cast<std::uint64_t>(about.st_size), shared_));
 }
 
 Result<std::unique_ptr<File>> RealFolder::open(const std::string& name) {
@@ -228,11 +314,13 @@ Result<std::unique_ptr<File>> RealFolder::open(const std::string& name) {
 }
 
 Result<std::unique_ptr<File>> RealFolder::create(const std::string& name) {
-    return open_file(name, O_CREAT | O_TRUNC);
+    if (!user_) return open_file(name, O_CREAT | O_TRUNC);
+    if (auto removed = remove(name); !removed) return removed.error();
+    return open_file(name, O_CREAT | O_EXCL);
 }
 
 Result<> RealFolder::rename(const std::string& from, const std::string& to) {
-    const int renamed = retry_on_shortage(when_short_, [&] {
+    const int renamed = retry_on_shortage(shared_->when_short, [&] {
         return renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str());
     });
     if (renamed == 0) return Done{};

@@ -6,23 +6,46 @@
 // only one thread at a time.
 #pragma once
 
+#include <sys/types.h>
+
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "io/descriptor.h"
 #include "storage/folder.h"
 
 namespace quorate::storage {
 
+/// Returns an unusable_data error for the errno value `why`, as "WHAT PATH: REASON". If `why` is a
+/// lack of permission or resources, the message also gives the next step.
+Error file_error(const std::string& what, const std::string& path, int why);
+
+/// Creates the subdirectory `name` of the data directory `path`, unless it exists. If root creates
+/// it, it belongs to the member's user (RealFolder::lock_for_member()).
+Result<> make_subdirectory(const std::string& path, const std::string& name);
+
 class RealFolder final : public Folder {
 public:
     /// Opens the directory, creating it if necessary, and locks it until the RealFolder is
     /// destroyed. Fails if another RealFolder, in any process, holds the lock.
     static Result<std::unique_ptr<RealFolder>> lock(const std::string& path);
+    /// Works like lock(), for a tool that changes the directory on a member's behalf. If the tool
+    /// runs as root, new files belong to the member's user: the owner of the lock file or, if there
+    /// is none, of the directory.
+    static Result<std::unique_ptr<RealFolder>> lock_for_member(const std::string& path);
     /// Opens the directory for reading without locking it, even if a member is using it.
     static Result<std::unique_ptr<RealFolder>> open_read_only(const std::string& path);
     /// Returns true if the directory was locked when open_read_only() opened it.
     bool in_use() const { return in_use_; }
+    /// Returns the first failure to list the directory, or to open or read a file, that is no
+    /// evidence of damage, such as a lack of permission, descriptors or memory. Returns nullopt if
+    /// there was none.
+    ///
+    /// The readers of the log treat every unreadable file as damaged. If there is an obstacle, the
+    /// caller must therefore discard their result, and report the obstacle instead.
+    const std::optional<Error>& obstacle() const { return shared_->obstacle; }
 
     Result<std::vector<std::string>> names() const override;
     Result<std::unique_ptr<File>> open(const std::string& name) override;
@@ -31,9 +54,23 @@ public:
     Result<> remove(const std::string& name) override;
     Result<> sync() override;
     std::uint64_t boot() const override;
-    void when_short(std::function<bool(Shortage)> wait) override { *when_short_ = std::move(wait); }
+    void when_short(std::function<bool(Shortage)> wait) override {
+        shared_->when_short = std::move(wait);
+    }
 
 private:
+    class OpenFile;
+    /// The state that a folder shares with its open files.
+    struct Shared {
+        std::function<bool(Shortage)> when_short;
+        std::optional<Error> obstacle;
+
+        /// Returns the error for errno, and records it as the obstacle unless it indicates damage.
+        Error read_error(const std::string& what, const std::string& path);
+    };
+
+    static Result<std::unique_ptr<RealFolder>> lock_as(const std::string& path,
+                                                       std::optional<std::pair<uid_t, gid_t>> user);
     Result<std::unique_ptr<File>> open_file(const std::string& name, int flags);
     RealFolder(std::string path, io::Descriptor folder, io::Descriptor lock)
         : path_(std::move(path)), folder_(std::move(folder)), lock_(std::move(lock)) {}
@@ -43,8 +80,9 @@ private:
     const io::Descriptor lock_;
     bool only_read_ = false;
     bool in_use_ = false;
-    const std::shared_ptr<std::function<bool(Shortage)>> when_short_ =
-        std::make_shared<std::function<bool(Shortage)>>();
+    /// The user and group to which create() gives new files; nullopt to leave them to the process.
+    std::optional<std::pair<uid_t, gid_t>> user_;
+    const std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
 
 }  // namespace quorate::storage

@@ -8,7 +8,8 @@
 // acknowledged, so they are discarded. An unreadable block counts as torn only if it is in the
 // newest segment and is not known to be synced. (The segment's sync markers and the manifest record
 // which blocks are synced; see Journal::mark().) Any other unreadable block counts as damage. These
-// functions do not modify the directory.
+// functions do not modify the directory. They cannot distinguish damage from a lack of permission
+// or resources, so the caller must check RealFolder::obstacle() before it uses their result.
 #pragma once
 
 #include "io/log_store.h"

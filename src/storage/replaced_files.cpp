@@ -33,9 +33,7 @@ public:
     void on_rollback(std::function<void()> step) { rollback_.push_back(std::move(step)); }
 
     Result<> make_folder(const std::string& name) {
-        std::error_code refused;
-        std::filesystem::create_directory(in(name), refused);
-        if (refused) return unusable_directory(path_, refused.message());
+        if (auto made = make_subdirectory(path_, name); !made) return made;
         on_rollback([where = in(name)] {
             std::error_code ignored;
             std::filesystem::remove(where, ignored);
@@ -71,7 +69,7 @@ public:
     Result<bool> has(const std::string& name) const {
         std::error_code refused;
         const bool there = std::filesystem::exists(in(name), refused);
-        if (refused) return unusable_directory(path_, refused.message());
+        if (refused) return file_error("cannot read", in(name), refused.value());
         return there;
     }
     Folder& folder() const { return folder_; }
@@ -204,8 +202,8 @@ Result<std::string> set_aside_automatically(Folder& folder, const std::string& p
     const bool resumes = !is_among(metadata_name, *names) &&
                          (!is_among(manifest_name, *names) ||
                           !std::filesystem::exists(aside / manifest_name, refused));
-    if (!resumes) std::filesystem::remove_all(aside, refused);
-    if (refused) return unusable_directory(path, refused.message());
+    if (!resumes && !refused) std::filesystem::remove_all(aside, refused);
+    if (refused) return file_error("cannot clear", aside, refused.value());
     for (const std::string& name : *names) {
         if (is_spare(name)) (void)folder.remove(name);
     }
@@ -217,6 +215,8 @@ Result<std::string> replace(Folder& folder, const std::string& path,
     remove_new_files(path);  // an interrupted replace() may have left staged files
     Steps steps(folder, path);
     steps.on_rollback([&] { remove_new_files(path); });
+    if (auto made = steps.make_folder(beginning_name); !made) return made.error();
+    if (auto synced = folder.sync(); !synced) return synced.error();
     if (auto written = write(steps.in(beginning_name)); !written) return written.error();
     auto aside = replace_old(steps);
     if (!aside) return aside;
