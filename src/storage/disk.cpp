@@ -11,8 +11,12 @@ namespace {
 /// The delay before retrying an operation that failed for lack of disk space or descriptors.
 constexpr auto pause = std::chrono::milliseconds(250);
 
+base::Nanos monotonic_now() {
+    return std::chrono::steady_clock::now().time_since_epoch();
+}
+
 timespec deadline_after(base::Nanos delay) {
-    return io::to_timespec(std::chrono::steady_clock::now().time_since_epoch() + delay);
+    return io::to_timespec(monotonic_now() + delay);
 }
 }  // namespace
 
@@ -21,6 +25,8 @@ Disk::Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, L
     : folder_(std::move(folder)),
       log_writer_(*folder_, owner, seed, std::move(log_state), limits, std::move(set_aside)),
       mark_after_(limits.mark_after),
+      check_every_(limits.check_every),
+      check_at_(check_every_ == base::Nanos{} ? base::never : monotonic_now() + check_every_),
       wake_(std::move(wake)) {}
 
 Result<std::unique_ptr<Disk>> Disk::open(std::unique_ptr<Folder> folder, MemberId owner,
@@ -105,6 +111,13 @@ void Disk::work() {
     bool wrote_log = false;
     std::unique_lock lock(mutex_);
     while (outcome) {
+        if (const base::Nanos now = monotonic_now(); now >= check_at_) {
+            check_at_ = now + check_every_;
+            lock.unlock();
+            outcome = log_writer_.check_files();
+            lock.lock();
+            if (!outcome) break;
+        }
         if (const auto age = std::exchange(age_, std::nullopt)) {
             lock.unlock();
             log_writer_.store_age(*age);
@@ -139,13 +152,17 @@ void Disk::work() {
 }
 
 /// Waits for work or shutdown. Returns true if neither came within mark_after_, so that a sync
-/// marker (Journal::mark()) is due. If no marker is needed, waits without a timeout and returns
-/// false.
+/// marker (Journal::mark()) is due. If no marker is needed, waits at most until the next check of
+/// the files, and returns false.
 bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
     const auto comes = [this] { return ends_ || state_ || age_ || !waiting_.empty(); };
     if (!log_writer_.is_marked())
         return !wanted_.wait_until(lock, deadline_after(mark_after_), comes);
-    wanted_.wait(lock, comes);
+    if (check_at_ == base::never) {
+        wanted_.wait(lock, comes);
+    } else {
+        wanted_.wait_until(lock, io::to_timespec(check_at_), comes);
+    }
     return false;
 }
 

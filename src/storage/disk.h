@@ -83,6 +83,9 @@ private:
     const std::unique_ptr<Folder> folder_;
     LogWriter log_writer_;  ///< used only by the disk thread
     const base::Nanos mark_after_;
+    const base::Nanos check_every_;
+    /// When the files are checked next, on the monotonic clock. Disk thread only.
+    base::Nanos check_at_;
     const std::function<void()> wake_;
     /// The snapshots passed to compact(). These references ensure that a snapshot is destroyed on
     /// the thread that calls the Disk, never on the disk thread.

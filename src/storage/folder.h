@@ -28,6 +28,8 @@ public:
     virtual Result<> sync() = 0;
     /// Starts writeback without waiting for it, so that a later sync() has less to do.
     virtual void begin_sync() {}
+    /// Returns the file's inode number, or 0 if unknown.
+    virtual std::uint64_t inode() const { return 0; }
 };
 
 /// A resource that a file operation can run out of and wait for (Folder::when_short()).
@@ -48,6 +50,15 @@ public:
     /// Removes a file. Succeeds if the file does not exist.
     virtual Result<> remove(const std::string& name) = 0;
     virtual Result<> sync() = 0;
+    /// Returns an error if the file `name` has been deleted or moved. If `opened` is not null, also
+    /// returns an error if `name` is now another file, or is shorter. Needs no descriptor, and
+    /// succeeds if it cannot find out.
+    virtual Result<> check_present(const std::string& /*name*/, const File* /*opened*/) const {
+        return Done{};
+    }
+    /// Returns an error if the directory's original path now leads to a copy: another directory
+    /// whose small file `name` has the same content. Succeeds if it cannot find out.
+    virtual Result<> check_not_replaced(const std::string& /*name*/) { return Done{}; }
     /// Returns an id that is unique to the machine's current boot, or 0 if unknown.
     virtual std::uint64_t boot() const { return 0; }
     /// Sets the callback that runs when opening, creating, writing or renaming a file fails for

@@ -131,6 +131,7 @@ Result<> Journal::begin_file(const std::string& blocks, std::uint64_t first_bloc
         FileKind::log, key_, {first_block, file_->size(), log_state_.last_block}};
     std::string bytes = header.text() + blocks;
     written_ = 0;
+    samples_.clear();
     if (auto written = append(bytes); !written) return written;
     auto named = sync_and_name(folder_, *file_, room->name, name_of(FileKind::log, key_.number));
     if (!named) return named;
@@ -303,6 +304,8 @@ Result<> Journal::append(std::string& blocks) {
     const std::uint64_t end = written_ + blocks.size();
     const std::uint64_t page_end = std::min((end + page - 1) / page * page, file_->size());
     blocks.resize(std::max(end, page_end) - written_);
+    if (samples_.size() == max_samples) samples_.pop_back();
+    samples_.push_back({written_, word_at(blocks, 0)});
     auto written = file_->write(written_, blocks);
     written_ = end;
     return written;
@@ -396,6 +399,31 @@ Result<> Journal::clear_up() {
     }
     log_state_.leftovers.clear();
     return folder_.sync();
+}
+
+Result<> Journal::check_files() {
+    const std::deque<LogState::LogFile>& files = log_state_.files;
+    const SavedState& state = log_state_.end.state;
+    const std::string newest = name_of(FileKind::log, files.back().number);
+    Result<> present = folder_.check_present(newest, file_.get());
+    // Recovery reads back to the last segment that the snapshot covers
+    // (LogReading::skip_covered()).
+    for (auto file = files.rbegin() + 1;
+         present && file != files.rend() && file->last > state.index; ++file)
+        present = folder_.check_present(name_of(FileKind::log, file->number), nullptr);
+    if (present && state.file != 0)
+        present = folder_.check_present(name_of(FileKind::state, state.file), nullptr);
+    if (!present) return present;
+
+    // Copying a backup over the segment keeps its inode and size, but undoes the latest writes.
+    std::string bytes(word, '\0');
+    for (const Sample& sample : samples_) {
+        if (file_->read(sample.offset, bytes.data(), word) &&
+            word_at(bytes, 0) != sample.first_word)
+            return Error{ErrorCode::unusable_data, newest + " was overwritten"};
+    }
+    samples_.erase(samples_.begin(), samples_.end() - 1);
+    return Done{};
 }
 
 Result<> Journal::stop() {

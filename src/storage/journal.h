@@ -67,6 +67,8 @@ struct JournalLimits {
     /// How long the disk thread must be idle after an fsync before it writes a sync marker
     /// (Journal::mark()).
     base::Nanos mark_after = std::chrono::milliseconds(10);
+    /// The interval at which the disk thread calls LogWriter::check_files(); 0 for never.
+    base::Nanos check_every = {};
 };
 
 class Journal {
@@ -119,6 +121,10 @@ public:
     /// Syncs the log, then appends and syncs a stop block. Recovery then treats any unreadable
     /// earlier block as damage rather than a torn write.
     Result<> stop();
+    /// Returns an error if another process has deleted a segment or snapshot that a restart needs,
+    /// or has replaced or overwritten the newest segment. Writes to the open segment would still
+    /// succeed then. Files that are kept only for replays do not count.
+    Result<> check_files();
 
     std::uint64_t run() const { return log_state_.end.run; }
     /// Returns true if the machine has rebooted since the last executed timed action or, if there
@@ -154,7 +160,16 @@ private:
     FileKey key_;  ///< checksum key of the newest segment
     std::unique_ptr<File> file_;
     std::uint64_t written_ = 0;  ///< bytes written to the newest segment
-    std::string waiting_;        ///< buffered blocks that are not yet written
+    /// The position and the first word of a write to the newest segment.
+    struct Sample {
+        std::uint64_t offset = 0;
+        std::uint64_t first_word = 0;
+    };
+    static constexpr std::size_t max_samples = 16;
+    /// The writes that check_files() reads back: the last one before its previous call, the first
+    /// ones since, and the latest.
+    std::vector<Sample> samples_;
+    std::string waiting_;  ///< buffered blocks that are not yet written
     /// Offset in waiting_ of the unfinished entries block, if any.
     std::optional<std::size_t> entries_at_;
     std::uint64_t synced_ = 0;           ///< number of the last synced block

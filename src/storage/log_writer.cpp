@@ -3,6 +3,7 @@
 #include <type_traits>
 
 #include "raft/log.h"
+#include "storage/file_names.h"
 #include "storage/side_files.h"
 
 namespace quorate::storage {
@@ -86,6 +87,20 @@ void LogWriter::store_age(const io::Age& age) {
     works_ahead_ = true;
     (void)write_age(folder_, age);
     works_ahead_ = false;
+}
+
+Result<> LogWriter::check_files() {
+    if (journal_->log_state().is_frozen) return Done{};
+    Result<> intact = journal_->check_files();
+    if (intact) intact = folder_.check_present(metadata_name, nullptr);
+    if (intact) intact = folder_.check_not_replaced(metadata_name);
+    if (intact) return intact;
+    return Error{ErrorCode::unusable_data,
+                 intact.error().message +
+                     " while the member was running, so the directory may lack acknowledged "
+                     "writes. If the other members have a leader, run `quorate repair` on the "
+                     "directory if it exists, and start this member. Otherwise put the original "
+                     "files back, or restore a backup"};
 }
 
 Result<> LogWriter::preallocate() {

@@ -57,6 +57,9 @@ public:
     /// Abandons the snapshot being written and removes its file. A later compaction will supply a
     /// new snapshot.
     void drop_state();
+    /// Returns an error if a restart would no longer find everything that this writer has synced,
+    /// because files were deleted or replaced. A directory that was only renamed is intact.
+    Result<> check_files();
     Result<> stop() { return journal_->stop(); }
     std::uint64_t run() const { return journal_->run(); }
     const base::Lineage& lineage() const { return journal_->log_state().manifest.lineage; }

@@ -88,6 +88,7 @@ Result<DataDirectory> open_data_directory(const std::string& group, const Member
     JournalLimits limits;
     limits.entries_for_replays = member.kept_entries;
     limits.log_bytes_for_replays = 2 * std::uint64_t{member.kept_bytes};
+    limits.check_every = std::chrono::seconds(1);
     auto disk =
         Disk::open(std::move(*folder), owner ? *owner : MemberId{}, random.next(),
                    std::move(found->log_state), limits, std::move(wake), std::move(set_aside));

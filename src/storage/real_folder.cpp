@@ -163,10 +163,16 @@ Error RealFolder::Shared::read_error(const std::string& what, const std::string&
 
 class RealFolder::OpenFile final : public File {
 public:
-    OpenFile(std::string path, Descriptor file, std::uint64_t size, std::shared_ptr<Shared> shared)
-        : path_(std::move(path)), file_(std::move(file)), size_(size), shared_(std::move(shared)) {}
+    OpenFile(std::string path, Descriptor file, const struct stat& about,
+             std::shared_ptr<Shared> shared)
+        : path_(std::move(path)),
+          file_(std::move(file)),
+          size_(static_cast<std::uint64_t>(about.st_size)),
+          inode_(about.st_ino),
+          shared_(std::move(shared)) {}
 
     std::uint64_t size() const override { return size_; }
+    std::uint64_t inode() const override { return inode_; }
 
     Result<> read(std::uint64_t offset, char* into, std::size_t bytes) const override {
         while (bytes > 0) {
@@ -211,6 +217,7 @@ private:
     const std::string path_;
     const Descriptor file_;
     std::uint64_t size_;
+    const std::uint64_t inode_;
     const std::shared_ptr<Shared> shared_;
 };
 
@@ -249,6 +256,8 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock_as(const std::string& path,
     }
     std::unique_ptr<RealFolder> locked(new RealFolder(path, std::move(folder), std::move(held)));
     locked->user_ = user;
+    std::error_code unknown;
+    locked->absolute_path_ = std::filesystem::absolute(path, unknown);
     return locked;
 }
 
@@ -305,8 +314,7 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
     if (file.get() < 0 || fstat(file.get(), &about) != 0)
         return shared_->read_error("cannot open", path);
     if (user_ && (flags & O_EXCL) != 0) give(file, *user_);
-    return std::unique_ptr<File>(std::make_unique<OpenFile>(
-        path, std::move(file), static_cast<std::uint64_t>(about.st_size), shared_));
+    return std::unique_ptr<File>(std::make_unique<OpenFile>(path, std::move(file), about, shared_));
 }
 
 Result<std::unique_ptr<File>> RealFolder::open(const std::string& name) {
@@ -330,6 +338,35 @@ Result<> RealFolder::rename(const std::string& from, const std::string& to) {
 Result<> RealFolder::remove(const std::string& name) {
     if (unlinkat(folder_.get(), name.c_str(), 0) == 0 || errno == ENOENT) return Done{};
     return problem("cannot remove", path_ + "/" + name);
+}
+
+Result<> RealFolder::check_present(const std::string& name, const File* opened) const {
+    const auto lost = [&](const char* how) {
+        return Error{ErrorCode::unusable_data, path_ + '/' + name + " was " + how};
+    };
+    struct stat about {};
+    if (fstatat(folder_.get(), name.c_str(), &about, 0) != 0) {
+        if (errno == ENOENT) return lost("deleted or moved");
+    } else if (opened != nullptr) {
+        if (about.st_ino != opened->inode()) return lost("replaced");
+        if (static_cast<std::uint64_t>(about.st_size) < opened->size()) return lost("truncated");
+    }
+    return Done{};
+}
+
+Result<> RealFolder::check_not_replaced(const std::string& name) {
+    struct stat own {};
+    struct stat at_path {};
+    if (fstat(folder_.get(), &own) != 0 || stat(absolute_path_.c_str(), &at_path) != 0 ||
+        (own.st_dev == at_path.st_dev && own.st_ino == at_path.st_ino))
+        return Done{};
+    const auto other = open_read_only(absolute_path_);
+    if (!other) return Done{};
+    const auto others_text = read_file(**other, name);
+    if (!others_text) return Done{};
+    const auto own_text = read_file(*this, name);
+    if (!own_text || *own_text != *others_text) return Done{};
+    return Error{ErrorCode::unusable_data, path_ + " was replaced by a copy"};
 }
 
 std::uint64_t RealFolder::boot() const {

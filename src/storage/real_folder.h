@@ -53,6 +53,8 @@ public:
     Result<> rename(const std::string& from, const std::string& to) override;
     Result<> remove(const std::string& name) override;
     Result<> sync() override;
+    Result<> check_present(const std::string& name, const File* opened) const override;
+    Result<> check_not_replaced(const std::string& name) override;
     std::uint64_t boot() const override;
     void when_short(std::function<bool(Shortage)> wait) override {
         shared_->when_short = std::move(wait);
@@ -76,6 +78,7 @@ private:
         : path_(std::move(path)), folder_(std::move(folder)), lock_(std::move(lock)) {}
 
     const std::string path_;
+    std::string absolute_path_;  ///< as of lock(), because the working directory may change
     const io::Descriptor folder_;
     const io::Descriptor lock_;
     bool only_read_ = false;
