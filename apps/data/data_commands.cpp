@@ -21,10 +21,11 @@ struct DataOptions {
     std::string directory;
     bool json = false;
     bool yes = false;
+    bool undo = false;
 };
 
-/// Returns the options --help and --data-dir, plus --json and --yes if requested.
-OptionGroups data_options(bool json, bool yes) {
+/// Returns the options --help and --data-dir, plus --json, --yes and --undo if requested.
+OptionGroups data_options(bool json, bool yes, bool undo = false) {
     OptionGroups all;
     po::options_description& options = all.add("Options");
     options.add_options()("help,h", "print this help and exit");
@@ -33,19 +34,25 @@ OptionGroups data_options(bool json, bool yes) {
     if (json)
         options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
     if (yes) options.add_options()("yes", po::bool_switch(), "do not ask for confirmation");
+    if (undo) {
+        options.add_options()(
+            "undo", po::bool_switch(),
+            "bring the newest set-aside files back, and set the present ones aside");
+    }
     return all;
 }
 
-std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments) {
+std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments, bool undo) {
     return parse_options<DataOptions>(
-        arguments, data_options(true, true).together(),
+        arguments, data_options(true, true, undo).together(),
         [](const po::variables_map& map) -> std::variant<DataOptions, HelpWanted, BadUsage> {
             if (map.count("data-dir") == 0 || map["data-dir"].as<std::string>().empty()) {
                 return BadUsage{
                     "--data-dir is required: give the path of the member's data directory"};
             }
             return DataOptions{map["data-dir"].as<std::string>(), map["json"].as<bool>(),
-                               map["yes"].as<bool>()};
+                               map["yes"].as<bool>(),
+                               map.count("undo") > 0 && map["undo"].as<bool>()};
         });
 }
 
@@ -58,7 +65,7 @@ int fail(const char* command, const Error& error) {
 /// errors itself.
 template <class Run>
 int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run) {
-    const auto parsed = parse(arguments);
+    const auto parsed = parse(arguments, manual == repair_manual);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
         complain(command, bad->sentence);
         return exit_usage;
@@ -157,6 +164,29 @@ std::string describe_moved_files(const std::string& aside) {
                          : "The old files were moved to " + aside + ".\n";
 }
 
+int undo_last_repair(const std::string& directory) {
+    const auto aside = undo_repair(directory);
+    if (!aside) return fail("repair", aside.error());
+    std::cout << "The newest set-aside files are back. The files that they replace were moved to "
+              << *aside << ",\nand another --undo brings those back.\n";
+    const auto kept = inspect_data(directory);
+    if (!kept) {
+        std::cout << "Inspection now reports: " << kept.error().message << ".\n";
+    } else if (kept->id) {
+        std::cout << "The directory now holds member " << kept->id.hex().substr(0, 8) << " of "
+                  << kept->group << ", with its log up to entry " << kept->last_index << ".\n";
+    }
+    if (kept && kept->damage)
+        std::cout << "Inspection now reports: " << kept->damage->message << ".\n";
+    std::cout << "The member starts as it would have with these files before:\n"
+                 "- If they are damaged or were refused, it exits again, or --auto-repair sets "
+                 "them aside again.\n"
+                 "- If its group has been recovered from another directory since, it exits with "
+                 "status 77.\n"
+                 "- Without data, it joins a group but founds none.\n";
+    return exit_ok;
+}
+
 constexpr auto data_statuses = {exit_ok, exit_usage, exit_data_dir, exit_output};
 
 constexpr const char* create_example_directory =
@@ -180,16 +210,22 @@ Manual inspect_manual() {
 }
 
 Manual repair_manual() {
-    return {.usage = {"repair --data-dir DIR"},
+    return {.usage = {"repair --data-dir DIR [--undo]"},
             .about =
                 "Resets a stopped member whose data directory is damaged or is an old copy. It\n"
                 "moves the files aside, so that the member starts as a new member and copies the\n"
                 "data from the others. It restores no data itself: if no other member has the\n"
-                "data, use `quorate recover` instead.\n",
-            .options = data_options(false, false),
+                "data, use `quorate recover` instead.\n"
+                "\n"
+                "With --undo, it brings back the files that repair, recover or --auto-repair set\n"
+                "aside last. It sets the present files aside, so a second --undo reverses the\n"
+                "first. Files that were damaged or refused are still damaged or refused.\n",
+            .options = data_options(false, false, true),
             .chapters = {{"Examples", std::string(create_example_directory) +
                                           "  # Move its files aside:\n"
-                                          "  quorate repair --data-dir example-data\n"}},
+                                          "  quorate repair --data-dir example-data\n"
+                                          "  # Bring them back:\n"
+                                          "  quorate repair --undo --data-dir example-data\n"}},
             .ends_with = data_statuses};
 }
 
@@ -222,6 +258,7 @@ int inspect_command(const Arguments& arguments) {
 
 int repair_command(const Arguments& arguments) {
     return with_options("repair", repair_manual, arguments, [](const DataOptions& options) -> int {
+        if (options.undo) return undo_last_repair(options.directory);
         const auto aside = repair_data(options.directory);
         if (!aside) return fail("repair", aside.error());
         std::cout << describe_moved_files(*aside)

@@ -6,7 +6,9 @@
 //   if (kept && kept->damage) alarm(kept->damage->message);
 //
 // Any thread may call these functions. They block until the data has been read, or written to disk.
-// On failure they return unusable_data, with a message that gives the reason.
+// On failure they return unusable_data, with a message that gives the reason. A lack of permission
+// or resources is such a failure, and never counts as damage. If root calls these functions, new
+// files belong to the member's user.
 #pragma once
 
 #include <cstdint>
@@ -73,5 +75,12 @@ Result<std::string> repair_data(const std::string& path);
 /// on that member's directory. Changes that this member had not stored are gone, and uncommitted
 /// entries in its log become committed. Returns the location of the old files, like repair_data().
 Result<std::string> recover_data(const std::string& path);
+
+/// Brings back the files that repair_data(), recover_data() or MemberOptions::auto_repair set aside
+/// last, and sets the present files aside, so that a second call reverses the first. The restored
+/// files are unchanged: damage or a stored refusal still stops the member. Returns the subdirectory
+/// that holds the formerly present files. Fails if no files are set aside. After a crash during the
+/// call, no member starts in the directory until another call has completed it.
+Result<std::string> undo_repair(const std::string& path);
 
 }  // namespace quorate

@@ -69,6 +69,7 @@ WAITING = {
     "inspect_data",
     "recover_data",
     "repair_data",
+    "undo_repair",
 }
 
 # Functions that call state machines, besides dispatch() and await(). See raising_deferred() in native/interpreter.h.

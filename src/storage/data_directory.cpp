@@ -1,4 +1,4 @@
-// Implements the offline operations on a data directory: inspect, repair and recover.
+// Implements the offline operations on a data directory: inspect, repair, recover and undo.
 #include <sys/random.h>
 
 #include <algorithm>
@@ -129,6 +129,12 @@ Result<std::string> recover_data(const std::string& path) {
     return storage::replace(**folder, path, [&](const std::string& beside) {
         return write_beginning(beside, metadata, random, *beginning);
     });
+}
+
+Result<std::string> undo_repair(const std::string& path) {
+    auto folder = lock_existing(path);
+    if (!folder) return folder.error();
+    return storage::bring_back(**folder, path);
 }
 
 }  // namespace quorate

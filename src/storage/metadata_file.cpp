@@ -58,7 +58,19 @@ Error unusable_directory(const std::string& path, const std::string& why) {
     return {ErrorCode::unusable_data, "cannot use the data directory " + path + ": " + why};
 }
 
+Result<> check_no_undo_pending(const Folder& folder, const std::string& path) {
+    const auto names = folder.names();
+    if (!names) return names.error();
+    for (const char* name : {undo_source, undo_target, undo_placing}) {
+        if (!is_among(name, *names)) continue;
+        return unusable_directory(path,
+                                  "an undo was interrupted: run `quorate repair --undo` again");
+    }
+    return Done{};
+}
+
 Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path) {
+    if (auto checked = check_no_undo_pending(folder, path); !checked) return checked.error();
     const auto names = folder.names();
     if (!names) return names.error();
     const auto has = [&](const char* name) { return is_among(name, *names); };
@@ -87,6 +99,7 @@ Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string&
 }
 
 Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path) {
+    if (auto checked = check_no_undo_pending(folder, path); !checked) return checked.error();
     const auto metadata = read_metadata(folder, path);
     if (metadata && *metadata) return FoundMetadata{**metadata, {}};
     if (metadata) return unusable_directory(path, "it contains no member data");

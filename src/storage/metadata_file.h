@@ -24,9 +24,19 @@ Error unusable_directory(const std::string& path, const std::string& why);
 /// moved aside.
 inline constexpr const char* beginning_name = "beginning";
 inline constexpr const char* placing_name = "beginning-in-place";
+
+/// The subdirectories of `quorate repair --undo`. It renames the newest set-aside directory to
+/// `undo_source`, and moves the present files to `undo_target`. It then renames `undo_source` to
+/// `undo_placing`, empties it, and finally gives `undo_target` the name of a set-aside directory.
+inline constexpr const char* undo_source = "undo-source";
+inline constexpr const char* undo_target = "undo-target";
+inline constexpr const char* undo_placing = "undo-in-place";
+/// Returns unusable_data if an undo was interrupted. Only another undo may use the directory then.
+Result<> check_no_undo_pending(const Folder& folder, const std::string& path);
+
 /// Reads the metadata file. Returns nullopt if the directory is new. Returns unusable_data if the
-/// file is damaged or has a newer format, or if it is missing although the directory holds
-/// segments, snapshots or the files of an interrupted recovery.
+/// file is damaged or has a newer format, if it is missing although the directory holds segments,
+/// snapshots or the files of an interrupted recovery, or if an undo was interrupted.
 Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path);
 Result<> write_metadata(Folder& folder, const Metadata& metadata);
 
@@ -38,7 +48,7 @@ struct FoundMetadata {
 };
 /// Reads the metadata for inspection and recovery. Unlike read_metadata(), tolerates a damaged or
 /// missing metadata file, provided that a segment or snapshot has a valid header. Returns an error
-/// for a new directory or a newer format.
+/// for a new directory, a newer format or an interrupted undo.
 Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path);
 
 /// Writes the `joins` marker file. A repaired member with this marker may join a group but not

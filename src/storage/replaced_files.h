@@ -1,6 +1,7 @@
-// Moves a member's files aside (repair) or replaces them with new files (recovery). Other files in
-// the data directory are not touched. A member never uses a partial result: if a crash leaves the
-// files partly moved, no member can start in the directory until the operation is repeated.
+// Moves a member's files aside (repair), replaces them with new files (recovery), or brings them
+// back (undo). Other files in the data directory are not touched. A member never uses a partial
+// result: if a crash leaves the files partly moved, no member can start in the directory until the
+// operation is repeated.
 //
 //   const auto aside = set_aside(folder, path);
 //   const auto aside = replace(folder, path, write_new_files);
@@ -30,5 +31,10 @@ Result<std::string> replace(Folder& folder, const std::string& path,
 /// Completes an interrupted replace(). Returns nullopt if there is none to complete, or if it was
 /// interrupted before it moved any old file.
 Result<std::optional<std::string>> finish_replacement(Folder& folder, const std::string& path);
+
+/// Exchanges the member's files with those of the newest set-aside directory, or completes an
+/// interrupted exchange. Returns the one subdirectory that holds the formerly present files. Fails
+/// if no files are set aside, or if an interrupted repair or recovery must be completed first.
+Result<std::string> bring_back(Folder& folder, const std::string& path);
 
 }  // namespace quorate::storage

@@ -42,6 +42,7 @@ TEST(Completion, offers_subcommands_options_and_values) {
     EXPECT_EQ(offered({"member", "--role", "=", "w"}), (Offered{"witness"}));
     EXPECT_EQ(offered({"member", "--group", ""}), Offered{}) << "nobody knows";
     EXPECT_EQ(offered({"member", "--data-dir", "/et"}), (Offered{"/etc"}));
+    EXPECT_EQ(offered({"repair", "--u"}), (Offered{"--undo"}));
     EXPECT_EQ(offered({"registry", "ex"}), (Offered{"export"}));
 }
 

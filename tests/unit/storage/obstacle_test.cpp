@@ -136,7 +136,7 @@ TEST_F(Obstacle, AMissingFileIsStillDamage) {
 TEST_F(Obstacle, FilesThatRootCreatesBelongToTheMembersUser) {
     if (geteuid() != 0) GTEST_SKIP() << "this test needs root";
     fs::remove(path_ / "lock");  // as in a backup
-    for (const auto tool : {recover_data, repair_data}) {
+    for (const auto tool : {recover_data, repair_data, undo_repair}) {
         ASSERT_TRUE(tool(path_));
         for (const auto& file : fs::recursive_directory_iterator(path_)) {
             struct stat about {};

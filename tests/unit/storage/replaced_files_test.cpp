@@ -131,6 +131,7 @@ protected:
         for (int step = 0;; ++step) {
             SCOPED_TRACE("step " + std::to_string(step));
             begin();
+            prepare_();
             folder_.reset();  // a child does not inherit the lock
             const pid_t child = fork();
             if (child == 0) {
@@ -179,6 +180,45 @@ protected:
     const Listing others_files_{
         {"notes", "of the user"}, {"new-plan", "of the user"}, {"log-2026", "of another program"}};
     std::unique_ptr<RealFolder> folder_;
+    /// Runs before each attempt of crash_at_each_step().
+    std::function<void()> prepare_ = [] {};
+};
+
+class Undo : public ReplacedData {
+protected:
+    Undo() {
+        old_files_[manifest_name] = "a manifest";
+        begin();
+    }
+    /// Returns the entries of the data directory itself, without the set-aside directories.
+    Listing present() const {
+        Listing all = listing();
+        std::erase_if(all, [](const auto& file) { return file.first.starts_with("set-aside-"); });
+        return all;
+    }
+    void undo() const {
+        const auto aside = bring_back(*folder_, path_);
+        ASSERT_TRUE(aside) << aside.error().message;
+        EXPECT_TRUE(fs::is_directory(*aside));
+    }
+    void expect_refusal(const std::string& part) const {
+        const Listing before = listing();
+        const auto aside = bring_back(*folder_, path_);
+        ASSERT_FALSE(aside);
+        EXPECT_NE(aside.error().message.find(part), std::string::npos) << aside.error().message;
+        EXPECT_EQ(listing(), before);
+    }
+    /// Writes the files of a member that has data, with the text `state` as its snapshot.
+    void join(const std::string& state) const {
+        ASSERT_TRUE(write_metadata(*folder_, {"room.A", new_owner_}));
+        write(path_ + "/log-00000000000000000001", "new log");
+        write(path_ + "/state-00000000000000000002", state);
+        write(path_ + '/' + manifest_name, "new manifest");
+        fs::remove(path_ + '/' + only_joins);
+    }
+    void shift_time(const std::string& name, std::chrono::hours by) const {
+        fs::last_write_time(path_ + '/' + name, fs::last_write_time(path_ + '/' + name) + by);
+    }
 };
 
 TEST_F(ReplacedData, MovingFilesToABackupRollsBackOnAnErrorAtAnyStep) {
@@ -262,6 +302,139 @@ TEST_F(ReplacedData, ReturnsAnEmptyBackupPathIfThereAreNoFilesToMove) {
     const auto aside = set_aside(*folder_, path_);
     ASSERT_TRUE(aside);
     EXPECT_EQ(*aside, "");
+}
+
+TEST_F(Undo, ExchangesTheFilesSoThatASecondUndoReversesTheFirst) {
+    const std::vector<std::function<void()>> changes{
+        [&] { ASSERT_TRUE(set_aside(*folder_, path_)); }, [&] { ASSERT_TRUE(replace(*folder_)); },
+        [&] {
+            ASSERT_TRUE(set_aside_automatically(*folder_, path_));
+            join("copied from the others");
+        }};
+    old_files_.erase("spare-0");  // an automatic repair deletes it
+    for (const auto& change : changes) {
+        begin();
+        const Listing before = present();
+        change();
+        Listing after = present();
+        // The staged test files have no snapshot, so they return with the marker.
+        if (!after.contains("state-00000000000000000002"))
+            after[only_joins] = "repaired: others have this member's data\n";
+        for (int round = 0; round < 2; ++round) {
+            undo();
+            EXPECT_EQ(present(), before);
+            undo();
+            EXPECT_EQ(present(), after);
+        }
+    }
+}
+
+TEST_F(Undo, RollsBackOnAnErrorAtAnyStep) {
+    fs::create_directory(path_ + "/set-aside-7");
+    write(path_ + "/set-aside-7/member", "older");
+    shift_time("set-aside-7", std::chrono::hours(24));  // the clock has been set back since
+    const Listing before = present();
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    EXPECT_TRUE(fail_at_each_step([&](Folder& folder) { return bring_back(folder, path_); }));
+    EXPECT_EQ(present(), before);
+}
+
+TEST_F(Undo, CanBeCompletedAfterACrashAtAnyStep) {
+    const Listing before = present();
+    for (const bool has_joined : {false, true}) {
+        Listing after;
+        prepare_ = [&] {
+            ASSERT_TRUE(set_aside(*folder_, path_));
+            if (has_joined) join("new state");
+            after = present();
+        };
+        crash_at_each_step([&](Folder& folder) { return bring_back(folder, path_); },
+                           [&] {
+                               if (present() != before && present() != after) {
+                                   EXPECT_FALSE(read_metadata(*folder_, path_));
+                                   EXPECT_FALSE(find_metadata(*folder_, path_));
+                                   EXPECT_FALSE(set_aside(*folder_, path_));
+                                   EXPECT_FALSE(finish_replacement(*folder_, path_));
+                               }
+                               if (present() != before) undo();
+                               EXPECT_EQ(present(), before);
+                               undo();
+                               EXPECT_EQ(present(), after);
+                           });
+    }
+}
+
+TEST_F(Undo, GathersTheFilesOfARepairThatWasInterruptedAndRunAgain) {
+    const Listing before = present();
+    crash_at_each_step([&](Folder& folder) { return set_aside(folder, path_); },
+                       [&] {
+                           if (!read_metadata(*folder_, path_)) expect_refusal("was interrupted");
+                           ASSERT_TRUE(set_aside(*folder_, path_));
+                           undo();
+                           EXPECT_EQ(present(), before);
+                       });
+}
+
+TEST_F(Undo, GathersTheFilesOfARecoveryThatWasInterruptedAndRunAgain) {
+    const Listing before = present();
+    crash_at_each_step([&](Folder& folder) { return replace(folder); },
+                       [&] {
+                           if (has_label_of(old_owner_)) return expect_refusal("nothing to undo");
+                           if (!has_label_of(new_owner_)) expect_refusal("was interrupted");
+                           ASSERT_TRUE(finish_replacement(*folder_, path_));
+                           undo();
+                           EXPECT_EQ(present(), before);
+                       });
+}
+
+TEST_F(Undo, DoesNotMixAnOlderDirectoryIntoFilesThatLackTheirMetadata) {
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    write(path_ + "/state-00000000000000000009", "all that is left");
+    fs::remove(path_ + '/' + only_joins);
+    const Listing before = present();
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    undo();
+    EXPECT_EQ(present(), before);
+}
+
+TEST_F(Undo, TakesTheNewestFilesWhateverTheirNumberAndTheClock) {
+    for (const char* state : {"first", "second"}) {
+        ASSERT_TRUE(set_aside(*folder_, path_));
+        join(state);
+    }
+    fs::remove_all(path_ + "/set-aside-1");
+    shift_time("set-aside-2", std::chrono::hours(24));  // the clock has been set back since
+    for (const auto repair : {set_aside, set_aside_automatically, set_aside}) {
+        join("before repair " + std::to_string(listing().size()));
+        const Listing before = present();
+        ASSERT_TRUE(repair(*folder_, path_));
+        undo();
+        EXPECT_EQ(present(), before);
+    }
+}
+
+TEST_F(Undo, KeepsTheMarkerOfAMemberThatWasRepairedTwice) {
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    ASSERT_TRUE(write_metadata(*folder_, {"room.A", new_owner_}));
+    const Listing waiting = present();
+    ASSERT_TRUE(waiting.contains(only_joins));
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    undo();
+    EXPECT_EQ(present(), waiting);
+}
+
+TEST_F(Undo, KeepsUnrelatedFilesOfASetAsideDirectory) {
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    write(path_ + "/set-aside-1/notes", "about the damage");
+    undo();
+    expect_others_files();
+    EXPECT_EQ(listing()["set-aside-1/notes"], "about the damage");
+}
+
+TEST_F(Undo, ChangesNothingIfNoFilesAreSetAside) {
+    expect_refusal("nothing to undo");
+    fs::create_directory(path_ + "/set-aside-1");
+    expect_refusal("nothing to undo");
 }
 
 }  // namespace

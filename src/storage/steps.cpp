@@ -1,0 +1,138 @@
+#include "storage/steps.h"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <system_error>
+#include <tuple>
+
+#include "storage/metadata_file.h"
+#include "storage/real_folder.h"
+
+namespace quorate::storage {
+
+bool is_aside(const std::string& name) {
+    return is_numbered(name, aside_prefix);
+}
+
+std::string unused_aside(const Names& names) {
+    for (int number = 1;; ++number) {
+        std::string name = aside_prefix + std::to_string(number);
+        if (!is_among(name, names)) return name;
+    }
+}
+
+Result<> Steps::make_folder(const std::string& name) {
+    if (auto made = make_subdirectory(path_, name); !made) return made;
+    on_rollback([where = in(name)] {
+        std::error_code ignored;
+        std::filesystem::remove(where, ignored);
+    });
+    return Done{};
+}
+
+Result<> Steps::rename(const std::string& from, const std::string& to) {
+    if (auto renamed = folder_.rename(from, to); !renamed) return renamed;
+    on_rollback([this, from, to] { (void)folder_.rename(to, from); });
+    return Done{};
+}
+
+Result<> Steps::move(const Names& names, const std::string& from, const std::string& to) {
+    for (const std::string& name : names) {
+        if (auto moved = rename(from + name, to + name); !moved) return moved;
+    }
+    for (const std::string& inner : {to, from}) {
+        if (inner.empty()) continue;
+        if (auto synced = sync(inner); !synced) return synced;
+        on_rollback([this, inner] { (void)sync(inner); });
+    }
+    return Done{};
+}
+
+Result<> Steps::move_aside(Names first, std::string aside) {
+    const auto names = folder_.names();
+    if (!names) return names.error();
+    first.emplace_back(metadata_name);
+    std::erase_if(first, [&](const std::string& name) { return !is_among(name, *names); });
+    Names rest;
+    for (const std::string& name : *names) {
+        const bool stays = is_among(name, first) || name == only_joins;
+        if (!stays && is_member_file(name)) rest.push_back(name);
+    }
+    // Move the manifest last, because an interrupted automatic repair needs it to resume.
+    std::stable_partition(rest.begin(), rest.end(),
+                          [](const std::string& name) { return name != manifest_name; });
+    if (first.empty() && rest.empty()) {
+        // There is nothing to move. An interrupted earlier attempt may have moved the files without
+        // syncing the set-aside directories, so sync them now.
+        for (const std::string& name : *names) {
+            if (!is_aside(name)) continue;
+            if (auto synced = sync(name); !synced) return synced;
+        }
+        return Done{};
+    }
+    if (aside.empty()) aside = unused_aside(*names);
+    if (auto made = make_folder(aside); !made) return made;
+    if (auto moved = move(first, "", aside + '/'); !moved) return moved;
+    if (auto moved = move(rest, "", aside + '/'); !moved) return moved;
+    return make_newest(aside);
+}
+
+Result<> Steps::forbid_founding() {
+    const auto names = folder_.names();
+    if (!names) return names.error();
+    if (is_among(only_joins, *names)) return Done{};
+    on_rollback([this] { (void)folder_.remove(only_joins); });
+    return mark_as_joining(folder_);
+}
+
+Result<> Steps::sync(const std::string& name) {
+    auto there = RealFolder::open_read_only(in(name));
+    if (!there) return there.error();
+    if (auto synced = (*there)->sync(); !synced) return synced;
+    return folder_.sync();
+}
+
+Result<bool> Steps::has(const std::string& name) const {
+    std::error_code refused;
+    const bool there = std::filesystem::exists(in(name), refused);
+    if (refused) return file_error("cannot read", in(name), refused.value());
+    return there;
+}
+
+Result<Names> Steps::names_in(const std::string& name) const {
+    const auto there = RealFolder::open_read_only(in(name));
+    if (!there) return there.error();
+    return (*there)->names();
+}
+
+Result<Names> Steps::list_aside() const {
+    const auto names = folder_.names();
+    if (!names) return names.error();
+    // Equal times are ordered by number, for which the name's length counts first.
+    std::vector<std::tuple<std::filesystem::file_time_type, std::size_t, std::string>> found;
+    for (const std::string& name : *names) {
+        std::error_code unknown;
+        if (!is_aside(name) || !std::filesystem::is_directory(in(name), unknown)) continue;
+        found.emplace_back(std::filesystem::last_write_time(in(name), unknown), name.size(), name);
+    }
+    std::sort(found.rbegin(), found.rend());
+    Names newest_first;
+    for (auto& each : found) newest_first.push_back(std::move(std::get<std::string>(each)));
+    return newest_first;
+}
+
+Result<> Steps::make_newest(const std::string& name) {
+    auto others = list_aside();
+    if (!others) return others.error();
+    std::erase(*others, name);
+    if (others->empty()) return Done{};
+    std::error_code ignored;  // a wrong order must not prevent a repair
+    const auto latest = std::filesystem::last_write_time(in(others->front()), ignored);
+    if (std::filesystem::last_write_time(in(name), ignored) > latest) return Done{};
+    // FAT stores times in steps of 2 s.
+    std::filesystem::last_write_time(in(name), latest + std::chrono::seconds(2), ignored);
+    return sync(name);
+}
+
+}  // namespace quorate::storage

@@ -1,0 +1,197 @@
+// Implements bring_back() of replaced_files.h. Each phase ends with a rename or removal of a
+// subdirectory, so the names in the data directory show where to resume (metadata_file.h).
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+
+#include "storage/blocks.h"
+#include "storage/metadata_file.h"
+#include "storage/real_folder.h"
+#include "storage/replaced_files.h"
+#include "storage/steps.h"
+
+namespace quorate::storage {
+
+namespace {
+
+std::string inside(const std::string& subdirectory) {
+    return subdirectory + '/';
+}
+
+/// Returns true if `name` is a file or a staging directory that a repair sets aside.
+bool is_set_aside_by_repair(const std::string& name) {
+    return (is_member_file(name) && name != only_joins) || name == beginning_name ||
+           name == placing_name;
+}
+
+/// Returns true if `rest` completes `part`, which are both lists of files. An interrupted repair or
+/// recovery leaves a part without the manifest, because it moves that file last. Its rerun moves
+/// the rest, which lacks the metadata file, to another set-aside directory.
+bool completes(const Names& rest, const Names& part) {
+    const auto is_in_part = [&](const std::string& name) { return is_among(name, part); };
+    return std::any_of(rest.begin(), rest.end(), is_set_aside_by_repair) &&
+           std::any_of(part.begin(), part.end(), is_set_aside_by_repair) &&
+           !is_among(metadata_name, rest) && !is_in_part(manifest_name) &&
+           std::none_of(rest.begin(), rest.end(), is_in_part);
+}
+
+struct SetAsideFiles {
+    std::string directory;  ///< empty if no files are set aside
+    Names names;
+};
+
+/// Returns the newest set-aside directory that has any of a member's files.
+Result<SetAsideFiles> find_newest_aside(const Steps& steps) {
+    const auto all = steps.list_aside();
+    if (!all) return all.error();
+    for (const std::string& directory : *all) {
+        auto names = steps.names_in(directory);
+        if (!names) return names.error();
+        if (is_among(only_joins, *names) ||
+            std::any_of(names->begin(), names->end(), is_set_aside_by_repair))
+            return SetAsideFiles{directory, std::move(*names)};
+    }
+    return SetAsideFiles{};
+}
+
+/// Moves `names` so that the metadata file arrives only after the others are synced.
+Result<> move_metadata_last(Steps& steps, Names names, const std::string& from,
+                            const std::string& to) {
+    const bool has_metadata = std::erase(names, metadata_name) > 0;
+    if (auto moved = steps.move(names, from, to); !moved || !has_metadata) return moved;
+    return steps.move({metadata_name}, from, to);
+}
+
+Result<> rename_durably(Steps& steps, const std::string& from, const std::string& to) {
+    if (auto renamed = steps.rename(from, to); !renamed) return renamed;
+    return steps.folder().sync();
+}
+
+/// Removes the subdirectory `name`, which must have no file other than a lock file.
+Result<> remove_emptied(Steps& steps, const std::string& name) {
+    if (auto removed = steps.folder().remove(inside(name) + "lock"); !removed) return removed;
+    std::error_code refused;
+    std::filesystem::remove(steps.in(name), refused);
+    if (refused) return file_error("cannot remove", steps.in(name), refused.value());
+    steps.on_rollback([where = steps.in(name)] {
+        std::error_code ignored;
+        std::filesystem::create_directory(where, ignored);
+    });
+    return steps.folder().sync();
+}
+
+/// Renames the newest set-aside directory to `undo_source`.
+Result<> choose_source(Steps& steps, const std::string& path) {
+    const auto present = steps.folder().names();
+    if (!present) return present.error();
+    const auto newest = find_newest_aside(steps);
+    if (!newest) return newest.error();
+    const bool is_staged = is_among(beginning_name, *present) || is_among(placing_name, *present);
+    if ((is_staged && !is_among(metadata_name, *present)) ||
+        (is_among(only_joins, *present) && completes(*present, newest->names))) {
+        return unusable_directory(
+            path, "a repair or recovery was interrupted: run that command again, then undo it");
+    }
+    if (newest->directory.empty()) {
+        return Error{ErrorCode::unusable_data,
+                     "there is nothing to undo: the data directory " + path +
+                         " has no set-aside-N directory with a member's files"};
+    }
+    return rename_durably(steps, newest->directory, undo_source);
+}
+
+/// Adds the files that interrupted runs of the same repair or recovery set aside to `undo_source`.
+Result<> gather_parts(Steps& steps) {
+    while (true) {
+        const auto rest = steps.names_in(undo_source);
+        if (!rest) return rest.error();
+        if (is_among(metadata_name, *rest)) return Done{};
+        const auto part = find_newest_aside(steps);
+        if (!part) return part.error();
+        if (!completes(*rest, part->names)) return Done{};
+        auto moved =
+            move_metadata_last(steps, part->names, inside(part->directory), inside(undo_source));
+        if (moved) moved = remove_emptied(steps, part->directory);
+        if (!moved) return moved;
+    }
+}
+
+Result<> move_present_files_out(Steps& steps) {
+    if (auto gathered = gather_parts(steps); !gathered) return gathered;
+    if (auto marked = steps.forbid_founding(); !marked) return marked;
+    if (auto made = steps.make_folder(undo_target); !made) return made;
+    if (auto moved = steps.move_aside({beginning_name, placing_name}, undo_target); !moved)
+        return moved;
+    const auto moved = steps.names_in(undo_target);
+    if (!moved) return moved.error();
+    if (moved->empty()) {
+        // Record the empty state of a repaired member, so that a second undo returns to it.
+        const std::string marker = inside(undo_target) + only_joins;
+        if (auto made = steps.folder().create(marker); !made) return made.error();
+        steps.on_rollback([&steps, marker] { (void)steps.folder().remove(marker); });
+    }
+    if (auto synced = steps.sync(undo_target); !synced) return synced;
+    return rename_durably(steps, undo_source, undo_placing);
+}
+
+Result<> move_old_files_in(Steps& steps) {
+    auto names = steps.names_in(undo_placing);
+    if (!names) return names.error();
+    // Keep any other files, such as an operator's notes, in a set-aside directory.
+    const auto others = std::stable_partition(names->begin(), names->end(), is_set_aside_by_repair);
+    auto moved = steps.move({others, names->end()}, inside(undo_placing), inside(undo_target));
+    if (moved)
+        moved = move_metadata_last(steps, {names->begin(), others}, inside(undo_placing), "");
+    return moved ? remove_emptied(steps, undo_placing) : moved;
+}
+
+/// Removes the `joins` marker if the restored files include a snapshot, and gives `undo_target` its
+/// final name. Files without a snapshot may be those of a repaired member, so they keep the marker.
+Result<std::string> complete_undo(Steps& steps) {
+    Folder& folder = steps.folder();
+    const auto names = folder.names();
+    if (!names) return names.error();
+    const bool has_data = std::any_of(names->begin(), names->end(), [](const std::string& name) {
+        return number_in(name, FileKind::state).has_value();
+    });
+    if (has_data && is_among(only_joins, *names)) {
+        if (auto removed = folder.remove(only_joins); !removed) return removed.error();
+        steps.on_rollback([&folder] { (void)mark_as_joining(folder); });
+    }
+    if (auto dated = steps.make_newest(undo_target); !dated) return dated.error();
+    const std::string aside = unused_aside(*names);
+    if (auto named = rename_durably(steps, undo_target, aside); !named) return named.error();
+    return steps.in(aside);
+}
+
+}  // namespace
+
+Result<std::string> bring_back(Folder& folder, const std::string& path) {
+    Steps steps(folder, path);
+    const auto names = folder.names();
+    if (!names) return names.error();
+    const auto aside = steps.list_aside();
+    if (!aside) return aside.error();
+    // A rollback modifies the set-aside directories, so it must restore their order.
+    for (const std::string& name : *aside) {
+        std::error_code ignored;
+        steps.on_rollback([where = steps.in(name),
+                           time = std::filesystem::last_write_time(steps.in(name), ignored)] {
+            std::error_code unchanged;
+            std::filesystem::last_write_time(where, time, unchanged);
+        });
+    }
+    const bool is_placing = is_among(undo_placing, *names);
+    const bool is_chosen = is_among(undo_source, *names);
+    const bool is_new = !is_chosen && !is_placing && !is_among(undo_target, *names);
+    Result<> done = Done{};
+    if (is_new) done = choose_source(steps, path);
+    if (done && (is_new || is_chosen)) done = move_present_files_out(steps);
+    if (done && (is_new || is_chosen || is_placing)) done = move_old_files_in(steps);
+    if (!done) return done.error();
+    auto moved_to = complete_undo(steps);
+    if (moved_to) steps.all_done();
+    return moved_to;
+}
+
+}  // namespace quorate::storage
