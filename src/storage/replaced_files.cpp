@@ -107,6 +107,14 @@ Result<std::string> replace(Folder& folder, const std::string& path,
     if (auto made = steps.make_folder(beginning_name); !made) return made.error();
     if (auto synced = folder.sync(); !synced) return synced.error();
     if (auto written = write(steps.in(beginning_name)); !written) return written.error();
+    // The marker of an earlier repair is obsolete. After a crash, it would make the member report
+    // an interrupted repair, and the operator would set the data aside.
+    const auto is_marked = steps.has(only_joins);
+    if (!is_marked) return is_marked.error();
+    if (*is_marked) {
+        if (auto removed = folder.remove(only_joins); !removed) return removed.error();
+        steps.on_rollback([&] { (void)mark_as_joining(folder); });
+    }
     auto aside = replace_old(steps);
     if (!aside) return aside;
     steps.all_done();

@@ -279,6 +279,17 @@ TEST_F(ReplacedData, ReplacingFilesCanBeCompletedAfterACrashAtAnyStep) {
                        });
 }
 
+TEST_F(ReplacedData, AnInterruptedRecoveryOfARepairedMemberDoesNotAdviseARepair) {
+    prepare_ = [&] { ASSERT_TRUE(mark_as_joining(*folder_)); };
+    crash_at_each_step([&](Folder& folder) { return replace(folder); },
+                       [&] {
+                           const auto found = read_metadata(*folder_, path_);
+                           if (found) return;
+                           const std::string& why = found.error().message;
+                           EXPECT_NE(why.find("`quorate recover"), std::string::npos) << why;
+                       });
+}
+
 TEST_F(ReplacedData, ReportsAnUnreadablePendingReplacement) {
     fs::create_symlink(placing_name, path_ + '/' + placing_name);  // a symlink loop
     const auto finished = finish_replacement(*folder_, path_);
