@@ -142,8 +142,8 @@ void print_recovery_effects(const KeptData& kept) {
               << "- The registry is kept as of that entry, without its ephemeral nodes.\n"
                  "- Uncommitted entries at the end of the log will now count as committed.\n"
               << "- Any entry that only the other members have will be lost.\n"
-              << "- Run `quorate repair` on every other member before it starts again. Otherwise "
-                 "a majority\n  of the old members could keep running as a second group.\n";
+                 "- Stop all other members first. If they still have a leader, the group needs no "
+                 "recovery:\n  to reset only this member, use `quorate repair` instead.\n";
     if (kept.damage) {
         std::cout << "- This directory is damaged, so only its readable data is used: "
                   << kept.damage->message << ".\n";
@@ -233,8 +233,11 @@ Manual recover_manual() {
     return {.usage = {"recover --data-dir DIR [--yes]"},
             .about =
                 "Starts a new group from one stopped member's data, after the group has\n"
-                "permanently lost its quorum. It prints what is kept and what may be lost. It\n"
-                "needs confirmation, either on a terminal or with --yes.\n",
+                "permanently lost its quorum. Writes that only the other members have are lost.\n"
+                "Stop all members first, and choose the most complete directory: the one whose\n"
+                "last entry has the highest term, and then the highest index (`quorate inspect`).\n"
+                "Afterwards, run `quorate repair` on the others. The command needs confirmation,\n"
+                "either on a terminal or with --yes. `quorate repair --undo` reverses it.\n",
             .options = data_options(false, true),
             .chapters = {{"Examples", std::string(create_example_directory) +
                                           "  # Make its data the start of a new group:\n"
@@ -261,9 +264,11 @@ int repair_command(const Arguments& arguments) {
         if (options.undo) return undo_last_repair(options.directory);
         const auto aside = repair_data(options.directory);
         if (!aside) return fail("repair", aside.error());
-        std::cout << describe_moved_files(*aside)
-                  << "The member now has no data. Start it with the same options: it joins as a "
-                     "new member\nand copies the data from the others.\n";
+        std::cout
+            << describe_moved_files(*aside)
+            << "The member now has no data. Start it with the same options: it joins as a "
+               "new member\nand copies the data from the others. If none of them has the data, "
+               "`quorate repair --undo`\nbrings this member's back.\n";
         return exit_ok;
     });
 }
@@ -283,9 +288,14 @@ int recover_command(const Arguments& arguments) {
             }
             const auto aside = recover_data(options.directory);
             if (!aside) return fail("recover", aside.error());
-            std::cout << "Done. " << describe_moved_files(*aside)
-                      << "Start this member first. Run `quorate repair` on every "
-                         "other member before you\nstart that member.\n";
+            std::cout
+                << "Done. " << describe_moved_files(*aside)
+                << "If the other members still have a leader, run `quorate repair --undo` here "
+                   "to keep their\nwrites. This member would exit with status 77 beside "
+                   "them.\n"
+                   "Otherwise start this member first. Then run `quorate repair` on every "
+                   "other member before\nyou start it, which discards the writes that only "
+                   "that member has.\n";
             return exit_ok;
         });
 }

@@ -98,7 +98,7 @@ Result<> LogWriter::check_files() {
     return Error{ErrorCode::unusable_data,
                  intact.error().message +
                      " while the member was running, so the directory may lack acknowledged "
-                     "writes. If the other members have a leader, run `quorate repair` on the "
+                     "writes. If other members have the data, run `quorate repair` on the "
                      "directory if it exists, and start this member. Otherwise put the original "
                      "files back, or restore a backup"};
 }

@@ -369,7 +369,8 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
             return context_.failed(
                 serial, ErrorCode::unknown_outcome,
                 "the group has applied another request with the same number: if this member's data "
-                "directory is a copy, run `quorate repair` on it");
+                "directory is a copy, stop the member and run `quorate repair` on it, which "
+                "discards the copy's data");
         done.request = ended->component_request;
         context_.outbox.post(std::move(done));
     } else {

@@ -18,8 +18,12 @@ namespace {
 constexpr const char* copied_directory =
     "the data directory is an outdated copy or a clone: the group has seen other state under this "
     "member's id. With this copy, the member could vote twice in one term. Start from the latest "
-    "data directory, or run `quorate repair` on this one. If most members are refused, run "
-    "`quorate recover` on the newest directory first";
+    "data directory or, if the other members have a leader, run `quorate repair` on this one, "
+    "which "
+    "discards its data. If most members are refused, stop all members, run `quorate recover` on "
+    "the "
+    "most complete directory and `quorate repair` on the others, which discards the writes that "
+    "only they have";
 
 /// Returns whether the start history `copy` could result from restarting the process `original`. If
 /// `original` is in fact still running, then `copy` belongs to a clone.
@@ -211,7 +215,9 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
         raft.withhold(context_.time.raw + context_.timing().election_max);
         context_.set_join_problem(
             "a peer has met another copy of this data directory, so this member does not vote: "
-            "start all members; if they elect no leader, repair the clone and restart the others");
+            "start all members. If they elect no leader, stop the clone and run `quorate repair` "
+            "on "
+            "it, which discards its data, and then restart all members");
         return true;
     }
     has_diverged ? give_way_to(from.sender) : retire_copied_directory(from.sender);
@@ -322,8 +328,11 @@ bool GroupLoop::Impl::is_overruled() {
     if (leader != nullptr && context_.run > 0 && !context_.admitted)
         context_.set_join_problem(
             "the data directory has committed entries that the leader lacks, because a member was "
-            "restored from an outdated copy: start all members; if no leader gets a lease, run "
-            "`quorate recover` on the directory to keep");
+            "restored from an outdated copy: start all members. If no leader gets a lease, stop "
+            "them "
+            "all, run `quorate recover` on one directory and `quorate repair` on the others. "
+            "Recovering this one discards the leader's writes since the restore; recovering the "
+            "leader's discards the writes that only this one has");
     const bool leads = leader != nullptr && leader->standing.lease &&
                        leader->standing.incarnation == group_.incarnation() &&
                        leader->answered_at >= conflict_.since &&
@@ -343,8 +352,9 @@ void GroupLoop::Impl::give_way_to(MemberId leader) {
     refuse(
         "committed entries in the data directory conflict with the group's log: this member or the "
         "others were restored from an outdated copy. This directory may hold the only copy of "
-        "acknowledged writes. Run `quorate repair` on it to adopt the group's state, or `quorate "
-        "recover` to keep its own",
+        "acknowledged writes. To discard those writes and adopt the group's state, run `quorate "
+        "repair` on it. To keep them and discard the writes that only the group has, stop all "
+        "members, run `quorate recover` on this directory and `quorate repair` on the others",
         leader);
 }
 
