@@ -61,6 +61,17 @@ TEST_F(AutoRepair, HealsACloneThatWasRefusedWithoutTheOption) {
     EXPECT_GT(say(*members_[1], "original"), 0U);
 }
 
+TEST_F(AutoRepair, RecoveringAWaitingSurvivorKeepsItsWrites) {
+    put(*members_[2], "/before");
+    await_stored(2, say(*members_[2], "stored"));
+    for (auto& member : members_) member.reset();
+    for (const std::size_t i : {0, 1}) fs::remove_all(directory(i));
+    std::ofstream(directory(2) + "/member") << "garbage";
+    await_advice(start(2, {"--auto-repair"}), "permanently lost, run `quorate recover`");
+    recover_from(2);
+    expect_history({"/before"});
+}
+
 TEST_F(AutoRepair, LeavesTheDirectoryOfAnotherGroupAlone) {
     members_[2]->process.kill();
     EXPECT_EQ(run({"member", "--group", "other.A", "--beacon", "off", "--auto-repair", "--data-dir",

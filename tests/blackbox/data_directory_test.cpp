@@ -13,36 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-class DataDirectory : public Durable {
-protected:
-    Json inspected(std::size_t i, int status = 0) const {
-        const Ended ended = run({"inspect", "--data-dir", directory(i), "--json"});
-        EXPECT_EQ(ended.status, status) << ended.errors;
-        return Json::parse(ended.output, nullptr, false);
-    }
-    std::string mend(const std::string& how, std::size_t i, const Arguments& more = {}) const {
-        Arguments arguments{how, "--data-dir", directory(i)};
-        arguments.insert(arguments.end(), more.begin(), more.end());
-        const Ended ended = run(arguments);
-        EXPECT_EQ(ended.status, 0) << ended.errors;
-        return ended.output;
-    }
-    void stop(std::size_t i) {
-        members_[i]->process.send_signal(SIGTERM);
-        EXPECT_EQ(members_[i]->process.await_exit(), 0);
-    }
-    /// Polls until the node at `path` holds `data`, because the member may lag. Returns the last
-    /// value read.
-    static Json await_data(Member& member, const std::string& path, const std::string& data) {
-        Json reply;
-        for (const auto until = std::chrono::steady_clock::now() + patience;
-             std::chrono::steady_clock::now() < until && reply["data"] != data;) {
-            if (member.ask("sync").is_null()) break;
-            reply = member.ask("get " + path);
-        }
-        return reply["data"];
-    }
-};
+class DataDirectory : public Durable {};
 
 TEST_F(DataDirectory, inspect_reports_the_contents_without_changing_them) {
     start_whole_group();
@@ -105,16 +76,14 @@ TEST_F(DataDirectory, a_majority_with_repaired_directories_does_not_bootstrap_a_
 }
 
 TEST_F(DataDirectory, StatusOfASurvivorWithoutAQuorumGivesTheNextStep) {
-    start_whole_group();
-    await_stored(0, say(*members_[0], "before"));
-    const auto gives_advice = [](Member& member) {
-        const Ended ended = run({"status", "--connect", member.endpoint});
-        EXPECT_EQ(ended.status, 0);
-        return ended.output.find("quorate recover") != std::string::npos;
-    };
-    EXPECT_FALSE(gives_advice(*members_[0]));
+    start_with_data();
+    const Ended healthy = run({"status", "--connect", members_[0]->endpoint});
+    EXPECT_EQ(healthy.status, 0);
+    EXPECT_EQ(healthy.output.find("quorate recover"), std::string::npos) << healthy.output;
     kill_all();
-    EXPECT_TRUE(gives_advice(start(0)));
+    await_advice(start(0), "quorate recover");
+    recover_from(0);
+    expect_history({"/before"});
 }
 
 TEST_F(DataDirectory, UnrepairedMembersExitWhenTheyMeetTheRecoveredGroup) {
@@ -156,7 +125,7 @@ TEST_F(DataDirectory, recover_requires_confirmation_and_a_stopped_member) {
 }
 
 TEST_F(DataDirectory, recover_can_be_repeated_after_power_loss) {
-    start_whole_group();
+    start_with_data();
     const std::uint64_t index = say(*members_[0], "before");
     await_stored(0, index);
     kill_all();
@@ -169,12 +138,15 @@ TEST_F(DataDirectory, recover_can_be_repeated_after_power_loss) {
         const std::string name = file.path().filename();
         if (name == "member" || name.starts_with("state-")) fs::rename(file, rest / name);
     }
-    EXPECT_EQ(run(member_arguments("m0", options(0))).status, 73);
+    const Ended refused = run(member_arguments("m0", options(0)));
+    EXPECT_EQ(refused.status, 73);
+    expect_text(refused.errors, {"run `quorate recover --yes`"});
     mend("recover", 0, {"--yes"});
     EXPECT_GE(inspected(0)["last_index"], index);
     members_[1].reset();
     members_[2].reset();
     EXPECT_FALSE(start(0).process.await_event("leader_elected").is_null());
+    expect_history({"/before"});
 }
 
 TEST_F(DataDirectory, copy_from_an_earlier_run_is_refused) {
@@ -186,7 +158,7 @@ TEST_F(DataDirectory, copy_from_an_earlier_run_is_refused) {
     start(0);
     stop(0);
     start(0);
-    say(*members_[0], "later");
+    put(*members_[0], "/later");
     stop(0);
 
     fs::remove_all(directory(0));
@@ -194,9 +166,10 @@ TEST_F(DataDirectory, copy_from_an_earlier_run_is_refused) {
     Member& old = start(0);
     EXPECT_EQ(old.process.await_exit(), 77);
     const std::string why = old.process.errors();
-    EXPECT_NE(why.find("an outdated copy"), std::string::npos) << why;
+    expect_text(why, {"an outdated copy", "have a leader, run `quorate repair`"});
     mend("repair", 0);
-    EXPECT_GT(say(start(0), "back"), 0u);
+    start(0);
+    expect_history({"/later"});
 }
 
 TEST_F(DataDirectory, outdated_copy_taken_while_running_is_refused) {
@@ -207,6 +180,7 @@ TEST_F(DataDirectory, outdated_copy_taken_while_running_is_refused) {
     Member& other = *members_[(leader + 2) % 3];
     say(other, "before");
     const fs::path copy = folder_ / "copy";
+    await_all_files(one);
     for (int i = 0; i < 100; ++i) other.write_command("send-ordered load");
     fs::copy(directory(one), copy);
     // With the other follower stopped, a commit needs this member's disk.
