@@ -98,9 +98,9 @@ Result<> LogWriter::check_files() {
     return Error{ErrorCode::unusable_data,
                  intact.error().message +
                      " while the member was running, so the directory may lack acknowledged "
-                     "writes. If other members have the data, run `quorate repair` on the "
-                     "directory if it exists, and start this member. Otherwise put the original "
-                     "files back, or restore a backup"};
+                     "writes. If you can, put the original files back. Otherwise, if the other "
+                     "members have a leader, run `quorate repair` on the directory if it exists, "
+                     "and start this member. Otherwise restore a backup"};
 }
 
 Result<> LogWriter::preallocate() {

@@ -57,8 +57,8 @@ public:
     /// Abandons the snapshot being written and removes its file. A later compaction will supply a
     /// new snapshot.
     void drop_state();
-    /// Returns an error if a restart would no longer find everything that this writer has synced,
-    /// because files were deleted or replaced. A directory that was only renamed is intact.
+    /// Returns an error if files that a restart needs were deleted or replaced. A renamed directory
+    /// passes, although a restart with the original path then finds no data.
     Result<> check_files();
     Result<> stop() { return journal_->stop(); }
     std::uint64_t run() const { return journal_->run(); }

@@ -1,5 +1,9 @@
 #include "storage/open_directory.h"
 
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 #include "storage/metadata_file.h"
@@ -57,6 +61,28 @@ Result<Recovered> load_without_metadata(Folder& folder, const std::string& path,
     return load_remains(folder, found->metadata.owner, problem);
 }
 
+/// Returns true if this process lacks the permission to open a segment or snapshot that the loaded
+/// log does not need.
+bool has_forbidden_leftover(const std::string& path, const LogState& log_state) {
+    const auto is_forbidden = [&](const std::string& name) {
+        if (!number_in(name, FileKind::log) && !number_in(name, FileKind::state)) return false;
+        const std::string file = path + '/' + name;
+        const io::Descriptor opened([&] { return ::open(file.c_str(), O_RDWR | O_CLOEXEC); });
+        return opened.get() < 0 && (errno == EACCES || errno == EPERM);
+    };
+    return std::any_of(log_state.leftovers.begin(), log_state.leftovers.end(), is_forbidden);
+}
+
+/// Cancels the removal of the segments and snapshots that precede the loaded ones.
+void keep_files_for_replays(LogState& log_state) {
+    std::erase_if(log_state.leftovers, [&](const std::string& name) {
+        if (const auto log = number_in(name, FileKind::log))
+            return *log < log_state.files.front().number;
+        const auto state = number_in(name, FileKind::state);
+        return state && *state < log_state.end.state.file;
+    });
+}
+
 LogWriter::SetAside make_set_aside(Folder& folder, const std::string& path,
                                    const std::string& group, std::uint64_t seed) {
     // Make the path absolute now, because the working directory may change before the lambda runs.
@@ -81,7 +107,11 @@ Result<DataDirectory> open_data_directory(const std::string& group, const Member
     if (!owner && !member.auto_repair) return owner.error();
     auto found = owner ? load_at_startup(**folder, *owner, member)
                        : load_without_metadata(**folder, path, owner.error());
-    if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
+    if (const auto& obstacle = (*folder)->obstacle()) {
+        if (!found || !has_forbidden_leftover(path, found->log_state)) return *obstacle;
+        // The log has loaded, so only replays are affected. The files may well be intact.
+        keep_files_for_replays(found->log_state);
+    }
     if (!found) return owner ? unusable_directory(path, found.error().message) : owner.error();
     const auto joins = only_joins_groups(**folder, found->stored.base != nullptr);
     if (!joins) return joins.error();

@@ -80,6 +80,28 @@ void give(const Descriptor& file, const User& user) {
     if (file.get() >= 0) std::ignore = fchown(file.get(), user.first, user.second);
 }
 
+/// Resolves `name`, which is "FILE" or "SUBDIRECTORY/FILE", and returns `call(directory, FILE)`.
+/// Returns -1 and sets errno if the subdirectory cannot be opened or is a symbolic link. The
+/// member's user could otherwise redirect a tool of root, even after that has checked for links.
+template <class Call>
+int call_at(const Descriptor& folder, const std::string& name, const Call& call) {
+    const std::size_t slash = name.find('/');
+    if (slash == std::string::npos) return call(folder.get(), name.c_str());
+    int outcome = -1;
+    int why = 0;
+    {
+        const std::string subdirectory = name.substr(0, slash);
+        const Descriptor inner([&] {
+            return openat(folder.get(), subdirectory.c_str(),
+                          O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        });
+        if (inner.get() >= 0) outcome = call(inner.get(), name.c_str() + slash + 1);
+        why = errno;
+    }
+    errno = why;
+    return outcome;
+}
+
 std::optional<Shortage> shortage(int why) {
     if (why == ENOSPC || why == EDQUOT) return Shortage::room;
     if (why == EMFILE || why == ENFILE) return Shortage::descriptors;
@@ -241,7 +263,12 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock_as(const std::string& path,
         });
     };
     if (user) give(open_lock(O_EXCL), *user);
-    Descriptor held = open_lock(0);
+    const bool is_for_another_user = user && user->first != geteuid();
+    Descriptor held = open_lock(is_for_another_user ? O_NOFOLLOW : 0);
+    if (held.get() < 0 && errno == ELOOP) {
+        return Error{ErrorCode::unusable_data,
+                     path + '/' + lock_name + " is a symbolic link: remove it, and try again"};
+    }
     if (held.get() < 0) return problem("cannot write to the data directory", path);
     struct flock whole = whole_file();
     if (fcntl(held.get(), F_OFD_SETLK, &whole) != 0) {
@@ -305,10 +332,11 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
     io::hold_standard_descriptors();
     Descriptor file;
     retry_on_shortage(shared_->when_short, [&] {
-        file = Descriptor([&] {
-            return openat(folder_.get(), name.c_str(), access | O_CLOEXEC | flags, for_its_user);
+        return call_at(folder_, name, [&](int directory, const char* entry) {
+            file = Descriptor(
+                [&] { return openat(directory, entry, access | O_CLOEXEC | flags, for_its_user); });
+            return file.get();
         });
-        return file.get();
     });
     struct stat about {};
     if (file.get() < 0 || fstat(file.get(), &about) != 0)
@@ -329,14 +357,21 @@ Result<std::unique_ptr<File>> RealFolder::create(const std::string& name) {
 
 Result<> RealFolder::rename(const std::string& from, const std::string& to) {
     const int renamed = retry_on_shortage(shared_->when_short, [&] {
-        return renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str());
+        return call_at(folder_, from, [&](int source, const char* old_name) {
+            return call_at(folder_, to, [&](int target, const char* new_name) {
+                return renameat(source, old_name, target, new_name);
+            });
+        });
     });
     if (renamed == 0) return Done{};
     return problem("cannot rename", path_ + "/" + from);
 }
 
 Result<> RealFolder::remove(const std::string& name) {
-    if (unlinkat(folder_.get(), name.c_str(), 0) == 0 || errno == ENOENT) return Done{};
+    const int removed = call_at(folder_, name, [](int directory, const char* entry) {
+        return unlinkat(directory, entry, 0);
+    });
+    if (removed == 0 || errno == ENOENT) return Done{};
     return problem("cannot remove", path_ + "/" + name);
 }
 
@@ -346,7 +381,7 @@ Result<> RealFolder::check_present(const std::string& name, const File* opened) 
     };
     struct stat about {};
     if (fstatat(folder_.get(), name.c_str(), &about, 0) != 0) {
-        if (errno == ENOENT) return lost("deleted or moved");
+        if (errno == ENOENT || errno == ESTALE) return lost("deleted or moved");
     } else if (opened != nullptr) {
         if (about.st_ino != opened->inode()) return lost("replaced");
         if (static_cast<std::uint64_t>(about.st_size) < opened->size()) return lost("truncated");

@@ -125,6 +125,9 @@ Result<std::string> replace(Folder& folder, const std::string& path,
 Result<std::optional<std::string>> finish_replacement(Folder& folder, const std::string& path) {
     if (auto checked = check_no_undo_pending(folder, path); !checked) return checked.error();
     Steps steps(folder, path);
+    for (const char* name : {beginning_name, placing_name}) {
+        if (auto checked = steps.check_no_link(name); !checked) return checked.error();
+    }
     const auto is_whole = [&](const char* name) {
         return steps.has(name + std::string("/") + metadata_name);
     };

@@ -1,11 +1,16 @@
 #include "storage/steps.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <filesystem>
 #include <system_error>
 #include <tuple>
 
+#include "io/timespec.h"
 #include "storage/metadata_file.h"
 #include "storage/real_folder.h"
 
@@ -23,6 +28,7 @@ std::string unused_aside(const Names& names) {
 }
 
 Result<> Steps::make_folder(const std::string& name) {
+    if (auto checked = check_no_link(name); !checked) return checked;
     if (auto made = make_subdirectory(path_, name); !made) return made;
     on_rollback([where = in(name)] {
         std::error_code ignored;
@@ -93,6 +99,13 @@ Result<> Steps::sync(const std::string& name) {
     return folder_.sync();
 }
 
+Result<> Steps::check_no_link(const std::string& name) const {
+    std::error_code unknown;
+    if (!std::filesystem::is_symlink(in(name), unknown)) return Done{};
+    return unusable_directory(
+        path_, name + " is a symbolic link: remove it, or replace it with a real directory");
+}
+
 Result<bool> Steps::has(const std::string& name) const {
     std::error_code refused;
     const bool there = std::filesystem::exists(in(name), refused);
@@ -113,7 +126,9 @@ Result<Names> Steps::list_aside() const {
     std::vector<std::tuple<std::filesystem::file_time_type, std::size_t, std::string>> found;
     for (const std::string& name : *names) {
         std::error_code unknown;
-        if (!is_aside(name) || !std::filesystem::is_directory(in(name), unknown)) continue;
+        if (!is_aside(name) ||
+            !std::filesystem::is_directory(std::filesystem::symlink_status(in(name), unknown)))
+            continue;
         found.emplace_back(std::filesystem::last_write_time(in(name), unknown), name.size(), name);
     }
     std::sort(found.rbegin(), found.rend());
@@ -131,8 +146,15 @@ Result<> Steps::make_newest(const std::string& name) {
     const auto latest = std::filesystem::last_write_time(in(others->front()), ignored);
     if (std::filesystem::last_write_time(in(name), ignored) > latest) return Done{};
     // FAT stores times in steps of 2 s.
-    std::filesystem::last_write_time(in(name), latest + std::chrono::seconds(2), ignored);
+    set_time(name, latest + std::chrono::seconds(2));
     return sync(name);
+}
+
+void Steps::set_time(const std::string& name, std::filesystem::file_time_type time) const {
+    if (time == std::filesystem::file_time_type::min()) return;  // last_write_time() has failed
+    const auto since_1970 = std::chrono::file_clock::to_sys(time).time_since_epoch();
+    const std::array<timespec, 2> times{timespec{0, UTIME_OMIT}, io::to_timespec(since_1970)};
+    (void)utimensat(AT_FDCWD, in(name).c_str(), times.data(), AT_SYMLINK_NOFOLLOW);
 }
 
 }  // namespace quorate::storage

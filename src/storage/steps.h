@@ -1,6 +1,7 @@
 // The file moves that repair, recovery and their undo are made of (replaced_files.h).
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <string>
 #include <utility>
@@ -42,6 +43,8 @@ public:
     /// Syncs the subdirectory `name`, then the data directory.
     Result<> sync(const std::string& name);
 
+    /// Returns an error if `name` is a symbolic link, which could lead out of the data directory.
+    Result<> check_no_link(const std::string& name) const;
     Result<bool> has(const std::string& name) const;
     /// Returns the names in the subdirectory `name`.
     Result<Names> names_in(const std::string& name) const;
@@ -51,6 +54,8 @@ public:
     /// Makes the subdirectory `name` newer than all set-aside directories, even if the clock is
     /// behind or coarse.
     Result<> make_newest(const std::string& name);
+    /// Sets the modification time of `name` without following a link. Ignores a failure.
+    void set_time(const std::string& name, std::filesystem::file_time_type time) const;
 
     Folder& folder() const { return folder_; }
     std::string in(const std::string& name) const { return path_ + '/' + name; }

@@ -2,11 +2,13 @@
 // subdirectory, so the names in the data directory show where to resume (metadata_file.h).
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
 #include "storage/blocks.h"
 #include "storage/metadata_file.h"
 #include "storage/real_folder.h"
+#include "storage/recovery.h"
 #include "storage/replaced_files.h"
 #include "storage/steps.h"
 
@@ -33,6 +35,22 @@ bool completes(const Names& rest, const Names& part) {
            std::any_of(part.begin(), part.end(), is_set_aside_by_repair) &&
            !is_among(metadata_name, rest) && !is_in_part(manifest_name) &&
            std::none_of(rest.begin(), rest.end(), is_in_part);
+}
+
+/// Returns the directory id of the files in `subdirectory`, or nullopt if none of them shows it.
+Result<std::optional<MemberId>> find_owner(const Steps& steps, const std::string& subdirectory) {
+    const auto folder = RealFolder::open_read_only(steps.in(subdirectory));
+    if (!folder) return folder.error();
+    // Prefer the headers, because the metadata file has no checksum.
+    std::optional<MemberId> owner = owner_of(**folder);
+    if (owner) return owner;
+    const auto metadata = read_metadata(**folder, steps.in(subdirectory));
+    if (metadata && *metadata) {
+        owner = (*metadata)->owner;
+    } else if (const auto& obstacle = (*folder)->obstacle()) {
+        return *obstacle;
+    }
+    return owner;
 }
 
 struct SetAsideFiles {
@@ -109,11 +127,51 @@ Result<> gather_parts(Steps& steps) {
         const auto part = find_newest_aside(steps);
         if (!part) return part.error();
         if (!completes(*rest, part->names)) return Done{};
+        // Version 0.2.0 wrote no manifest, so the part may also be another member's directory.
+        const auto owner = find_owner(steps, undo_source);
+        if (!owner) return owner.error();
+        const auto parts_owner = find_owner(steps, part->directory);
+        if (!parts_owner) return parts_owner.error();
+        if (*owner && *parts_owner && *owner != *parts_owner) return Done{};
         auto moved =
             move_metadata_last(steps, part->names, inside(part->directory), inside(undo_source));
         if (moved) moved = remove_emptied(steps, part->directory);
         if (!moved) return moved;
     }
+}
+
+/// Returns an error if any remaining move of an interrupted undo would replace a file other than
+/// `joins`. Versions before 0.4.0 ignore the undo's subdirectories, so a member may have written
+/// new files since. `present` lists the data directory, and `source` is `undo_source` or
+/// `undo_placing`.
+Result<> check_nothing_is_overwritten(const Steps& steps, const std::string& path,
+                                      const Names& present, const std::string& source) {
+    if (!is_among(undo_target, present)) return Done{};
+    const auto moved_out = steps.names_in(undo_target);
+    if (!moved_out) return moved_out.error();
+    const auto to_move_in = steps.names_in(source);
+    if (!to_move_in) return to_move_in.error();
+    const auto refuse = [&](const std::string& name, const std::string& other, const char* advice) {
+        return unusable_directory(path, "resuming the undo would overwrite a file, because both " +
+                                            name + " and " + other + " exist. " + advice);
+    };
+    const bool is_placing = source == undo_placing;
+    for (const std::string& name : present) {
+        if (!is_set_aside_by_repair(name) || !is_among(name, is_placing ? *to_move_in : *moved_out))
+            continue;
+        return refuse(name, inside(is_placing ? undo_placing : undo_target) + name,
+                      "If an older version has run here since, the present files may hold "
+                      "acknowledged writes. To keep using them, move the undo-* directories "
+                      "elsewhere. To finish the undo instead, move the member's present files "
+                      "elsewhere, and run `quorate repair --undo` again");
+    }
+    for (const std::string& name : *to_move_in) {
+        if (is_set_aside_by_repair(name) || name == only_joins || !is_among(name, *moved_out))
+            continue;
+        return refuse(inside(source) + name, inside(undo_target) + name,
+                      "Move one of them elsewhere, and run `quorate repair --undo` again");
+    }
+    return Done{};
 }
 
 Result<> move_present_files_out(Steps& steps) {
@@ -170,22 +228,28 @@ Result<std::string> bring_back(Folder& folder, const std::string& path) {
     Steps steps(folder, path);
     const auto names = folder.names();
     if (!names) return names.error();
+    for (const std::string& name : *names) {
+        if (!is_aside(name) && !is_among(name, {undo_source, undo_target, undo_placing})) continue;
+        if (auto checked = steps.check_no_link(name); !checked) return checked.error();
+    }
     const auto aside = steps.list_aside();
     if (!aside) return aside.error();
     // A rollback modifies the set-aside directories, so it must restore their order.
     for (const std::string& name : *aside) {
         std::error_code ignored;
-        steps.on_rollback([where = steps.in(name),
-                           time = std::filesystem::last_write_time(steps.in(name), ignored)] {
-            std::error_code unchanged;
-            std::filesystem::last_write_time(where, time, unchanged);
-        });
+        steps.on_rollback(
+            [&steps, name, time = std::filesystem::last_write_time(steps.in(name), ignored)] {
+                steps.set_time(name, time);
+            });
     }
     const bool is_placing = is_among(undo_placing, *names);
     const bool is_chosen = is_among(undo_source, *names);
     const bool is_new = !is_chosen && !is_placing && !is_among(undo_target, *names);
     Result<> done = Done{};
     if (is_new) done = choose_source(steps, path);
+    if (is_chosen || is_placing)
+        done = check_nothing_is_overwritten(steps, path, *names,
+                                            is_chosen ? undo_source : undo_placing);
     if (done && (is_new || is_chosen)) done = move_present_files_out(steps);
     if (done && (is_new || is_chosen || is_placing)) done = move_old_files_in(steps);
     if (!done) return done.error();

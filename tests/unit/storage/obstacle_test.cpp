@@ -53,13 +53,9 @@ protected:
 
 TEST_F(Obstacle, AnyUnreadableFileIsNamedAndNoFileChanges) {
     const WithoutPrivileges as_user;
-    // A start removes these two older files if it finds them damaged.
-    const fs::path old_log = path_ / name_of(FileKind::log, 1);
-    const fs::path old_state = path_ / name_of(FileKind::state, 2);
-    for (const fs::path& file : {old_log, old_state}) std::ofstream(file) << "for replays";
     const auto before = sizes();
-    for (const fs::path& file : {path_ / "member", path_ / "member-manifest", newest("log-"),
-                                 newest("state-"), old_log, old_state}) {
+    for (const fs::path& file :
+         {path_ / "member", path_ / "member-manifest", newest("log-"), newest("state-")}) {
         SCOPED_TRACE(file);
         const std::vector<std::string> parts{file, "Permission denied", "chown"};
         fs::permissions(file, fs::perms::none);
@@ -73,6 +69,23 @@ TEST_F(Obstacle, AnyUnreadableFileIsNamedAndNoFileChanges) {
     const auto data = open(true);
     ASSERT_TRUE(data) << data.error().message;
     EXPECT_TRUE(data->stored.base);
+}
+
+TEST_F(Obstacle, AnUnreadableFileForReplaysIsKeptAndDoesNotStopAStart) {
+    const WithoutPrivileges as_user;
+    for (const fs::path& file :
+         {path_ / name_of(FileKind::log, 1), path_ / name_of(FileKind::state, 2)}) {
+        SCOPED_TRACE(file);
+        std::ofstream(file) << "for replays";
+        fs::permissions(file, fs::perms::none);
+        expect_error(inspect_data(path_), {file, "Permission denied"});
+        for (const bool auto_repair : {false, true}) {
+            const auto data = open(auto_repair);
+            ASSERT_TRUE(data) << data.error().message;
+            EXPECT_TRUE(data->stored.base);
+        }
+        EXPECT_TRUE(fs::remove(file));
+    }
 }
 
 TEST_F(Obstacle, AnUnreadableFileIsNamedEvenIfAnotherIsDamaged) {
@@ -147,6 +160,18 @@ TEST_F(Obstacle, FilesThatRootCreatesBelongToTheMembersUser) {
         const WithoutPrivileges as_user;
         EXPECT_TRUE(open());
     }
+}
+
+TEST_F(Obstacle, RootDoesNotCreateTheTargetOfALockLink) {
+    if (geteuid() != 0) GTEST_SKIP() << "this test needs root";
+    {
+        const WithoutPrivileges as_user;
+        fs::remove(path_ / "lock");
+        fs::create_symlink(root_ / "other", path_ / "lock");
+    }
+    for (const auto tool : {recover_data, repair_data, undo_repair})
+        expect_error(tool(path_), {"lock is a symbolic link"});
+    EXPECT_FALSE(fs::exists(root_ / "other"));
 }
 
 TEST_F(Obstacle, RootGivesAwayNoFileThatALinkLeadsTo) {

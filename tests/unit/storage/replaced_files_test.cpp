@@ -12,6 +12,7 @@
 #include <map>
 #include <sstream>
 
+#include "storage/log_writer.h"
 #include "storage/metadata_file.h"
 #include "storage/real_folder.h"
 
@@ -406,6 +407,74 @@ TEST_F(Undo, DoesNotMixAnOlderDirectoryIntoFilesThatLackTheirMetadata) {
     ASSERT_TRUE(set_aside(*folder_, path_));
     undo();
     EXPECT_EQ(present(), before);
+}
+
+TEST_F(Undo, MergesADirectoryWithoutAManifestOnlyIfItHasTheSameOwner) {
+    old_files_ = {{"state-00000000000000000002", "a state"}};
+    for (const MemberId& owner : {old_owner_, new_owner_}) {
+        begin();
+        ASSERT_TRUE(set_aside(*folder_, path_));
+        ASSERT_TRUE(LogWriter(*folder_, owner, 1, {}, {.file_bytes = 4096}).begin());
+        ASSERT_TRUE(set_aside(*folder_, path_));
+        undo();
+        EXPECT_TRUE(present().contains("log-00000000000000000001"));
+        EXPECT_EQ(present().contains(metadata_name), owner == old_owner_);
+    }
+}
+
+TEST_F(Undo, DoesNotOverwriteFilesThatWereWrittenAfterACrash) {
+    for (const char* source : {undo_source, undo_placing}) {
+        SCOPED_TRACE(source);
+        begin();
+        const Listing before = present();
+        ASSERT_TRUE(set_aside(*folder_, path_));
+        join("before the undo");
+        ASSERT_TRUE(set_aside(*folder_, path_));
+        fs::rename(path_ + "/set-aside-1", path_ + '/' + source);
+        fs::rename(path_ + "/set-aside-2", path_ + '/' + undo_target);
+        join("written by an older version");
+        expect_refusal("move the member's present files elsewhere");
+
+        for (const auto& [name, text] : present()) {
+            if (is_member_file(name)) fs::remove(path_ + '/' + name);
+        }
+        for (const char* place : {source, undo_target})
+            write(path_ + '/' + place + "/notes", place);
+        expect_refusal("Move one of them elsewhere");
+        fs::remove(path_ + '/' + source + "/notes");
+        undo();
+        EXPECT_EQ(present(), before);
+    }
+}
+
+TEST_F(Undo, RefusesALinkInPlaceOfASubdirectory) {
+    ASSERT_TRUE(set_aside(*folder_, path_));
+    fs::copy(path_ + "/set-aside-1", path_ + "/other");
+    for (const std::string name : {undo_source, undo_target, undo_placing, "set-aside-2"}) {
+        fs::create_directory_symlink("other", path_ + '/' + name);
+        expect_refusal(name + " is a symbolic link");
+        fs::remove(path_ + '/' + name);
+    }
+}
+
+TEST_F(ReplacedData, MovesNoFileThroughALink) {
+    fs::create_directory(path_ + "/other");
+    write(path_ + "/other/member", "of another directory");
+    const Listing before = listing("/other");
+    fs::remove(path_ + '/' + metadata_name);  // as after an interruption
+    for (const char* name : {beginning_name, placing_name}) {
+        fs::create_directory_symlink("other", path_ + '/' + name);
+        EXPECT_FALSE(finish_replacement(*folder_, path_));
+        fs::remove(path_ + '/' + name);
+    }
+    fs::create_directory_symlink("other", path_ + "/set-aside-0");
+    EXPECT_FALSE(set_aside_automatically(*folder_, path_));
+    // The folder also refuses a link that appears after a command has checked for links.
+    EXPECT_FALSE(folder_->rename("set-aside-0/member", "member"));
+    EXPECT_FALSE(folder_->rename("notes", "set-aside-0/notes"));
+    EXPECT_FALSE(folder_->remove("set-aside-0/member"));
+    EXPECT_FALSE(folder_->create("set-aside-0/joins"));
+    EXPECT_EQ(listing("/other"), before);
 }
 
 TEST_F(Undo, TakesTheNewestFilesWhateverTheirNumberAndTheClock) {
