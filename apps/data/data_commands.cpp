@@ -64,8 +64,9 @@ int fail(const char* command, const Error& error) {
 /// Parses the options and returns the exit status of `run(options)`. Handles --help and usage
 /// errors itself.
 template <class Run>
-int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run) {
-    const auto parsed = parse(arguments, manual == repair_manual);
+int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run,
+                 bool accepts_undo = false) {
+    const auto parsed = parse(arguments, accepts_undo);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
         complain(command, bad->sentence);
         return exit_usage;
@@ -142,8 +143,8 @@ void print_recovery_effects(const KeptData& kept) {
               << "- The registry is kept as of that entry, without its ephemeral nodes.\n"
                  "- Uncommitted entries at the end of the log will now count as committed.\n"
               << "- Any entry that only the other members have will be lost.\n"
-                 "- Stop all other members first. If they still have a leader, the group needs no "
-                 "recovery:\n  to reset only this member, use `quorate repair` instead.\n";
+                 "- If the other members still have a leader, do not recover: to reset only this\n"
+                 "  member, use `quorate repair` instead. Otherwise stop all of them first.\n";
     if (kept.damage) {
         std::cout << "- This directory is damaged, so only its readable data is used: "
                   << kept.damage->message << ".\n";
@@ -234,7 +235,10 @@ Manual recover_manual() {
             .about =
                 "Starts a new group from one stopped member's data, after the group has\n"
                 "permanently lost its quorum. Writes that only the other members have are lost.\n"
-                "Stop all members first, and choose the most complete directory: the one whose\n"
+                "If the others still have a leader, do not recover, unless you mean to discard\n"
+                "their history: to reset only this member, use `quorate repair` instead.\n"
+                "\n"
+                "To recover, stop all members and choose the most complete directory, whose\n"
                 "last entry has the highest term, and then the highest index (`quorate inspect`).\n"
                 "Afterwards, run `quorate repair` on the others. The command needs confirmation,\n"
                 "either on a terminal or with --yes. `quorate repair --undo` reverses it.\n",
@@ -260,7 +264,7 @@ int inspect_command(const Arguments& arguments) {
 }
 
 int repair_command(const Arguments& arguments) {
-    return with_options("repair", repair_manual, arguments, [](const DataOptions& options) -> int {
+    const auto repair = [](const DataOptions& options) -> int {
         if (options.undo) return undo_last_repair(options.directory);
         const auto aside = repair_data(options.directory);
         if (!aside) return fail("repair", aside.error());
@@ -270,7 +274,8 @@ int repair_command(const Arguments& arguments) {
                "new member\nand copies the data from the others. If none of them has the data, "
                "`quorate repair --undo`\nbrings this member's back.\n";
         return exit_ok;
-    });
+    };
+    return with_options("repair", repair_manual, arguments, repair, /*accepts_undo=*/true);
 }
 
 int recover_command(const Arguments& arguments) {
