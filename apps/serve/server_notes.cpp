@@ -34,15 +34,38 @@ bool sync_path(const std::string& path, int flags, const std::string& text = {})
     return is_done;
 }
 
+/// Returns the operator's next step if the errno value `why` is a lack of permission, descriptors
+/// or memory, and nullptr otherwise.
+const char* next_step_after(int why) {
+    switch (why) {
+        case EACCES:
+        case EPERM:
+            return "run the server as the user that owns the data directory and all its files "
+                   "(chown -R)";
+        case EMFILE:
+        case ENFILE:
+            return "raise the limit on open files (ulimit -n, LimitNOFILE or fs.file-max)";
+        case ENOMEM:
+            return "free memory, or raise the process's memory limit";
+        default:
+            return nullptr;
+    }
+}
+
 }  // namespace
 
 std::optional<Error> check_access_to_notes(const std::string& data_dir) {
     const std::string path = notes_in(data_dir);
-    if (sync_path(path, O_RDONLY) || (errno != EACCES && errno != EPERM)) return std::nullopt;
+    const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (file >= 0) {
+        close(file);
+        return std::nullopt;
+    }
+    const int why = errno;
+    const char* next_step = next_step_after(why);
+    if (next_step == nullptr) return std::nullopt;
     return Error{ErrorCode::unusable_data,
-                 "cannot open " + path + ": " + std::strerror(errno) +
-                     "; run the server as the user that owns the data directory and all its files "
-                     "(chown -R)"};
+                 "cannot open " + path + ": " + std::strerror(why) + "; " + next_step};
 }
 
 std::optional<ServerNotes> read_notes(const std::string& data_dir) {
