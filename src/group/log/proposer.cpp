@@ -204,8 +204,7 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
         context_.failed(
             again.request, ErrorCode::too_late,
             "cannot retry the request: only a recent ordered message, command or registry change "
-            "can be "
-            "retried, and only until its final outcome is reported or the group is reset");
+            "can be retried, and only until its final outcome is reported or the group is reset");
         return;
     }
     const Retries::Unknown& unknown = inside_.retries.at(*serial);

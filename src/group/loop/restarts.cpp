@@ -19,11 +19,9 @@ constexpr const char* copied_directory =
     "the data directory is an outdated copy or a clone: the group has seen other state under this "
     "member's id. With this copy, the member could vote twice in one term. Start from the latest "
     "data directory or, if the other members have a leader, run `quorate repair` on this one, "
-    "which "
-    "discards its data. If most members are refused, stop all members, run `quorate recover` on "
-    "the "
-    "most complete directory and `quorate repair` on the others, which discards the writes that "
-    "only they have";
+    "which discards its data. If most members are refused, stop all members, run `quorate recover` "
+    "on the most complete directory and `quorate repair` on the others, which discards the writes "
+    "that only they have";
 
 /// Returns whether the start history `copy` could result from restarting the process `original`. If
 /// `original` is in fact still running, then `copy` belongs to a clone.
@@ -216,8 +214,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
         context_.set_join_problem(
             "a peer has met another copy of this data directory, so this member does not vote: "
             "start all members. If they elect no leader, stop the clone and run `quorate repair` "
-            "on "
-            "it, which discards its data, and then restart all members");
+            "on it, which discards its data, and then restart all members");
         return true;
     }
     has_diverged ? give_way_to(from.sender) : retire_copied_directory(from.sender);
@@ -329,8 +326,7 @@ bool GroupLoop::Impl::is_overruled() {
         context_.set_join_problem(
             "the data directory has committed entries that the leader lacks, because a member was "
             "restored from an outdated copy: start all members. If no leader gets a lease, stop "
-            "them "
-            "all, run `quorate recover` on one directory and `quorate repair` on the others. "
+            "them all, run `quorate recover` on one directory and `quorate repair` on the others. "
             "Recovering this one discards the leader's writes since the restore; recovering the "
             "leader's discards the writes that only this one has");
     const bool leads = leader != nullptr && leader->standing.lease &&
