@@ -155,21 +155,18 @@ TEST_F(Recovery, RestartedReplacementsFoundAGroupOnlyAfterTheOperatorAllowsIt) {
 
 TEST_F(Recovery, TheMostCompleteDirectoryHasTheHighestTermAndNotTheLongestLog) {
     start_with_data();
-    std::size_t old = 0;
-    while (members_[old]->status()["state"] != "leader") old = (old + 1) % 3;
-    const std::size_t next = (old + 1) % 3;
-    const std::size_t last = (old + 2) % 3;
-    // The leader appends entries that never commit. With the followers paused, it cannot notice
-    // their loss before an election timeout.
-    const std::uint64_t committed = say(*members_[old], "committed");
-    for (const std::size_t i : {next, last}) members_[i]->process.send_signal(SIGSTOP);
-    for (int i = 0; i < 50; ++i) members_[old]->write_command("send-ordered uncommitted");
-    await_stored(old, committed + 50);
+    // Member 2 gets entries that the others lack, because they return to earlier copies.
+    for (const std::size_t i : {0, 1}) {
+        await_all_files(i);
+        fs::copy(directory(i), directory(i) + "-copy");
+    }
+    for (int i = 0; i < 50; ++i) say(*members_[2], "filler " + std::to_string(i));
+    await_stored(2, say(*members_[2], "stored"));
     for (auto& member : members_) member.reset();
-    start(last);
-    put(start(next), "/later");
-    await_stored(next, say(*members_[next], "stored"));
-    for (auto& member : members_) member.reset();
+    for (const std::size_t i : {0, 1}) {
+        fs::remove_all(directory(i));
+        fs::rename(directory(i) + "-copy", directory(i));
+    }
 
     const auto last_term = [&](std::size_t i) {
         const Json kept = inspected(i);
@@ -177,9 +174,16 @@ TEST_F(Recovery, TheMostCompleteDirectoryHasTheHighestTermAndNotTheLongestLog) {
         for (const Json& file : kept["files"]) highest = std::max(highest, file["term"]);
         return highest;
     };
-    EXPECT_GT(inspected(old)["last_index"], inspected(next)["last_index"]);
-    EXPECT_GT(last_term(next), last_term(old));
-    recover_from(next);
+    // Each round raises the term. One suffices, unless there was an election after the copies.
+    for (int round = 0; last_term(0) <= last_term(2); ++round) {
+        ASSERT_LT(round, 10);
+        start(1);
+        put(start(0), "/later");
+        await_stored(0, say(*members_[0], "stored"));
+        for (auto& member : members_) member.reset();
+    }
+    EXPECT_GT(inspected(2)["last_index"], inspected(0)["last_index"]);
+    recover_from(0);
     expect_history({"/before", "/later"});
 }
 

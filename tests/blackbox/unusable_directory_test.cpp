@@ -35,7 +35,9 @@ protected:
 TEST_F(UnusableDirectory, AnIdleLeaderStopsWhenItsDirectoryIsDeleted) {
     start_with_data();
     std::size_t leader = 0;
-    while (members_[leader]->status()["state"] != "leader") leader = (leader + 1) % 3;
+    for (const auto until = std::chrono::steady_clock::now() + patience;
+         members_[leader]->status()["state"] != "leader"; leader = (leader + 1) % 3)
+        ASSERT_LT(std::chrono::steady_clock::now(), until) << "there is no leader";
     await_all_files(leader);
     fs::remove_all(directory(leader));
     EXPECT_EQ(members_[leader]->process.await_event("disk")["state"], "failed");
