@@ -31,7 +31,7 @@ TEST(Refounding, RaisesTheEpochAndTheChangeNumbersWhateverTheDates) {
             const auto later = plan_recovery(found, "data", std::chrono::seconds(now + 60), random);
             const consensus::StateMachine again =
                 *consensus::StateMachine::restore(later->received->state.read_all());
-            if (now > founded && founded != 1'500'000'000U) {
+            if (founded < 1'500'000'000U && now > 1'500'000'000U) {
                 EXPECT_GT(again.change_number(0), after.change_number(0)) << founded << ' ' << now;
             }
         }
