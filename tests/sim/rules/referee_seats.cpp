@@ -49,11 +49,6 @@ void Referee::look_at_unseated(const Process& process) const {
         if (process.loop->machine()->find_member(id) == nullptr || really_gone(id)) continue;
         const Process* holder = find_running(id);
         if (holder == nullptr || holder->loop->finished()) continue;
-        // The leader cannot reach a member that has moved or restarted at another endpoint during
-        // a partition.
-        if (process.loop->machine()->find_member(id)->endpoint !=
-            (holder->moved_to.empty() ? holder->endpoint : holder->moved_to))
-            continue;
         const Nanos remembered = profile_.slowest_timing().peer_timeout + 1s;
         if (holder->refused_until + remembered > scheduler_.now()) continue;
         // One that has just come back was dead before, and the leader may not have heard of it yet.

@@ -45,7 +45,6 @@ struct Process {
     RequestId last_request = 0;
     Nanos wake_at = base::never;           ///< simulated time of the next turn
     Nanos refused_until = base::long_ago;  ///< simulated time: its host refused connections
-    std::string moved_to;                  ///< its endpoint, if its host's address has changed
     Nanos awake_since{};                   ///< CLOCK_MONOTONIC at the end of the last stop
     bool reading = true;                   ///< the component takes its events
     bool leaving = false;

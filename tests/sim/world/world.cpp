@@ -276,7 +276,6 @@ void World::renumber(Node node, std::uint32_t host, bool refused) {
     if (story_.on()) story_.tell(scheduler_.now(), moved->label(), "is at " + moved->endpoint);
     // Others may hold it dead for as long as they look for it where it was.
     moved->refused_until = std::max(moved->refused_until, scheduler_.now() + 2s);
-    moved->moved_to = moved->endpoint;
     network_.move(moved->life, moved->endpoint, refused);
     scheduler_.after(random_.between(0ms, 100ms), [this, life = moved->life] {
         if (Process* noticing = find(life)) noticing->transport->set_endpoint(noticing->endpoint);
