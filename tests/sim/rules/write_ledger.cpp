@@ -28,6 +28,7 @@ void WriteLedger::write(Process& process) {
 void WriteLedger::on_event(Process& process, const Event& event) {
     if (const auto* refused = std::get_if<Refused>(&event)) {
         world_.trace(process.label() + " is refused: " + refused->reason);
+        refused_.insert(process.node);
         if (damaged_.contains(process.node)) return;
         // The members of an incarnation that has lost a meeting must stop.
         if (acknowledged_.size() > 1 &&
@@ -44,7 +45,8 @@ void WriteLedger::on_event(Process& process, const Event& event) {
     if (done == nullptr) return;
     const auto request = pending_.extract({process.life, done->request});
     if (!request || !done->ok() || !process.incarnation()) return;
-    acknowledged_[process.incarnation()].push_back({request.mapped(), done->index});
+    const raft::Term term = process.loop->raft()->log().term_at(done->index).value_or(0);
+    acknowledged_[process.incarnation()].push_back({request.mapped(), done->index, term});
     writers_.insert(process.life);
     ++world_.counters().ledger_writes;
 }
@@ -63,7 +65,7 @@ void WriteLedger::on_frame(const Process& process, const wire::Header& header) {
         if (sender->loop->id() == header.sender &&
             world_.profile().role_of(sender->node) == Role::member &&
             sender->mailbox.registry().find(writes->second.front().path)) {
-            data_seen_at_[process.life] = sender->node;
+            data_seen_at_[process.node].insert(sender->node);
         }
     }
 }
@@ -101,7 +103,15 @@ void WriteLedger::note_moved_card(const Process& receiver, const wire::Header& h
 
 void WriteLedger::on_damage(Node node) {
     damaged_.insert(node);
-    std::erase_if(data_seen_at_, [node](const auto& each) { return each.second == node; });
+    data_seen_at_.erase(node);
+    for (auto& [blank, holders] : data_seen_at_) holders.erase(node);
+}
+
+void WriteLedger::on_copy(Node node, MemberId member, std::uint64_t run) {
+    // A copy that is replaced before its first use has had no effect.
+    std::erase_if(copies_,
+                  [node](const Copy& copy) { return copy.node == node && !copy.witnesses; });
+    copies_.push_back({node, member, run});
 }
 
 /// A follower may apply a Join before it has synced it, and then loses it in a power cut.
@@ -149,17 +159,25 @@ void WriteLedger::track_runs(const Process& process) {
     }
 }
 
-void WriteLedger::on_recovery(IncarnationId from, raft::Index last, IncarnationId to) {
+void WriteLedger::on_recovery(IncarnationId from, const io::LogStore::Stored& log,
+                              IncarnationId to) {
     world_.counters().exempt_recover = 1;
     superseded_ = from;
     recovered_ = to;
-    std::ranges::copy_if(acknowledged_[from], std::back_inserter(acknowledged_[to]),
-                         [&](const Write& write) { return write.index <= last; });
+    const auto is_in_log = [&](const Write& write) {
+        return write.index <= std::max(log.applied, log.base->index) ||
+               std::ranges::any_of(log.entries, [&](const raft::Entry& entry) {
+                   return entry.index == write.index && entry.term == write.term;
+               });
+    };
+    std::ranges::copy_if(acknowledged_[from], std::back_inserter(acknowledged_[to]), is_in_log);
 }
 
 void WriteLedger::on_turned(const Process& process) {
     if (!process.incarnation() || is_void()) return;
     if (acknowledged_.try_emplace(process.incarnation()).second) check_founding(process);
+    data_seen_at_.erase(process.node);
+    refused_.erase(process.node);
     if (process.disk && world_.profile().dimensions.disks) track_runs(process);
     if (process.holds_lease()) check_lease_holder(process);
 }
@@ -175,10 +193,10 @@ void WriteLedger::check_founding(const Process& founder) {
             fail(*each, "no acknowledged write is lost",
                  each->label() + " founds a group although its disk is intact");
     }
-    if (data_seen_at_.contains(founder.life)) {
+    if (const std::set<Node>& holders = data_seen_at_[founder.node]; !holders.empty()) {
         broken("no group is founded beside visible data",
-               founder.label() + " founds one although n" +
-                   std::to_string(data_seen_at_[founder.life]) + " has replied to it");
+               founder.label() + " founds one although n" + std::to_string(*holders.begin()) +
+                   " has replied to its machine");
     }
     world_.counters().exempt_majority_lost = 1;
 }
@@ -208,6 +226,28 @@ void WriteLedger::check_lease_holder(const Process& leader) {
         return fail(leader, "no acknowledged write is lost",
                     "the lease holder " + leader.label() + " lacks " + writes[next].path);
     }
+    if (!copies_.empty()) end_rollbacks(leader);
+}
+
+/// Ends the exemption for copied directories once no other history can remain: `leader` has every
+/// acknowledged write, and each machine has either caught up with it or been refused.
+void WriteLedger::end_rollbacks(const Process& leader) {
+    const raft::Term term = leader.loop->raft()->term();
+    const auto has_caught_up = [&](Node node) {
+        const Process* process = world_.process(node);
+        if (process == nullptr || process->incarnation() != leader.incarnation()) return false;
+        const raft::Raft& raft = *process->loop->raft();
+        return raft.leader() == leader.loop->id() &&
+               raft.log().term_at(raft.commit_index()) == term &&
+               process->loop->machine()->last_start(process->loop->id()) ==
+                   process->disk->lineage().latest();
+    };
+    for (const auto& [node, runs] : known_runs_) {
+        if (!has_caught_up(node) && (world_.runs(node) || !refused_.contains(node))) return;
+    }
+    std::erase_if(copies_, [&](const Copy& copy) { return has_caught_up(copy.node); });
+    // The remaining copies are not in use, but may be started again.
+    for (Copy& copy : copies_) copy = {copy.node, copy.member, copy.run};
 }
 
 void WriteLedger::check_survivor(const Process& leader) const {

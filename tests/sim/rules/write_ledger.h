@@ -31,12 +31,10 @@ public:
     bool is_damaged(Node node) const { return damaged_.contains(node); }
     /// Records that `node` got a copy of the directory of `member`, made after its start number
     /// `run`.
-    void on_copy(Node node, MemberId member, std::uint64_t run) {
-        copies_.push_back({node, member, run});
-    }
-    /// Records that `quorate recover` has turned the log of `from`, up to `last`, into the
-    /// incarnation `to`.
-    void on_recovery(IncarnationId from, raft::Index last, IncarnationId to);
+    void on_copy(Node node, MemberId member, std::uint64_t run);
+    /// Records that `quorate recover` has turned `log`, of the incarnation `from`, into the
+    /// incarnation `to`. The latter must have every acknowledged write in `log`.
+    void on_recovery(IncarnationId from, const io::LogStore::Stored& log, IncarnationId to);
 
     std::size_t damaged_disks() const { return damaged_.size(); }
     /// Returns true once an undetectable rollback has voided all invariants.
@@ -46,6 +44,7 @@ private:
     struct Write {
         std::string path;
         raft::Index index = 0;
+        raft::Term term = 0;  ///< 0 if the entry was compacted before its acknowledgement
     };
     void check_founding(const Process& founder);
     void track_runs(const Process& process);
@@ -53,6 +52,7 @@ private:
     void track_reach(const Process& process);
     void note_moved_card(const Process& receiver, const wire::Header& header);
     void check_lease_holder(const Process& leader);
+    void end_rollbacks(const Process& leader);
     /// Throws RuleBroken, unless a copied directory is in use that no machine in reach of `process`
     /// can recognize.
     void fail(const Process& process, const std::string& rule, const std::string& details);
@@ -63,7 +63,9 @@ private:
     std::map<Life, std::size_t> verified_;  ///< how many of them each lease holder is known to have
     std::set<Life> writers_;
     std::uint64_t written_ = 0;
-    std::map<Life, Node> data_seen_at_;  ///< a holder of data that has replied to the process
+    /// For each blank machine, the holders of data that have replied to any of its processes.
+    std::map<Node, std::set<Node>> data_seen_at_;
+    std::set<Node> refused_;  ///< the machines whose last process was refused
     std::set<Node> damaged_;
     /// For each machine, the newest start of each member that its roster has listed.
     std::map<Node, std::map<MemberId, std::uint64_t>> known_runs_;

@@ -130,7 +130,7 @@ void Incidents::recover(Node node) {
     const auto incarnation_of = [](const storage::Survey& each) {
         return codec::LoadedImage::in(*each.stored.base).machine().founding().incarnation;
     };
-    ledger_.on_recovery(incarnation_of(found), found.stored.applied, incarnation_of(survey(node)));
+    ledger_.on_recovery(incarnation_of(found), found.stored, incarnation_of(survey(node)));
     world_.trace("n" + std::to_string(node) + " is recovered");
     history_.insert("a recovery");
     ++world_.counters().incidents;
