@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/sim/rules/decisions_first.h"
-#include "tests/sim/rules/write_ledger.h"
 #include "tests/sim/small_world.h"
+#include "tests/sim/violated_rule.h"
 #include "tests/sim/world/liveness.h"
 #include "tests/sim/world/tcp_comparison.h"
 
@@ -11,15 +11,6 @@ namespace quorate::sim {
 namespace {
 
 using namespace std::chrono_literals;
-
-std::string violated_rule(const std::function<void()>& action) {
-    try {
-        action();
-    } catch (const RuleBroken& violation) {
-        return violation.rule;
-    }
-    return "none";
-}
 
 TEST(Dimensions, ParsesListsAndRejectsUnknownNames) {
     EXPECT_EQ(parse_dimensions("disks,size")->describe(), "size,disks");
@@ -68,13 +59,19 @@ TEST(TcpComparison, PassesOnALanAndDetectsEachKindOfHarm) {
     const LinkPerformance udp = measure_links(profile, 1, true, Story(false));
     EXPECT_EQ(tcp.failed, 0U);
     EXPECT_LT(tcp.mirror_age_p90, 50ms);
-    EXPECT_NO_THROW(expect_no_worse(udp, tcp, true));
+    EXPECT_EQ(find_shortfall(udp, tcp, true), std::nullopt);
     for (const LinkPerformance& worse : {LinkPerformance{.failed = 1},
                                          {.commit_p90 = 1s},
                                          {.mirror_age_p90 = 1s},
                                          {.bytes = 3 * tcp.bytes, .commits = tcp.commits}}) {
-        EXPECT_THROW(expect_no_worse(worse, tcp, true), RuleBroken);
+        EXPECT_TRUE(find_shortfall(worse, tcp, true));
     }
+}
+
+TEST(TcpComparison, ABatchFailsIfMoreThanOneSeedIn200MissesIt) {
+    EXPECT_FALSE(misses_tcp_too_often({}));
+    EXPECT_FALSE(misses_tcp_too_often({.tcp_comparisons = 200, .tcp_misses = 1}));
+    EXPECT_TRUE(misses_tcp_too_often({.tcp_comparisons = 199, .tcp_misses = 1}));
 }
 
 TEST(DecisionsFirst, OnlyUnreplicatedMessagesMayBeDroppedBesideAFlood) {
@@ -106,19 +103,6 @@ TEST_F(DurableTrio, LivenessRepairsAMajorityAndSeesItCommitTwice) {
 TEST_F(DurableTrio, LivenessDetectsAMajorityThatCannotCommit) {
     for (Node node = 0; node < 3; ++node) world_.set_sync_time(node, 1h);
     EXPECT_EQ(run_frozen(), "a connected majority commits");
-}
-
-TEST_F(DurableTrio, TheLedgerDetectsAMissingWrite) {
-    WriteLedger ledger(world_);
-    world_.on_event = std::bind_front(&WriteLedger::on_event, &ledger);
-    Process& leader = *world_.process(world_.leader().value());
-    ledger.write(leader);
-    ASSERT_TRUE(world_.run_until(10s, [&] { return ledger.has_acknowledged(leader); }));
-    io::SendTransaction removal;
-    removal.parts.emplace_back(registry::Remove{"/w1"});
-    world_.submit(leader, removal);
-    run_for(5s);
-    EXPECT_EQ(violated_rule([&] { ledger.on_turned(leader); }), "no acknowledged write is lost");
 }
 
 }  // namespace

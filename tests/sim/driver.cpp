@@ -77,7 +77,10 @@ void work(Report<World>& report, std::atomic<std::uint64_t>& next, const Range& 
         const auto verdict = World::run(
             seed, {.dimensions = range.dimensions, .only_dimensions = range.only_dimensions});
         report.tally.add(World::tally(verdict));
-        if (!verdict.ok()) {
+        bool is_reported = !verdict.ok();
+        if constexpr (requires { verdict.tcp_shortfall; })
+            is_reported |= verdict.tcp_shortfall.has_value();
+        if (is_reported) {
             std::printf("%s\n  replay: script/sim --world %s --dimensions %s --seed %llu --trace\n",
                         verdict.describe().c_str(), World::name,
                         range.dimensions.describe().c_str(), static_cast<unsigned long long>(seed));

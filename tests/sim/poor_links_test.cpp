@@ -12,13 +12,10 @@ using namespace std::chrono_literals;
 
 void compare_seeds(const Profile& profile, std::uint64_t seeds) {
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        try {
-            expect_no_worse(measure_links(profile, seed, true, Story(false)),
-                            measure_links(profile, seed, false, Story(false)),
-                            profile.links.bits_per_second > 0);
-        } catch (const RuleBroken& violation) {
-            ADD_FAILURE() << "seed " << seed << ": " << violation.rule << ": " << violation.details;
-        }
+        const LinkPerformance udp = measure_links(profile, seed, true, Story(false));
+        const LinkPerformance tcp = measure_links(profile, seed, false, Story(false));
+        EXPECT_EQ(find_shortfall(udp, tcp, profile.links.bits_per_second > 0), std::nullopt)
+            << "seed " << seed;
     }
 }
 

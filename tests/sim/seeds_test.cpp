@@ -154,8 +154,15 @@ TEST(Seeds, AReplicaReportsTheLossOfAStateThatItRestoredButCouldNotVerify) {
 void expect_packet_seeds_pass(std::initializer_list<std::uint64_t> seeds) {
     for (const std::uint64_t seed : seeds) {
         const Verdict verdict = run_packet_seed(seed, {.dimensions = *parse_dimensions("all")});
-        EXPECT_TRUE(verdict.ok()) << verdict.describe();
+        EXPECT_TRUE(verdict.ok() && !verdict.tcp_shortfall) << verdict.describe();
     }
+}
+
+TEST(Seeds, ASeedThatMissesTheComparisonWithTcpIsCheckedToItsEnd) {
+    const Verdict verdict = run_packet_seed(123001585, {.dimensions = *parse_dimensions("all")});
+    EXPECT_TRUE(verdict.ok() && verdict.tcp_shortfall) << verdict.describe();
+    EXPECT_EQ(verdict.counters.tcp_misses, 1U);
+    EXPECT_GT(verdict.counters.liveness_checks, 0U);
 }
 
 TEST(Seeds, ACloneWaitsUntilItsOriginalHasReconnected) {

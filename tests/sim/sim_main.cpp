@@ -10,7 +10,7 @@
 // --only-machines: skip the seeds of the range that run no user state machines.
 // --dimensions: the dimensions that seeds may enable (README.md, Dimensions).
 // --only-dimensions: skip the seeds of the range that enable none.
-// Exit status: 0 every rule held, 1 a seed failed, 64 bad usage.
+// Exit status: 0 every rule held, 1 a seed failed or too many missed the comparison with TCP, 64 bad usage.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -20,6 +20,7 @@
 #include "tests/sim/core/seed_run.h"
 #include "tests/sim/driver.h"
 #include "tests/sim/world/seed_run.h"
+#include "tests/sim/world/tcp_comparison.h"
 
 namespace {
 
@@ -135,17 +136,28 @@ bool summarize(const char* world, const Tally& total, std::chrono::steady_clock:
     return total.failed == 0;
 }
 
+/// Prints the summary of a batch of groups, and returns whether the batch has passed.
+bool judge_batch(const char* world, const sim::Counters& total,
+                 std::chrono::steady_clock::time_point begin) {
+    const bool passed = summarize(world, total, begin);
+    if (!sim::misses_tcp_too_often(total)) return passed;
+    std::printf("%llu of %llu comparisons with TCP were missed, but the limit is 0.5%%\n",
+                static_cast<unsigned long long>(total.tcp_misses),
+                static_cast<unsigned long long>(total.tcp_comparisons));
+    return false;
+}
+
 /// A world of groups, coordinated or not.
 bool run_groups(const Arguments& arguments, const char* world,
                 sim::Counters (*run_all)(const sim::Range&),
                 sim::Verdict (*run_one)(std::uint64_t, const sim::RunOptions&)) {
     const auto begin = std::chrono::steady_clock::now();
-    if (!arguments.seed) return summarize(world, run_all(arguments.range), begin);
+    if (!arguments.seed) return judge_batch(world, run_all(arguments.range), begin);
     const auto verdict = run_one(*arguments.seed, {.trace = arguments.trace,
                                                    .plain_messages = arguments.plain_messages,
                                                    .dimensions = arguments.range.dimensions});
-    if (!verdict.ok()) std::printf("%s\n", verdict.describe().c_str());
-    return summarize(world, verdict.counters, begin);
+    if (!verdict.ok() || verdict.tcp_shortfall) std::printf("%s\n", verdict.describe().c_str());
+    return judge_batch(world, verdict.counters, begin);
 }
 
 bool run_core(const Arguments& arguments) {

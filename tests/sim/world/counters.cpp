@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 49> told = {{
+constexpr std::array<Field, 50> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -49,6 +49,7 @@ constexpr std::array<Field, 49> told = {{
     {&Counters::liveness_checks, "commits under frozen faults"},
     {&Counters::liveness_skips, "freezes without a majority"},
     {&Counters::tcp_comparisons, "comparisons with TCP"},
+    {&Counters::tcp_misses, "of them missed"},
     {&Counters::incidents, "incidents"},
     {&Counters::ledger_writes, "writes during incidents"},
     {&Counters::exempt_surplus, "seeds exempt for a surplus machine"},

@@ -55,6 +55,7 @@ struct Counters {
     std::uint64_t liveness_checks = 0;  ///< commits under frozen faults
     std::uint64_t liveness_skips = 0;   ///< checks for which no core remained
     std::uint64_t tcp_comparisons = 0;
+    std::uint64_t tcp_misses = 0;  ///< comparisons in which datagrams were worse
     std::uint64_t incidents = 0;
     std::uint64_t ledger_writes = 0;
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).

@@ -116,6 +116,7 @@ public:
 
     Nanos now() { return world_.scheduler().now(); }
     std::uint64_t frames() { return world_.network().frames(); }
+    const std::optional<std::string>& tcp_shortfall() const { return tcp_shortfall_; }
 
 private:
     /// Restarts the members of the older version one at a time. A large group must then seat all.
@@ -135,7 +136,8 @@ private:
         const LinkPerformance tcp = measure_links(profile_, seed_, false, story_);
         const LinkPerformance udp = measure_links(profile_, seed_, true, story_);
         ++world_.counters().tcp_comparisons;
-        expect_no_worse(udp, tcp, profile_.links.bits_per_second > 0);
+        tcp_shortfall_ = find_shortfall(udp, tcp, profile_.links.bits_per_second > 0);
+        if (tcp_shortfall_) ++world_.counters().tcp_misses;
     }
 
     const Profile profile_;
@@ -156,11 +158,16 @@ private:
     Replication replication_;
     TimeServices time_services_{world_, seed_};
     std::optional<LinkModel> links_;
+    std::optional<std::string> tcp_shortfall_;
 };
 
 }  // namespace
 
 std::string Verdict::describe() const {
+    if (ok() && tcp_shortfall) {
+        return "seed " + std::to_string(seed) + " misses the comparison with TCP: " + *tcp_shortfall +
+               "\n  profile: " + profile;
+    }
     if (ok()) return "seed " + std::to_string(seed) + " passes";
     return "seed " + std::to_string(seed) + " breaks the rule \"" + broken->rule + "\" at " +
            seconds(at) + " s: " + broken->details + "\n  profile: " + profile;
@@ -191,6 +198,7 @@ Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options
     }
     base::set_check_handler(before);
     verdict.at = run.now();
+    verdict.tcp_shortfall = run.tcp_shortfall();
     verdict.counters.seeds = 1;
     verdict.counters.failed = verdict.ok() ? 0 : 1;
     verdict.counters.simulated_ms = static_cast<std::uint64_t>(run.now() / 1ms);

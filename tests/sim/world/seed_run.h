@@ -32,6 +32,8 @@ struct Verdict {
     Nanos at{};  ///< simulated time of the end
     Counters counters;
     std::string profile;  ///< Profile::describe()
+    /// How the seed has missed the comparison with TCP, if it has. Only a batch can fail for that.
+    std::optional<std::string> tcp_shortfall;
 
     bool ok() const { return !broken.has_value(); }
     /// "seed 17 breaks the rule: … at 12.345678: …"

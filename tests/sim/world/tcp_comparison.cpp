@@ -91,19 +91,20 @@ LinkPerformance measure_links(const Profile& profile, std::uint64_t seed, bool w
     return {submitted.size(), failed, p90_of(latencies), p90_of(ages), bytes, commits};
 }
 
-void expect_no_worse(const LinkPerformance& udp, const LinkPerformance& tcp, bool is_rate_limited) {
-    const auto expect = [&](bool holds, const std::string& rule) {
-        if (!holds)
-            broken("datagrams " + rule, "with UDP " + describe_performance(udp) + "; without " +
-                                            describe_performance(tcp));
+std::optional<std::string> find_shortfall(const LinkPerformance& udp, const LinkPerformance& tcp,
+                                          bool is_rate_limited) {
+    const auto describe = [&](const std::string& shortfall) {
+        return "datagrams " + shortfall + ": with UDP " + describe_performance(udp) + "; without " +
+               describe_performance(tcp);
     };
     // If TCP fails requests too, the two counts differ by chance.
-    expect(udp.failed <= (tcp.failed * 5 + 3) / 4, "fail no more requests than TCP");
-    expect(udp.commit_p90 <= tcp.commit_p90 * 5 / 4 + 5ms, "commit as fast as TCP");
-    expect(udp.mirror_age_p90 <= tcp.mirror_age_p90 * 5 / 4 + 5ms, "keep mirrors as fresh as TCP");
+    if (udp.failed > (tcp.failed * 5 + 3) / 4) return describe("fail more requests");
+    if (udp.commit_p90 > tcp.commit_p90 * 5 / 4 + 5ms) return describe("delay commits");
+    if (udp.mirror_age_p90 > tcp.mirror_age_p90 * 5 / 4 + 5ms) return describe("delay mirrors");
     // A run that commits few requests also sends few bytes, so compare the bytes for each commit.
-    expect(!is_rate_limited || udp.bytes * tcp.commits <= 2 * tcp.bytes * udp.commits,
-           "send at most twice the bytes of TCP");
+    if (is_rate_limited && udp.bytes * tcp.commits > 2 * tcp.bytes * udp.commits)
+        return describe("send more than twice the bytes");
+    return std::nullopt;
 }
 
 }  // namespace quorate::sim

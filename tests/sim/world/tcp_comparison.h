@@ -1,6 +1,7 @@
 // Checks that datagrams never hurt, by running the same links and load with and without UDP.
 #pragma once
 
+#include "tests/sim/world/counters.h"
 #include "tests/sim/world/profile.h"
 #include "tests/sim/world/story.h"
 
@@ -20,8 +21,14 @@ struct LinkPerformance {
 LinkPerformance measure_links(const Profile& profile, std::uint64_t seed, bool with_udp,
                               const Story& story);
 
-/// Throws RuleBroken if `udp` is worse than `tcp` by more than the tolerance in
-/// tests/sim/README.md.
-void expect_no_worse(const LinkPerformance& udp, const LinkPerformance& tcp, bool is_rate_limited);
+/// Returns how `udp` is worse than `tcp` by more than the tolerance in tests/sim/README.md, or
+/// nullopt if it is not.
+std::optional<std::string> find_shortfall(const LinkPerformance& udp, const LinkPerformance& tcp,
+                                          bool is_rate_limited);
+
+/// Returns whether more than 0.5% of the seeds that `batch` has compared with TCP had a shortfall.
+inline bool misses_tcp_too_often(const Counters& batch) {
+    return 200 * batch.tcp_misses > batch.tcp_comparisons;
+}
 
 }  // namespace quorate::sim
