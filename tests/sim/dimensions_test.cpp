@@ -15,6 +15,8 @@ using namespace std::chrono_literals;
 TEST(Dimensions, ParsesListsAndRejectsUnknownNames) {
     EXPECT_EQ(parse_dimensions("disks,size")->describe(), "size,disks");
     EXPECT_FALSE(parse_dimensions("none")->any());
+    EXPECT_TRUE(parse_dimensions("operator")->mistakes);
+    EXPECT_EQ(parse_dimensions("all"), default_dimensions);
     for (const char* invalid : {"", "size,", "disk"}) {
         EXPECT_FALSE(parse_dimensions(invalid)) << invalid;
     }

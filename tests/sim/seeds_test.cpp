@@ -106,6 +106,17 @@ TEST(Seeds, EachDimensionHasSeedsThatPassAllPhases) {
     }
 }
 
+TEST(Seeds, TheFirstSeedsWithAMistakePass) {
+    for (const auto run : {run_seed, run_durable_seed, run_default_seed, run_packet_seed}) {
+        for (std::uint64_t seed = 1, mistakes = 0; mistakes < runs(16); ++seed) {
+            const Verdict verdict =
+                run(seed, {.dimensions = {.mistakes = true}, .only_dimensions = true});
+            EXPECT_TRUE(verdict.ok()) << verdict.describe();
+            mistakes += verdict.counters.mistakes;
+        }
+    }
+}
+
 void play_file(const char* path, Verdict (*run)(std::uint64_t, const RunOptions&)) {
     std::ifstream file(path);
     ASSERT_TRUE(file) << path;

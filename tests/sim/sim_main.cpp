@@ -9,8 +9,10 @@
 // --require-coverage: a branch of the core's world that was never reached is a failure.
 // --only-machines: skip the seeds of the range that run no user state machines.
 // --dimensions: the dimensions that seeds may enable (README.md, Dimensions).
-// --only-dimensions: skip the seeds of the range that enable none.
-// Exit status: 0 every rule held, 1 a seed failed or too many missed the comparison with TCP, 64 bad usage.
+// --only-dimensions: skip the seeds of the range that enable none. A seed that enables only
+//     `operator` skips its other phases.
+// Exit status: 0 every rule held, 1 a seed failed or too many missed the comparison with TCP, 64
+// bad usage.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -153,9 +155,11 @@ bool run_groups(const Arguments& arguments, const char* world,
                 sim::Verdict (*run_one)(std::uint64_t, const sim::RunOptions&)) {
     const auto begin = std::chrono::steady_clock::now();
     if (!arguments.seed) return judge_batch(world, run_all(arguments.range), begin);
-    const auto verdict = run_one(*arguments.seed, {.trace = arguments.trace,
-                                                   .plain_messages = arguments.plain_messages,
-                                                   .dimensions = arguments.range.dimensions});
+    const auto verdict =
+        run_one(*arguments.seed, {.trace = arguments.trace,
+                                  .plain_messages = arguments.plain_messages,
+                                  .dimensions = arguments.range.dimensions,
+                                  .only_dimensions = arguments.range.only_dimensions});
     if (!verdict.ok() || verdict.tcp_shortfall) std::printf("%s\n", verdict.describe().c_str());
     return judge_batch(world, verdict.counters, begin);
 }

@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 50> told = {{
+constexpr std::array<Field, 51> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -52,6 +52,7 @@ constexpr std::array<Field, 50> told = {{
     {&Counters::tcp_misses, "of them missed"},
     {&Counters::incidents, "incidents"},
     {&Counters::ledger_writes, "writes during incidents"},
+    {&Counters::mistakes, "operator mistakes"},
     {&Counters::exempt_surplus, "seeds exempt for a surplus machine"},
     {&Counters::exempt_max_voters, "for limited voters"},
     {&Counters::exempt_majority_lost, "for a lost majority"},

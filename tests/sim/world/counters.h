@@ -58,6 +58,7 @@ struct Counters {
     std::uint64_t tcp_misses = 0;  ///< comparisons in which datagrams were worse
     std::uint64_t incidents = 0;
     std::uint64_t ledger_writes = 0;
+    std::uint64_t mistakes = 0;
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).
     std::uint64_t exempt_surplus = 0;
     std::uint64_t exempt_max_voters = 0;

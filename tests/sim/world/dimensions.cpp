@@ -19,13 +19,14 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 6> dimension_names = {{
+constexpr std::array<DimensionName, 7> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
     {&Dimensions::disks, "disks", 3},
     {&Dimensions::clocks, "clocks", 6},
     {&Dimensions::components, "components", 6},
+    {&Dimensions::mistakes, "operator", 0},  // see has_mistake()
 }};
 
 template <class Value>
@@ -205,6 +206,10 @@ std::optional<Dimensions> parse_dimensions(std::string_view text) {
         if (!is_known) return std::nullopt;
     }
     return parsed;
+}
+
+bool has_mistake(std::uint64_t seed, Dimensions allowed) {
+    return allowed.mistakes && base::Random(seed ^ 0x09e2a702ULL).one_in(3);
 }
 
 void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {

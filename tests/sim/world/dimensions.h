@@ -21,6 +21,7 @@ struct Dimensions {
     bool disks = false;
     bool clocks = false;
     bool components = false;
+    bool mistakes = false;  ///< the dimension `operator`
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -30,14 +31,22 @@ struct Dimensions {
 
 /// The dimensions that fresh seeds may enable unless --dimensions is given. The product must pass
 /// them.
-inline constexpr Dimensions default_dimensions{
-    .size = true, .fleet = true, .links = true, .disks = true, .clocks = true, .components = true};
+inline constexpr Dimensions default_dimensions{.size = true,
+                                               .fleet = true,
+                                               .links = true,
+                                               .disks = true,
+                                               .clocks = true,
+                                               .components = true,
+                                               .mistakes = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);
 
-/// Enables a random subset of `allowed` in `profile`, and draws their parameters.
+/// Enables a random subset of `allowed` in `profile`, and draws their parameters. Never enables
+/// `operator`, which has a profile of its own (mistakes.h).
 void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed);
+/// Returns whether the seed enables the dimension `operator`.
+bool has_mistake(std::uint64_t seed, Dimensions allowed);
 
 /// Returns `low` or `high` in half of the calls, and otherwise a time between them.
 Nanos draw_extreme(base::Random& random, Nanos low, Nanos high);

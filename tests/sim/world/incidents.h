@@ -6,7 +6,6 @@
 // phase.
 #pragma once
 
-#include "storage/recovery.h"
 #include "tests/sim/rules/write_ledger.h"
 
 namespace quorate::sim {
@@ -33,7 +32,6 @@ private:
     const Process* find_sole_leader();
 
     // ---- incidents_disks.cpp: each requires a stopped machine ----
-    storage::Survey survey(Node node);
     void install(Node node, const DiskImage& image, const std::string& incident);
     void install_copy(Node node, const DiskImage& image, const std::string& incident);
     void flip_bit(Node node);

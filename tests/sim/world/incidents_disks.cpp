@@ -1,8 +1,7 @@
 // Implements what Incidents does to the data directory of a stopped machine.
-#include "codec/snapshot_image.h"
 #include "storage/blocks.h"
 #include "storage/refounding.h"
-#include "tests/sim/rules/rule_broken.h"
+#include "tests/sim/world/directory_commands.h"
 #include "tests/sim/world/incidents.h"
 
 namespace quorate::sim {
@@ -28,11 +27,6 @@ std::size_t used_length(const std::string& bytes) {
 
 }  // namespace
 
-storage::Survey Incidents::survey(Node node) {
-    return storage::survey(world_.folder(node), world_.disk_image(node).owner,
-                           [] { return std::make_shared<codec::StoredImageReader>(); });
-}
-
 void Incidents::install(Node node, const DiskImage& image, const std::string& incident) {
     world_.trace("n" + std::to_string(node) + " gets " + incident);
     world_.replace_disk(node, image);
@@ -43,7 +37,7 @@ void Incidents::install(Node node, const DiskImage& image, const std::string& in
 
 void Incidents::install_copy(Node node, const DiskImage& image, const std::string& incident) {
     install(node, image, incident);
-    const storage::Survey found = survey(node);
+    const storage::Survey found = survey_directory(world_, node);
     ledger_.on_copy(node, found.stored.self, found.stored.run);
 }
 
@@ -100,15 +94,14 @@ void Incidents::replace_machine(Node node) {
 }
 
 void Incidents::repair(Node node) {
-    world_.trace("n" + std::to_string(node) + " is repaired");
-    world_.replace_disk(node, {{}, random_.id<MemberId>(), true});
+    repair_directory(world_, node, random_);
     refused_.erase(node);
 }
 
 /// The other machines are off during the recovery, as the manual demands. Some return unrepaired.
 void Incidents::recover(Node node) {
     if (has_recovered_) return;
-    const storage::Survey found = survey(node);
+    const storage::Survey found = survey_directory(world_, node);
     const auto beginning =
         storage::plan_recovery(found, "", world_.clock(node).realtime(), random_);
     if (!beginning) return;
@@ -117,21 +110,10 @@ void Incidents::recover(Node node) {
         stop(other);
         if (other != node && random_.one_in(3)) repair(other);
     }
-    const auto owner = random_.id<MemberId>();
-    CutFolder folder;
-    storage::LogWriter writer(folder, owner, random_.next(), {}, SimDiskSettings{}.limits);
-    QUORATE_CHECK(writer.begin() && writer.add(*beginning) && writer.stop(),
-                  "a write to a working disk must succeed");
-    world_.replace_disk(node, {folder.copy(), owner});
+    write_recovery(world_, node, *beginning, random_);
     refused_.erase(node);
-
-    if (const auto damage = survey(node).damage)
-        broken("a recovered directory can be read", damage->message);
-    const auto incarnation_of = [](const storage::Survey& each) {
-        return codec::LoadedImage::in(*each.stored.base).machine().founding().incarnation;
-    };
-    ledger_.on_recovery(incarnation_of(found), found.stored, incarnation_of(survey(node)));
-    world_.trace("n" + std::to_string(node) + " is recovered");
+    ledger_.on_recovery(incarnation_of(found), found.stored,
+                        incarnation_of(survey_directory(world_, node)));
     history_.insert("a recovery");
     ++world_.counters().incidents;
 }

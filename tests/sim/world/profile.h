@@ -108,7 +108,8 @@ struct Profile {
 
     Dimensions dimensions;  ///< those that this seed enables
     LinkConditions links;
-    Nanos sync_time{};  ///< the duration of every sync on a worn disk
+    Nanos sync_time{};        ///< the duration of every sync on a worn disk
+    bool disks_stall = true;  ///< SimDiskSettings::stalls
     bool mixes_versions =
         false;  ///< true if the replicas of a state machine differ in their version
 

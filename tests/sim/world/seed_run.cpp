@@ -10,6 +10,7 @@
 #include "tests/sim/world/hostile.h"
 #include "tests/sim/world/incidents.h"
 #include "tests/sim/world/liveness.h"
+#include "tests/sim/world/mistakes.h"
 #include "tests/sim/world/operator.h"
 #include "tests/sim/world/outages.h"
 #include "tests/sim/world/outside_clients.h"
@@ -115,7 +116,7 @@ public:
     }
 
     Nanos now() { return world_.scheduler().now(); }
-    std::uint64_t frames() { return world_.network().frames(); }
+    World& world() { return world_; }
     const std::optional<std::string>& tcp_shortfall() const { return tcp_shortfall_; }
 
 private:
@@ -165,8 +166,8 @@ private:
 
 std::string Verdict::describe() const {
     if (ok() && tcp_shortfall) {
-        return "seed " + std::to_string(seed) + " misses the comparison with TCP: " + *tcp_shortfall +
-               "\n  profile: " + profile;
+        return "seed " + std::to_string(seed) +
+               " misses the comparison with TCP: " + *tcp_shortfall + "\n  profile: " + profile;
     }
     if (ok()) return "seed " + std::to_string(seed) + " passes";
     return "seed " + std::to_string(seed) + " breaks the rule \"" + broken->rule + "\" at " +
@@ -175,34 +176,49 @@ std::string Verdict::describe() const {
 
 namespace {
 
-template <class SettlingRule>
-Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options) {
-    if (options.plain_messages) profile.drains = profile.member.drop_stale_leader_messages = false;
-    draw_dimensions(profile, seed, options.dimensions);
-    if (options.only_dimensions && !profile.dimensions.any()) return {};
-    Verdict verdict;
-    verdict.seed = seed;
-    verdict.profile = profile.describe();
-    if (profile.spec.kind == Kind::coordinated) {
-        verdict.counters.exempt_surplus = profile.has_surplus_machine() ? 1 : 0;
-        verdict.counters.exempt_max_voters = profile.limits_voters() ? 1 : 0;
-    }
+/// Runs `phases`, and records their outcome and cost in `verdict`.
+template <class Phases>
+void play_phases(Phases& phases, Verdict& verdict) {
     const base::CheckHandler before = base::set_check_handler(on_check);
-    SeedRun<SettlingRule> run(profile, seed, options, verdict.counters);
     try {
-        run.run();
+        phases.run();
     } catch (const RuleBroken& broken) {
         verdict.broken = broken;
     } catch (const std::exception& error) {
         verdict.broken = RuleBroken{"no exception leaves the library", error.what()};
     }
     base::set_check_handler(before);
-    verdict.at = run.now();
-    verdict.tcp_shortfall = run.tcp_shortfall();
+    verdict.at = phases.world().scheduler().now();
+    verdict.counters.simulated_ms += static_cast<std::uint64_t>(verdict.at / 1ms);
+    verdict.counters.frames += phases.world().network().frames();
+}
+
+template <class SettlingRule>
+Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options) {
+    if (options.plain_messages) profile.drains = profile.member.drop_stale_leader_messages = false;
+    draw_dimensions(profile, seed, options.dimensions);
+    const bool makes_mistake = has_mistake(seed, options.dimensions);
+    const bool has_faults = !options.only_dimensions || profile.dimensions.any();
+    if (!makes_mistake && !has_faults) return {};
+    Verdict verdict;
+    verdict.seed = seed;
+    verdict.profile = profile.describe();
+    if (makes_mistake) {
+        const Story story(options.trace);
+        Mistakes mistakes(profile, seed, story, verdict.counters);
+        play_phases(mistakes, verdict);
+    }
+    if (has_faults && verdict.ok()) {
+        if (profile.spec.kind == Kind::coordinated) {
+            verdict.counters.exempt_surplus = profile.has_surplus_machine() ? 1 : 0;
+            verdict.counters.exempt_max_voters = profile.limits_voters() ? 1 : 0;
+        }
+        SeedRun<SettlingRule> run(profile, seed, options, verdict.counters);
+        play_phases(run, verdict);
+        verdict.tcp_shortfall = run.tcp_shortfall();
+    }
     verdict.counters.seeds = 1;
     verdict.counters.failed = verdict.ok() ? 0 : 1;
-    verdict.counters.simulated_ms = static_cast<std::uint64_t>(run.now() / 1ms);
-    verdict.counters.frames = run.frames();
     return verdict;
 }
 

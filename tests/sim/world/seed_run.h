@@ -23,7 +23,7 @@ struct RunOptions {
     /// Either feature changes a seed's schedule, and most pinned seeds need the one without them.
     bool plain_messages = false;
     Dimensions dimensions = {};    ///< those that the seed may enable
-    bool only_dimensions = false;  ///< skips the seed if it enables none
+    bool only_dimensions = false;  ///< skips the seed's random faults if no dimension affects them
 };
 
 struct Verdict {

@@ -27,20 +27,24 @@ World::World(const Profile& profile, std::uint64_t seed, const Story& story, Cou
         if (Process* process = find(from)) referee_.sends(*process, frame);
     };
     network_.took = [this](const Payload& frame) { referee_.taken(frame); };
-    for (Node node = 0; node < profile.machines; ++node) {
-        const double error = profile.rate_error() * (2 * random_.unit() - 1);
-        const Nanos uptime = random_.between(10s, 100'000s);
-        machines_.emplace_back(
-            scheduler_,
-            SimClock::Settings{
-                .monotonic = uptime,
-                .elapsed = uptime + random_.between(0s, 1000s),
-                .raw = uptime / 2,
-                .realtime = SimClock::epoch + random_.between(0s, profile.wall_clock_spread),
-                .rate_error = error});
-        machines_.back().host = node + 1;
-        machines_.back().owner = {1, node + 1};
-    }
+    for (Node node = 0; node < profile.machines; ++node) add_machine();
+}
+
+Node World::add_machine() {
+    const Node node = machines();
+    if (node >= profile_.machines) network_.add_node();
+    const double error = profile_.rate_error() * (2 * random_.unit() - 1);
+    const Nanos uptime = random_.between(10s, 100'000s);
+    machines_.emplace_back(
+        scheduler_, SimClock::Settings{.monotonic = uptime,
+                                       .elapsed = uptime + random_.between(0s, 1000s),
+                                       .raw = uptime / 2,
+                                       .realtime = SimClock::epoch +
+                                                   random_.between(0s, profile_.wall_clock_spread),
+                                       .rate_error = error});
+    machines_.back().host = node + 1;
+    machines_.back().owner = {1, node + 1};
+    return node;
 }
 
 std::string World::endpoint_of(Node node) const {
@@ -83,11 +87,12 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
         const double error = profile_.rate_error();
         options.raw_drift_ppm = static_cast<std::int64_t>(1e6 * 2 * error / (1 - error)) + 1;
     }
-    options.member.listen = options.member.advertise = process.endpoint;
-    options.member.also_advertise = network_.further_endpoints(process.endpoint);
     options.member.role = profile_.role_of(node);
     if (profile_.preferences) options.member.priority = static_cast<std::uint8_t>(node % 3);
     options.member.timed_messages = node % 2 == 0;
+    if (configure) configure(node, options);
+    options.member.listen = options.member.advertise = process.endpoint;
+    options.member.also_advertise = network_.further_endpoints(process.endpoint);
     if (!profile_.beacon) options.member.beacon.clear();
     for (Node anchor = 0; anchor < std::min<Node>(profile_.anchors, machines()); ++anchor) {
         if (anchor != node) options.member.seeds.push_back(endpoint_of(anchor));
@@ -156,7 +161,9 @@ void World::start(Node node, bool move) {
     process.level = options.level;
     process.stated_clock_error = options.member.clock_error;
     io::LogStore::Stored stored;
-    if (profile_.is_durable(node)) stored = open_disk(node, process);
+    if (options.spec.durable &&
+        (profile_.observers_keep_data || options.member.role != Role::observer))
+        stored = open_disk(node, process, options.member);
     process.loop = std::make_unique<group::GroupLoop>(
         std::move(options), process.clock, *process.transport, process.mailbox, process.alarm,
         process.disk.get(), std::move(stored));
@@ -201,10 +208,10 @@ bool World::run_until(Nanos timeout, const std::function<bool()>& condition) {
     return true;
 }
 
-io::LogStore::Stored World::open_disk(Node node, Process& process) {
+io::LogStore::Stored World::open_disk(Node node, Process& process, const MemberOptions& member) {
     const MemberId owner = machines_[node].owner;
     CutFolder& kept = folder(node);
-    auto found = storage::load_at_startup(kept, owner, profile_.member);
+    auto found = storage::load_at_startup(kept, owner, member);
     if (!found) broken("a power cut leaves a log that can be read", found.error().message);
     if (found->stored.remains && !referee_.is_dismissed())
         broken("a power cut leaves a log that can be read", found->stored.remains->problem);
@@ -219,7 +226,8 @@ io::LogStore::Stored World::open_disk(Node node, Process& process) {
             self->inputs.written.push_back(std::move(written));
             if (!stopped(self->node))
                 plan_turn(*self, scheduler_.now() + random_.between(5us, 50us));
-        });
+        },
+        SimDiskSettings{.stalls = profile_.disks_stall});
     found->stored.run = process.disk->run();
     found->stored.tokens = process.disk->lineage().tokens;
     machines_[node].only_joins |= !storage::is_gone(kept, storage::only_joins);

@@ -52,6 +52,9 @@ public:
 
     // ---- machines ----
     Node machines() const { return static_cast<Node>(machines_.size()); }
+    /// Adds a machine that reaches all others, and returns its number.
+    Node add_machine();
+    std::string endpoint_of(Node node) const;
     /// Null while nothing runs there.
     Process* process(Node node) { return machines_[node].process.get(); }
     /// All that have not ended, by machine.
@@ -116,6 +119,8 @@ public:
     void set_reading(Process& process, bool reading);
 
     // ---- who reacts ----
+    /// May change the options of a process that is about to start, except for its addresses.
+    std::function<void(Node, group::LoopOptions&)> configure;
     std::function<void(Process&)> on_start;
     /// An event that a component reads.
     std::function<void(Process&, const Event&)> on_event;
@@ -148,14 +153,13 @@ private:
         Nanos sync_time{};
     };
 
-    io::LogStore::Stored open_disk(Node node, Process& process);
+    io::LogStore::Stored open_disk(Node node, Process& process, const MemberOptions& member);
     void receive(Life life, io::TransportEvent event);
     void plan_turn(Process& process, Nanos when);
     void turn(Process& process);
     void check_spinning(Process& process, bool idle);
     void let_component_read(Process& process);
     void run_again(Node node);
-    std::string endpoint_of(Node node) const;
     SimAlarm::Hooks alarm_hooks(Node node, Life life);
     group::LoopOptions loop_options(Node node, Process& process);
 
