@@ -16,7 +16,8 @@ Plant::Plant(const Profile& profile, std::uint64_t seed, const Story& story, Cou
         if (!machine_ || world_.profile().role_of(process.node) == Role::witness) return;
         auto& host = hosts_[process.life];
         host = std::make_unique<ReplicaHost>(world_, process, random_.next());
-        host->version = checker_.suspects().contains(process.node) ? 2 : 1;
+        host->submits_new_commands = checker_.suspects().contains(process.node);
+        host->version = host->submits_new_commands ? 2 : 1;
         host->open(*machine_);
     };
     world_.on_event = [this](Process& process, const Event& event) {

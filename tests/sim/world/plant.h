@@ -17,7 +17,8 @@ public:
     /// Changes the options of a suspect's processes. If empty, they have the usual options.
     std::function<void(group::LoopOptions&)> misconfigure;
 
-    /// Gives each member a replica of version 1, and each suspect one of version 2.
+    /// Gives each member a replica of version 1, and each suspect one of version 2 that submits new
+    /// commands.
     void use_replicas();
     /// Starts the members, and waits until they have data. They keep writing afterwards.
     void found();

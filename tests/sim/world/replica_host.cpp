@@ -33,7 +33,7 @@ struct ReplicaHost::Machine final : StateMachine {
             unreported = true;
             throw std::runtime_error("injected");
         }
-        return std::to_string(state.chain);
+        return version == 1 && command.starts_with('N') ? "unknown" : std::to_string(state.chain);
     }
     std::string snapshot() const override {
         if (state.chain != 0 && draws_fault(20, "an exception in snapshot()")) {
@@ -94,7 +94,7 @@ struct ReplicaHost::Machine final : StateMachine {
             (error.message.find("must not replace the data") != std::string::npos ||
              (!is_awaited() && error.message.find("need version 2") != std::string::npos));
         const bool is_explained =
-            error.code == ErrorCode::refused || is_left_behind ||
+            error.code == ErrorCode::refused || is_left_behind || host.submits_new_commands ||
             (error.code == ErrorCode::diverged && record.tainted) ||
             (error.code == ErrorCode::machine_failed && record.had_faults) ||
             (error.code == ErrorCode::lost && !host.world_.profile().spec.durable);
@@ -212,7 +212,8 @@ const group::MachineReplica& ReplicaHost::replica(const MachineRecord& machine) 
 
 void ReplicaHost::submit(MachineRecord& machine) {
     if (!replica(machine).accepts_commands()) return;
-    const std::string command = compose_message('c', life_, ++submitted_, random_.below(200));
+    const std::string command =
+        compose_message(submits_new_commands ? 'N' : 'c', life_, ++submitted_, random_.below(200));
     const consensus::AddressedCommand addressed{machine.name, command};
     std::string bytes(addressed.size(), '\0');
     addressed.write(bytes.data());
@@ -280,7 +281,7 @@ void ReplicaHost::complete(const RequestDone& posted) {
             });
         }
     } else if (!request.command.empty()) {
-        check_outcome(posted, request);
+        if (!submits_new_commands) check_outcome(posted, request);
     } else if (local.replica != nullptr) {
         if (const auto fault = local.replica->fault()) {
             last_error = fault;

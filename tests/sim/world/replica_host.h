@@ -67,6 +67,9 @@ public:
     /// The version of the replicas that open() creates. Version 1 cannot read the snapshots of
     /// version 2.
     std::uint32_t version = 0;
+    /// If true, this host submits commands that version 1 does not know. The members outrank it, so
+    /// its replies and error reports are not checked.
+    bool submits_new_commands = false;
     bool injects_faults = false;
     /// If true, apply() throws for certain commands, which are the same on every host with this
     /// flag.
