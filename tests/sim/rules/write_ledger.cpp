@@ -179,7 +179,26 @@ void WriteLedger::on_turned(const Process& process) {
     data_seen_at_.erase(process.node);
     refused_.erase(process.node);
     if (process.disk && world_.profile().dimensions.disks) track_runs(process);
+    if (recovered_) track_recovery(process);
     if (process.holds_lease()) check_lease_holder(process);
+}
+
+/// A recovery is needless if its predecessor has had a leader for longer than the recovered
+/// members can prove to have run.
+void WriteLedger::track_recovery(const Process& process) {
+    const Nanos now = world_.scheduler().now();
+    const Timing& timing = world_.profile().slowest_timing();
+    const bool is_led = now < led_at_ + timing.peer_timeout + 4 * timing.election_max;
+    if (process.incarnation() == superseded_ &&
+        process.loop->raft()->role() == raft::Role::leader) {
+        if (!is_led) led_since_ = now;
+        led_at_ = now;
+    }
+    if (process.incarnation() != recovered_) return;
+    if (recovered_lives_.insert(process.life).second) recovered_started_at_ = now;
+    const auto drift = std::chrono::duration_cast<Nanos>((now - recovered_started_at_) *
+                                                         world_.profile().member.clock_drift);
+    was_recovery_needless_ |= is_led && led_since_ <= recovered_started_at_ + drift;
 }
 
 void WriteLedger::check_founding(const Process& founder) {
@@ -252,7 +271,7 @@ void WriteLedger::end_rollbacks(const Process& leader) {
 
 void WriteLedger::check_survivor(const Process& leader) const {
     // The recovered incarnation may itself have been destroyed before the meeting.
-    if (leader.incarnation() == superseded_ && damaged_.empty()) {
+    if (leader.incarnation() == superseded_ && damaged_.empty() && !was_recovery_needless_) {
         broken("a recovered incarnation supersedes its predecessor",
                leader.label() + " still leads " + brief(superseded_));
     }

@@ -53,6 +53,7 @@ private:
     void note_moved_card(const Process& receiver, const wire::Header& header);
     void check_lease_holder(const Process& leader);
     void end_rollbacks(const Process& leader);
+    void track_recovery(const Process& process);
     /// Throws RuleBroken, unless a copied directory is in use that no machine in reach of `process`
     /// can recognize.
     void fail(const Process& process, const std::string& rule, const std::string& details);
@@ -98,6 +99,13 @@ private:
 
     IncarnationId superseded_;
     IncarnationId recovered_;
+    /// The latest period in which the superseded incarnation had a leader, apart from failovers.
+    Nanos led_since_ = base::never;
+    Nanos led_at_ = base::long_ago;
+    /// The latest start of a member of the recovered incarnation, whose age may restart there.
+    Nanos recovered_started_at_{};
+    std::set<Life> recovered_lives_;
+    bool was_recovery_needless_ = false;
     FencingToken highest_token_;
 };
 
