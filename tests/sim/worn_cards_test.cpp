@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 
 class Cards : public testing::Test, protected SmallWorld {
 protected:
-    explicit Cards(bool auto_repair = false, Node size = 3, Node spares = 0)
-        : SmallWorld(profile_with(auto_repair, size, spares)) {
+    explicit Cards(bool auto_repair = false, Node size = 3, Node spares = 0, Node witnesses = 0)
+        : SmallWorld(profile_with(auto_repair, size, spares, witnesses)) {
         world_.dismiss_referee();  // Its invariants assume that disks keep their contents.
         world_.on_event = [this](Process& process, const Event& event) {
             if (const auto* refused = std::get_if<Refused>(&event))
@@ -23,10 +23,11 @@ protected:
         for (Node node = 0; node < size; ++node) world_.start(node);
         await_spare_voters((size - 1) / 2);
     }
-    static Profile profile_with(bool auto_repair, Node size, Node spares) {
+    static Profile profile_with(bool auto_repair, Node size, Node spares, Node witnesses) {
         Profile profile = group_of(size, true);
         profile.member.auto_repair = auto_repair;
         profile.machines += spares;
+        profile.witnesses = witnesses;
         profile.dimensions.disks = true;  // makes stop() a clean stop
         profile.compaction = {.after_entries = 40, .keep_entries = 4};
         return profile;
@@ -400,6 +401,24 @@ TEST_F(HealingCards, AnIntactMemberDoesNotAdoptTheHistoryOfARestoredMajority) {
     expect_refusal(0, "conflict with the group's log");
     EXPECT_FALSE(world_.disk_image(0).files.contains(storage::only_joins));
     write(1, "/next");
+}
+
+class HealingPairWithWitness : public Cards {
+protected:
+    HealingPairWithWitness() : Cards(true, 3, 0, 1) {}
+};
+
+TEST_F(HealingPairWithWitness, TheLastStoredCopyIsKeptWhileTheLeadersDiskHangs) {
+    const Node leader = world_.leader().value();
+    const Node follower = 2 - leader;
+    world_.process(leader)->disk->hold_for(30s);
+    write(leader, "/last");
+    world_.kill(follower);
+    damage(follower, "state-");
+    expect_no_repair(follower);
+    EXPECT_NE(status(follower).join_problem.find("only stored copy"), std::string::npos)
+        << status(follower).join_problem;
+    EXPECT_TRUE(world_.run_until(30s, [&] { return has(follower, "/last"); })) << world_.describe();
 }
 
 }  // namespace
