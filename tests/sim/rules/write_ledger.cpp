@@ -65,7 +65,8 @@ void WriteLedger::on_frame(const Process& process, const wire::Header& header) {
         if (sender->loop->id() == header.sender &&
             world_.profile().role_of(sender->node) == Role::member &&
             sender->mailbox.registry().find(writes->second.front().path)) {
-            data_seen_at_[process.node].insert(sender->node);
+            seen_data_[process.node].try_emplace(sender->node,
+                                                 SeenData{process.life, world_.scheduler().now()});
         }
     }
 }
@@ -103,8 +104,8 @@ void WriteLedger::note_moved_card(const Process& receiver, const wire::Header& h
 
 void WriteLedger::on_damage(Node node) {
     damaged_.insert(node);
-    data_seen_at_.erase(node);
-    for (auto& [blank, holders] : data_seen_at_) holders.erase(node);
+    seen_data_.erase(node);
+    for (auto& [blank, holders] : seen_data_) holders.erase(node);
 }
 
 void WriteLedger::on_copy(Node node, MemberId member, std::uint64_t run) {
@@ -173,10 +174,22 @@ void WriteLedger::on_recovery(IncarnationId from, const io::LogStore::Stored& lo
     std::ranges::copy_if(acknowledged_[from], std::back_inserter(acknowledged_[to]), is_in_log);
 }
 
+/// A member writes down the holders of data at its next heartbeat. If it ends before that, its next
+/// process cannot know of them.
+void WriteLedger::track_seen_data(const Process& process) {
+    auto& holders = seen_data_[process.node];
+    std::erase_if(holders, [&](const auto& each) {
+        return each.second.life != process.life && !each.second.is_stored;
+    });
+    const Nanos due = world_.scheduler().now() - 2 * world_.profile().slowest_timing().heartbeat;
+    for (auto& [node, seen] : holders) seen.is_stored |= seen.at < due;
+}
+
 void WriteLedger::on_turned(const Process& process) {
+    track_seen_data(process);
     if (!process.incarnation() || is_void()) return;
     if (acknowledged_.try_emplace(process.incarnation()).second) check_founding(process);
-    data_seen_at_.erase(process.node);
+    seen_data_.erase(process.node);
     refused_.erase(process.node);
     if (process.disk && world_.profile().dimensions.disks) track_runs(process);
     if (recovered_) track_recovery(process);
@@ -212,9 +225,9 @@ void WriteLedger::check_founding(const Process& founder) {
             fail(*each, "no acknowledged write is lost",
                  each->label() + " founds a group although its disk is intact");
     }
-    if (const std::set<Node>& holders = data_seen_at_[founder.node]; !holders.empty()) {
+    if (const auto& holders = seen_data_[founder.node]; !holders.empty()) {
         broken("no group is founded beside visible data",
-               founder.label() + " founds one although n" + std::to_string(*holders.begin()) +
+               founder.label() + " founds one although n" + std::to_string(holders.begin()->first) +
                    " has replied to its machine");
     }
     world_.counters().exempt_majority_lost = 1;

@@ -47,6 +47,7 @@ private:
         raft::Term term = 0;  ///< 0 if the entry was compacted before its acknowledgement
     };
     void check_founding(const Process& founder);
+    void track_seen_data(const Process& process);
     void track_runs(const Process& process);
     void forget_unsynced_runs(const Process& process);
     void track_reach(const Process& process);
@@ -64,8 +65,13 @@ private:
     std::map<Life, std::size_t> verified_;  ///< how many of them each lease holder is known to have
     std::set<Life> writers_;
     std::uint64_t written_ = 0;
-    /// For each blank machine, the holders of data that have replied to any of its processes.
-    std::map<Node, std::set<Node>> data_seen_at_;
+    /// A holder of data that has replied to a blank machine.
+    struct SeenData {
+        Life life = 0;  ///< the process that got the reply
+        Nanos at{};
+        bool is_stored = false;  ///< true once that process has had the time to store it
+    };
+    std::map<Node, std::map<Node, SeenData>> seen_data_;  ///< by blank machine and holder
     std::set<Node> refused_;  ///< the machines whose last process was refused
     std::set<Node> damaged_;
     /// For each machine, the newest start of each member that its roster has listed.

@@ -143,6 +143,7 @@ void Mistakes::replace_majority() {
         });
         if (!waits) broken("a blank member reports that it waits for data", world_.describe());
     }
+    world_.run_for(2 * profile_.slowest_timing().heartbeat);  // They store what they have heard.
 }
 
 /// Follows the manual for a group that has lost its majority.
