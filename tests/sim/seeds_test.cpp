@@ -273,6 +273,13 @@ TEST(Seeds, TwoMovedMembersOfALeaderlessGroupFindEachOther) {
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 
+TEST(Seeds, AStrayProcessEndsNoMemberOfALeaderlessGroup) {
+    for (const std::uint64_t seed : {53, 23, 181, 339}) {
+        const Verdict verdict = run_default_seed(seed, {.dimensions = {.mistakes = true}});
+        EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    }
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

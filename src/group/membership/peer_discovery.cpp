@@ -560,15 +560,23 @@ void PeerDiscovery::share_founders() {
 /// Decides which of two members with conflicting specs yields, that is, leaves. This member never
 /// yields if neither spec is leaderless, if it has ever been in an incarnation, or if it is already
 /// leaving. Otherwise the first matching rule applies:
-/// 1. This member yields if the peer is in an incarnation that has a quorum.
-/// 2. This member stays if it is in a leaderless group with other members.
-/// 3. This member yields if the peer is in a leaderless group with other members.
-/// 4. If only one of the two has a leaderless spec, that member yields.
-/// 5. If both specs are leaderless, the member with the greater id yields.
+/// 1. If the peer is alone, it may be a stray process. This member then stays if its own
+///    leaderless group has size 1 or has ever had another member. It also stays during its first
+///    election_min, so that its own group has time to reply.
+/// 2. This member yields if the peer is in an incarnation that has a quorum.
+/// 3. This member stays if it is in a leaderless group with other members.
+/// 4. This member yields if the peer is in a leaderless group with other members.
+/// 5. If only one of the two has a leaderless spec, that member yields.
+/// 6. If both specs are leaderless, the member with the greater id yields.
 bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const {
     const bool ours = context_.is_leaderless();
     const bool other = theirs.kind == Kind::default_kind;
     if ((!ours && !other) || group_.was_inside || context_.leaving || peer.same_spec) return false;
+    const bool is_alone = peer.standing.quorum ? theirs.size == 1 : !peer.standing.company;
+    const bool has_worked =
+        had_company_ || group_.members_met.size() > 1 || (ours && context_.options.spec.size == 1);
+    const bool is_new = context_.now() - context_.timing().election_min < started_at_;
+    if (is_alone && (has_worked || is_new)) return false;
     if (peer.standing.quorum) return true;
     if (group_.members_met.size() > 1) return false;
     if (peer.standing.company) return true;

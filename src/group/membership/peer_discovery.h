@@ -43,6 +43,7 @@ public:
 
     void on_turn() {
         if (started_at_ == base::never) started_at_ = context_.now();
+        had_company_ |= group_.members_met.size() > 1;
         if (sender_.own_endpoint() != announced_endpoint_) announce_move();
         send_hellos();
         announce();
@@ -126,6 +127,7 @@ private:
     SeniorityFor seniority_for_;
     std::string announced_endpoint_;  ///< This member's endpoint, as last announced to its peers.
     Nanos started_at_ = base::never;
+    bool had_company_ = false;  ///< True once this leaderless member has had another in its list.
     Nanos announce_at_{};
     Nanos knocked_at_ = base::long_ago;
     /// Of the beacons that arrived before next_dial_at(), the one with the smallest sender id. That
