@@ -408,6 +408,21 @@ protected:
     HealingPairWithWitness() : Cards(true, 3, 0, 1) {}
 };
 
+TEST_F(HealingPairWithWitness, ADirectoryIsRefusedIfTheRoleChangesToOrFromWitness) {
+    for (const Node node : {1, 2}) {
+        stop({node});
+        world_.configure = [node](Node, group::LoopOptions& options) {
+            options.member.role = node == 1 ? Role::member : Role::witness;
+        };
+        start({node});
+        expect_refusal(node, "start with the former role");
+        world_.configure = nullptr;
+        start({node});
+        write(0, "/n" + std::to_string(node));
+        await_spare_voters();
+    }
+}
+
 TEST_F(HealingPairWithWitness, TheLastStoredCopyIsKeptWhileTheLeadersDiskHangs) {
     const Node leader = world_.leader().value();
     const Node follower = 2 - leader;

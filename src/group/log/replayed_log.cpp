@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ids.h"
 #include "codec/snapshot_image.h"
 
 namespace quorate::group {
@@ -34,6 +35,23 @@ ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
         std::make_unique<consensus::StateMachine>(codec::LoadedImage::in(*stored.base).machine());
     apply(*again.machine, stored.entries);
     return again;
+}
+
+std::optional<Role> stored_role(const io::LogStore::Stored& stored) {
+    std::optional<Role> role;
+    // An evicted voter is missing from the roster, but keeps its seat.
+    const raft::Configuration& seats = stored.base->configuration;
+    if (seats.is_voter(stored.self))
+        role = base::is_among(stored.self, seats.witnesses) ? Role::witness : Role::member;
+    if (const auto* own = codec::LoadedImage::in(*stored.base).machine().find_member(stored.self))
+        role = own->role;
+    for (const raft::Entry& entry : stored.entries) {
+        if (entry.kind != raft::EntryKind::command) continue;
+        const auto command = consensus::decode(entry.data);
+        const auto* join = command ? std::get_if<consensus::Join>(&*command) : nullptr;
+        if (join != nullptr && join->member.id == stored.self) role = join->member.role;
+    }
+    return role;
 }
 
 }  // namespace quorate::group

@@ -30,4 +30,8 @@ struct ReplayedLog {
 ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
                        std::optional<raft::Index> wanted);
 
+/// Returns the role with which the member last joined, according to `stored`, which must have a
+/// snapshot. Returns nullopt if `stored` no longer shows it.
+std::optional<Role> stored_role(const io::LogStore::Stored& stored);
+
 }  // namespace quorate::group
