@@ -183,7 +183,7 @@ void Mistakes::mistype_newcomer() {
 void Mistakes::retime_below_round_trip() {
     note("retime below the round trip");
     const Nanos round_trip = 2 * profile_.weather.delay_min;
-    const Nanos election_min = draw_extreme(random_, round_trip / 2, round_trip);
+    const Nanos election_min = draw_extreme(random_, round_trip / 2, round_trip * 9 / 10);
     plant_.retime({election_min / 3, election_min, 2 * election_min, 7 * election_min});
 }
 

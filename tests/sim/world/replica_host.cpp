@@ -93,9 +93,11 @@ struct ReplicaHost::Machine final : StateMachine {
             version == 1 &&
             (error.message.find("must not replace the data") != std::string::npos ||
              (!is_awaited() && error.message.find("need version 2") != std::string::npos));
+        const bool names_observer = record.has_new_commands && error.code == ErrorCode::diverged &&
+                                    error.message.find("is an observer") != std::string::npos;
         const bool is_explained =
-            error.code == ErrorCode::refused || is_left_behind || host.submits_new_commands ||
-            (error.code == ErrorCode::diverged && record.tainted) ||
+            error.code == ErrorCode::refused || names_observer || is_left_behind ||
+            host.submits_new_commands || (error.code == ErrorCode::diverged && record.tainted) ||
             (error.code == ErrorCode::machine_failed && record.had_faults) ||
             (error.code == ErrorCode::lost && !host.world_.profile().spec.durable);
         if (!is_explained) broken("a replica reports only real faults", who + ": " + error.message);
@@ -212,6 +214,7 @@ const group::MachineReplica& ReplicaHost::replica(const MachineRecord& machine) 
 
 void ReplicaHost::submit(MachineRecord& machine) {
     if (!replica(machine).accepts_commands()) return;
+    machine.has_new_commands |= submits_new_commands;
     const std::string command =
         compose_message(submits_new_commands ? 'N' : 'c', life_, ++submitted_, random_.below(200));
     const consensus::AddressedCommand addressed{machine.name, command};
