@@ -415,7 +415,7 @@ TEST_F(HealingPairWithWitness, ADirectoryIsRefusedIfTheRoleChangesToOrFromWitnes
             options.member.role = node == 1 ? Role::member : Role::witness;
         };
         start({node});
-        expect_refusal(node, "start with the former role");
+        expect_refusal(node, "start with its former role");
         world_.configure = nullptr;
         start({node});
         write(0, "/n" + std::to_string(node));

@@ -37,21 +37,24 @@ ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
     return again;
 }
 
-std::optional<Role> stored_role(const io::LogStore::Stored& stored) {
-    std::optional<Role> role;
+bool contradicts_role(const io::LogStore::Stored& stored, Role role) {
+    const bool is_witness = role == Role::witness;
+    const auto contradicts = [&](const consensus::MemberRecord& member) {
+        return member.id == stored.self && (member.role == Role::witness) != is_witness;
+    };
     // An evicted voter is missing from the roster, but keeps its seat.
     const raft::Configuration& seats = stored.base->configuration;
-    if (seats.is_voter(stored.self))
-        role = base::is_among(stored.self, seats.witnesses) ? Role::witness : Role::member;
-    if (const auto* own = codec::LoadedImage::in(*stored.base).machine().find_member(stored.self))
-        role = own->role;
+    if (seats.is_voter(stored.self) && base::is_among(stored.self, seats.witnesses) != is_witness)
+        return true;
+    if (std::ranges::any_of(codec::LoadedImage::in(*stored.base).machine().roster(), contradicts))
+        return true;
     for (const raft::Entry& entry : stored.entries) {
         if (entry.kind != raft::EntryKind::command) continue;
         const auto command = consensus::decode(entry.data);
         const auto* join = command ? std::get_if<consensus::Join>(&*command) : nullptr;
-        if (join != nullptr && join->member.id == stored.self) role = join->member.role;
+        if (join != nullptr && contradicts(join->member)) return true;
     }
-    return role;
+    return false;
 }
 
 }  // namespace quorate::group

@@ -30,8 +30,9 @@ struct ReplayedLog {
 ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
                        std::optional<raft::Index> wanted);
 
-/// Returns the role with which the member last joined, according to `stored`, which must have a
-/// snapshot. Returns nullopt if `stored` no longer shows it.
-std::optional<Role> stored_role(const io::LogStore::Stored& stored);
+/// Returns whether `stored`, which must have a snapshot, lists the member as a witness although
+/// `role` is another, or the reverse. A restart changes neither a seat nor a roster entry, so any
+/// such record counts. Returns false if `stored` no longer lists the member.
+bool contradicts_role(const io::LogStore::Stored& stored, Role role);
 
 }  // namespace quorate::group

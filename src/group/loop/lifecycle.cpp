@@ -63,16 +63,14 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     if (stored.refusal) return refuse(stored.refusal->reason);
     if (stored.remains) return auto_repair_.begin(std::move(*stored.remains));
     const MemberOptions& member = context_.options.member;
-    // A witness applies no application entries. With the wrong role, this member could lead with an
-    // incomplete state and replicate it.
-    const bool is_witness = member.role == Role::witness;
-    if ((stored_role(stored).value_or(member.role) == Role::witness) != is_witness) {
-        return refuse(std::string("the data directory ") +
-                      (is_witness ? "does not belong" : "belongs") +
-                      " to a witness, but MemberOptions::role " + (is_witness ? "is" : "is not") +
-                      " witness: start with the former role. To change the role, run `quorate "
-                      "repair` on this "
-                      "directory while the other members have a quorum, which discards its data");
+    // A witness applies no application entries, so both changes of the role lose data. A former
+    // witness lacks entries, and a former full member keeps a seat from which it may lead.
+    if (contradicts_role(stored, member.role)) {
+        return refuse(
+            "the role has changed to or from witness since this data directory joined the group. "
+            "If this directory has never run with this role, start with its former role. "
+            "Otherwise run `quorate repair` on it while the other members have a quorum, which "
+            "discards its data");
     }
     // Events up to the persisted applied index are not redelivered, except as requested by
     // replay_from.
