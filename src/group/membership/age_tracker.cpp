@@ -39,7 +39,8 @@ void AgeTracker::recovered(const std::optional<io::Age>& stored) {
         return;
     }
     const MemberRecord* own = group_.find(context_.self);
-    if (own != nullptr && own->run == 0) return;  // This is the first start after a recovery.
+    // The age of a recovery begins with its first start, even if this process ends at once.
+    if (own != nullptr && own->run == 0) return store_age();
     // A version before 0.4.0 has stored no age. The epoch is normally the founding's date.
     const auto today = std::chrono::duration_cast<std::chrono::seconds>(context_.clock.realtime());
     const std::chrono::seconds founded(static_cast<std::int64_t>(group_.machine->founding().epoch));
