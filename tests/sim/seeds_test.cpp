@@ -169,10 +169,12 @@ void expect_packet_seeds_pass(std::initializer_list<std::uint64_t> seeds) {
     }
 }
 
-TEST(Seeds, ASeedThatMissesTheComparisonWithTcpIsCheckedToItsEnd) {
+// This seed is at the limit for the mirror's age, and must pass on either side of it.
+TEST(Seeds, TheComparisonWithTcpDoesNotEndASeed) {
     const Verdict verdict = run_packet_seed(123001585, {.dimensions = *parse_dimensions("all")});
-    EXPECT_TRUE(verdict.ok() && verdict.tcp_shortfall) << verdict.describe();
-    EXPECT_EQ(verdict.counters.tcp_misses, 1U);
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    EXPECT_EQ(verdict.counters.tcp_comparisons, 1U);
+    EXPECT_EQ(verdict.counters.tcp_misses, verdict.tcp_shortfall ? 1U : 0U);
     EXPECT_GT(verdict.counters.liveness_checks, 0U);
 }
 

@@ -196,8 +196,8 @@ void WriteLedger::on_turned(const Process& process) {
     if (process.holds_lease()) check_lease_holder(process);
 }
 
-/// A recovery is needless if its predecessor has had a leader for longer than the recovered
-/// members can prove to have run.
+/// A recovery is needless if its predecessor has had a leader since before the recovered member
+/// first started.
 void WriteLedger::track_recovery(const Process& process) {
     const Nanos now = world_.scheduler().now();
     const Timing& timing = world_.profile().slowest_timing();
@@ -208,7 +208,7 @@ void WriteLedger::track_recovery(const Process& process) {
         led_at_ = now;
     }
     if (process.incarnation() != recovered_) return;
-    if (recovered_lives_.insert(process.life).second) recovered_started_at_ = now;
+    recovered_started_at_ = std::min(recovered_started_at_, now);
     const auto drift = std::chrono::duration_cast<Nanos>((now - recovered_started_at_) *
                                                          world_.profile().member.clock_drift);
     was_recovery_needless_ |= is_led && led_since_ <= recovered_started_at_ + drift;
@@ -283,6 +283,8 @@ void WriteLedger::end_rollbacks(const Process& leader) {
 }
 
 void WriteLedger::check_survivor(const Process& leader) const {
+    if (leader.incarnation() == superseded_ && was_recovery_needless_)
+        world_.counters().exempt_needless_recovery = 1;
     // The recovered incarnation may itself have been destroyed before the meeting.
     if (leader.incarnation() == superseded_ && damaged_.empty() && !was_recovery_needless_) {
         broken("a recovered incarnation supersedes its predecessor",

@@ -108,9 +108,7 @@ private:
     /// The latest period in which the superseded incarnation had a leader, apart from failovers.
     Nanos led_since_ = base::never;
     Nanos led_at_ = base::long_ago;
-    /// The latest start of a member of the recovered incarnation, whose age may restart there.
-    Nanos recovered_started_at_{};
-    std::set<Life> recovered_lives_;
+    Nanos recovered_started_at_ = base::never;  ///< the recovered member's first start
     bool was_recovery_needless_ = false;
     FencingToken highest_token_;
 };

@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 51> told = {{
+constexpr std::array<Field, 52> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -59,6 +59,7 @@ constexpr std::array<Field, 51> told = {{
     {&Counters::exempt_rollback, "for a rollback"},
     {&Counters::exempt_moved_card, "for a moved card"},
     {&Counters::exempt_recover, "for a recovery"},
+    {&Counters::exempt_needless_recovery, "for a needless recovery"},
     {&Counters::exempt_survivor, "for a partly connected survivor"},
 }};
 }  // namespace

@@ -66,6 +66,7 @@ struct Counters {
     std::uint64_t exempt_rollback = 0;
     std::uint64_t exempt_moved_card = 0;
     std::uint64_t exempt_recover = 0;
+    std::uint64_t exempt_needless_recovery = 0;
     std::uint64_t exempt_survivor = 0;
 
     void add(const Counters& other);
