@@ -265,7 +265,10 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
             const Ranking ranking = rank(own_standing(), theirs);
             if (ranking.prevails) log_victory(contest, peer, ranking.ground);
         }
-        note_epoch(theirs);
+        // A restarted rival may have issued tokens, although it no longer knows of a commit.
+        wire::Standing issuer = theirs;
+        if (from.run > 1) issuer.token_epoch = std::max(theirs.token_epoch, theirs.epoch);
+        note_epoch(issuer);
     }
     if (is_holder && (context_.other_leader.empty() || from.sender == other_leader_)) {
         if (context_.other_leader.empty() && group_.leader()) {
