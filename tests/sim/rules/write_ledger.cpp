@@ -192,7 +192,7 @@ void WriteLedger::on_turned(const Process& process) {
     seen_data_.erase(process.node);
     refused_.erase(process.node);
     if (process.disk && world_.profile().dimensions.disks) track_runs(process);
-    if (recovered_) track_recovery(process);
+    track_recovery(process);
     if (process.holds_lease()) check_lease_holder(process);
 }
 
@@ -202,7 +202,7 @@ void WriteLedger::track_recovery(const Process& process) {
     const Nanos now = world_.scheduler().now();
     const Timing& timing = world_.profile().slowest_timing();
     const bool is_led = now < led_at_ + timing.peer_timeout + 4 * timing.election_max;
-    if (process.incarnation() == superseded_ &&
+    if ((!recovered_ || process.incarnation() == superseded_) &&
         process.loop->raft()->role() == raft::Role::leader) {
         if (!is_led) led_since_ = now;
         led_at_ = now;
