@@ -1,5 +1,6 @@
 // Stray and misconfigured members beside a working group (docs/concepts/guarantees.md, Mistakes).
 #include <map>
+#include <stdexcept>
 
 #include "room.h"
 
@@ -10,16 +11,22 @@ namespace {
 struct Site {
     using Hosts = Cluster::Hosts;
 
+    Coordinator& add_host(const CoordinatorOptions& options, const Cluster::Program& program) {
+        Coordinator& host = cluster.add(options, program);
+        indexes[&host] = cluster.hosts().size() - 1;
+        return host;
+    }
     Hosts add(std::size_t count, const GroupSpec& spec) {
         Hosts added;
         while (added.size() < count) {
             const std::string name = "host-" + std::to_string(cluster.hosts().size());
-            added.emplace_back(cluster.add({.component = name}, [=, this](Coordinator& host) {
+            added.emplace_back(add_host({.component = name}, [=, this](Coordinator& host) {
                 const MemberOptions member{.data_dir = spec.durable ? "data" : ""};
                 (void)host.join_group("plant", "A", spec, member);
-                group(host).on_refused(
+                Group& joined = *host.get_group("plant", "A");
+                joined.on_refused(
                     [=, this](const Refused& event) { refusals[name] = event.reason; });
-                group(host).on_group_reset([=, this](const GroupReset&) { ++resets[name]; });
+                joined.on_group_reset([=, this](const GroupReset&) { ++resets[name]; });
             }));
         }
         return added;
@@ -31,10 +38,18 @@ struct Site {
         cluster.partition(existing, added);
         return added;
     }
-    static Group& group(Coordinator& host) { return *host.get_group("plant", "A"); }
-    static bool is_led(const Hosts& hosts) {
-        return std::ranges::any_of(hosts,
-                                   [](Coordinator& each) { return group(each).am_leader(); });
+    /// Returns the group in the host's latest process, or null if that member has stopped.
+    Group* find(const Coordinator& host) const {
+        return cluster.hosts()[indexes.at(&host)].get().get_group("plant", "A");
+    }
+    Group& group(const Coordinator& host) const {
+        if (find(host) == nullptr) throw std::logic_error("the member has stopped");
+        return *find(host);
+    }
+    bool is_led(const Hosts& hosts) const {
+        return std::ranges::any_of(hosts, [this](const Coordinator& each) {
+            return find(each) != nullptr && find(each)->am_leader();
+        });
     }
     bool write(const Hosts& hosts, const std::string& path) {
         if (!cluster.run_until([&] { return is_led(hosts); })) return false;
@@ -42,7 +57,7 @@ struct Site {
         Group& first = group(hosts.front());
         return first.await(first.registry().create(path, "")).ok();
     }
-    static bool all_have(const Hosts& hosts, const std::string& path) {
+    bool all_have(const Hosts& hosts, const std::string& path) const {
         return std::ranges::all_of(hosts, [&](Coordinator& each) {
             return static_cast<bool>(group(each).registry().find(path));
         });
@@ -54,6 +69,7 @@ struct Site {
 
     std::map<std::string, std::string> refusals;
     std::map<std::string, int> resets;
+    std::map<const Coordinator*, std::size_t> indexes;  ///< of each host's first Coordinator
     Cluster cluster{{.seed = 1}};
 };
 
@@ -73,8 +89,8 @@ TEST(Mistakes, AnOlderGroupOfOneYieldsToTheWorkingGroup) {
             EXPECT_NE(site.refusals["host-0"].find("size"), std::string::npos);
             site.resets.erase("host-0");
             EXPECT_TRUE(site.resets.empty());
-            EXPECT_TRUE(Site::is_led(plant));
-            EXPECT_EQ(Site::all_have(plant, "/recipe"), plant_has_data);
+            EXPECT_TRUE(site.is_led(plant));
+            EXPECT_EQ(site.all_have(plant, "/recipe"), plant_has_data);
         }
     }
 }
@@ -82,7 +98,7 @@ TEST(Mistakes, AnOlderGroupOfOneYieldsToTheWorkingGroup) {
 TEST(Mistakes, AGroupOfOneThatIsBeingGrownOutranksTheMembersThatShouldJoinIt) {
     Site site;
     GroupSpec spec{.size = 1, .durable = true};
-    const Site::Hosts first{site.cluster.add({}, [&](Coordinator& host) {
+    const Site::Hosts first{site.add_host({}, [&](Coordinator& host) {
         (void)host.join_group("plant", "A", spec, {.data_dir = "data"});
     })};
     ASSERT_TRUE(site.write(first, "/recipe"));
@@ -92,7 +108,7 @@ TEST(Mistakes, AGroupOfOneThatIsBeingGrownOutranksTheMembersThatShouldJoinIt) {
     ASSERT_TRUE(site.write(site.add(2, spec), "/started"));
     site.cluster.restart(first[0]);
     site.cluster.run_for(5s);
-    EXPECT_TRUE(Site::is_led(first));
+    EXPECT_TRUE(site.is_led(first));
     EXPECT_EQ(site.refusals.size(), 2U);
 }
 
@@ -108,7 +124,7 @@ TEST(Mistakes, AMemberThatIsCutOffDoesNotYieldToAGroupOfOne) {
         site.cluster.run_for(30s);
         EXPECT_TRUE(site.refusals.empty());
         EXPECT_TRUE(site.resets.empty());
-        EXPECT_NE(Site::group(plant[0]).status().waiting_for.find("another group"),
+        EXPECT_NE(site.group(plant[0]).status().waiting_for.find("another group"),
                   std::string::npos);
     }
 }
@@ -124,8 +140,8 @@ TEST(Mistakes, SparesWithAWrongDateYieldEvenIfBothSidesHaveRestarted) {
             const auto spares = site.add_apart(2, spec);
             for (Coordinator& each : spares) site.cluster.step_clock(each, step);
             ASSERT_TRUE(site.write(spares, "/started"));
-            const std::uint64_t their_epoch = Site::group(spares[0]).status().epoch;
-            ASSERT_EQ(their_epoch < Site::group(plant[0]).status().epoch, step < 0s);
+            const std::uint64_t their_epoch = site.group(spares[0]).status().epoch;
+            ASSERT_EQ(their_epoch < site.group(plant[0]).status().epoch, step < 0s);
             if (durable) {
                 site.power_cycle(spares);
                 site.cluster.run_for(5s);
@@ -134,10 +150,10 @@ TEST(Mistakes, SparesWithAWrongDateYieldEvenIfBothSidesHaveRestarted) {
             site.cluster.run_for(2s);
             site.cluster.heal();
             site.cluster.run_for(10s);
-            EXPECT_TRUE(Site::is_led(plant));
-            EXPECT_FALSE(Site::is_led(spares));
-            EXPECT_TRUE(Site::all_have(plant, "/recipe"));
-            EXPECT_GT(Site::group(plant[0]).status().epoch, their_epoch);
+            EXPECT_TRUE(site.is_led(plant));
+            EXPECT_FALSE(site.is_led(spares));
+            EXPECT_TRUE(site.all_have(plant, "/recipe"));
+            EXPECT_GT(site.group(plant[0]).status().epoch, their_epoch);
         }
     }
 }
@@ -157,8 +173,8 @@ TEST(Mistakes, AVolatileGroupKeepsItsAgeThroughARollingRestart) {
     }
     site.cluster.heal();
     site.cluster.run_for(10s);
-    EXPECT_TRUE(Site::all_have(plant, "/recipe"));
-    EXPECT_FALSE(Site::is_led(spares));
+    EXPECT_TRUE(site.all_have(plant, "/recipe"));
+    EXPECT_FALSE(site.is_led(spares));
 }
 
 TEST(Mistakes, ExactlyOneOfTwoGroupsOfNearlyTheSameAgeSurvives) {
@@ -172,7 +188,7 @@ TEST(Mistakes, ExactlyOneOfTwoGroupsOfNearlyTheSameAgeSurvives) {
         ASSERT_TRUE(site.write(one, "/one") && site.write(other, "/other"));
         site.cluster.heal();
         site.cluster.run_for(10s);
-        EXPECT_NE(Site::is_led(one), Site::is_led(other));
+        EXPECT_NE(site.is_led(one), site.is_led(other));
         EXPECT_EQ(site.refusals.size(), 3U);
     }
 }
@@ -187,8 +203,8 @@ TEST(Mistakes, BothSidesReportALeaseHolderWithAnotherSpec) {
     site.cluster.heal();
     site.cluster.run_for(5s);
     const auto is_reported = [&](Coordinator& host, const std::string& name) {
-        return Site::group(host).status().other_leader.starts_with(name + " at tcp://") &&
-               Site::group(host).metrics().other_leader;
+        return site.group(host).status().other_leader.starts_with(name + " at tcp://") &&
+               site.group(host).metrics().other_leader;
     };
     const auto all_report = [&] {
         return is_reported(stray[0], "host-1") &&
@@ -199,8 +215,8 @@ TEST(Mistakes, BothSidesReportALeaseHolderWithAnotherSpec) {
 
     site.cluster.stop(stray[0]);
     site.cluster.run_for(5s);
-    EXPECT_EQ(Site::group(plant[0]).status().other_leader, "");
-    EXPECT_FALSE(Site::group(plant[0]).metrics().other_leader);
+    EXPECT_EQ(site.group(plant[0]).status().other_leader, "");
+    EXPECT_FALSE(site.group(plant[0]).metrics().other_leader);
 }
 
 TEST(Mistakes, ARestartedMemberFindsItsGroupBesideAStrayOne) {
@@ -216,7 +232,7 @@ TEST(Mistakes, ARestartedMemberFindsItsGroupBesideAStrayOne) {
         site.cluster.run_for(3s);
     }
     EXPECT_TRUE(site.refusals.empty());
-    EXPECT_TRUE(Site::all_have(plant, "/recipe"));
+    EXPECT_TRUE(site.all_have(plant, "/recipe"));
 }
 
 TEST(Mistakes, ObserversThatStartTogetherAllJoinADurableGroup) {
@@ -224,11 +240,11 @@ TEST(Mistakes, ObserversThatStartTogetherAllJoinADurableGroup) {
     ASSERT_TRUE(site.write(site.add(1, {.size = 1, .durable = true}), "/recipe"));
     Site::Hosts observers;
     while (observers.size() < 6) {
-        observers.emplace_back(site.cluster.add({}, [](Coordinator& host) {
+        observers.emplace_back(site.add_host({}, [](Coordinator& host) {
             (void)host.join_group("plant", "A", {.size = 1}, {.role = Role::observer});
         }));
     }
-    EXPECT_TRUE(site.cluster.run_until([&] { return Site::all_have(observers, "/recipe"); }));
+    EXPECT_TRUE(site.cluster.run_until([&] { return site.all_have(observers, "/recipe"); }));
 }
 
 TEST(Mistakes, ARetimedSurvivorRaisesItsEpochAboveTheLosers) {
@@ -236,12 +252,12 @@ TEST(Mistakes, ARetimedSurvivorRaisesItsEpochAboveTheLosers) {
     const GroupSpec spec{.size = 1, .durable = true};
     const auto plant = site.add(1, spec);
     ASSERT_TRUE(site.write(plant, "/recipe"));
-    Group& survivor = Site::group(plant[0]);
+    Group& survivor = site.group(plant[0]);
     ASSERT_TRUE(survivor.await(survivor.retime({50ms, 200ms, 400ms, 1500ms})));
     site.cluster.run_for(5s);
     const auto spare = site.add_apart(1, spec);
     ASSERT_TRUE(site.write(spare, "/other"));
-    const std::uint64_t their_epoch = Site::group(spare[0]).status().epoch;
+    const std::uint64_t their_epoch = site.group(spare[0]).status().epoch;
     ASSERT_GT(their_epoch, survivor.status().epoch);
     site.cluster.heal();
     site.cluster.run_for(10s);
@@ -260,8 +276,8 @@ TEST(Mistakes, BlankReplacementsRememberTheDataAfterAPowerCut) {
     site.cluster.run_for(3s);
     site.cluster.power_off(plant[0]);
     site.power_cycle(replaced);
-    EXPECT_FALSE(site.cluster.run_until([&] { return Site::is_led(replaced); }, 30s));
-    const std::string waiting = Site::group(plant[1]).status().waiting_for;
+    EXPECT_FALSE(site.cluster.run_until([&] { return site.is_led(replaced); }, 30s));
+    const std::string waiting = site.group(plant[1]).status().waiting_for;
     EXPECT_TRUE(waiting.starts_with("host-0 at ")) << waiting;
     EXPECT_EQ(waiting.find("quorate recover"), std::string::npos) << waiting;
 
@@ -274,7 +290,7 @@ TEST(Mistakes, AMemberWithoutALeaderAlwaysStatesWhatItWaitsFor) {
         Site site;
         const GroupSpec spec{.size = 3, .durable = durable};
         Coordinator& first = site.add(1, spec).front();
-        const auto status = [&] { return Site::group(first).status(); };
+        const auto status = [&] { return site.group(first).status(); };
         site.cluster.run_for(1s);
         EXPECT_NE(status().waiting_for.find("needs 2, and this member sees 1"), std::string::npos);
         site.cluster.add_invariant(
