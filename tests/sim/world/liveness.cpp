@@ -85,8 +85,14 @@ bool Liveness::is_core(const Nodes& nodes) const {
     const Profile& profile = world_.profile();
     if (!std::ranges::all_of(nodes, [&](Node node) { return is_healthy(node); })) return false;
     // Members that have never met need the beacon or a seed.
+    const bool have_met = std::ranges::all_of(
+        nodes, [&](Node node) { return static_cast<bool>(world_.process(node)->incarnation()); });
+    // A seed's address is of no use once its machine has moved.
+    const auto is_seed = [&](Node node) {
+        return node < profile.anchors && (have_met || world_.host(node) == node + 1);
+    };
     if ((!profile.beacon || profile.weather.beacon_loss_one_in == 1) &&
-        std::ranges::none_of(nodes, [&](Node node) { return node < profile.anchors; }))
+        std::ranges::none_of(nodes, is_seed))
         return false;
 
     const Process* newest = nullptr;
