@@ -1,4 +1,5 @@
 // Implements each kind of mistake. Mistakes::play() supplies the random events that follow it.
+#include "base/voters.h"
 #include "storage/refounding.h"
 #include "tests/sim/world/directory_commands.h"
 #include "tests/sim/world/mistakes.h"
@@ -30,6 +31,9 @@ void Mistakes::use_typo(Role role) {
     // An isolated volatile member and a surplus machine may found a group. After a retime, members
     // no longer compare their timings.
     if (profile_.other_timing) spec.timing = profile_.spec.timing;
+    // Members exchange the default max_voters as 7, so those two are the same spec.
+    if (base::exchanged_max_voters(spec) == base::exchanged_max_voters(profile_.spec))
+        spec.max_voters = profile_.spec.max_voters;
     may_interrupt_ = profile_.spec.durable || spec != profile_.spec;
 }
 
