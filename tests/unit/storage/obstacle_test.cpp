@@ -108,6 +108,9 @@ TEST_F(Obstacle, AMarkerOfAnotherUserStopsNeitherInspectionNorStart) {
 }
 
 TEST_F(Obstacle, ALackOfDescriptorsIsNamedAtEveryStep) {
+#ifdef __SANITIZE_ADDRESS__
+    GTEST_SKIP() << "UBSan needs a pipe to check a vptr, and aborts without free descriptors";
+#endif
     const std::vector<std::string> parts{"Too many open files", "ulimit -n"};
     rlimit before{};
     ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
