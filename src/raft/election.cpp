@@ -126,6 +126,7 @@ void Raft::start_candidacy(Moment now, Trigger trigger, Term handed_on) {
     leader_ = {};
     trigger_ = trigger;
     campaign_.grants.clear();
+    campaign_.opponents.clear();
     following_.succession.reset();
     // Its own vote is a promise too: to itself, for as long as the others' votes can count.
     promise_to(now, options_.self);

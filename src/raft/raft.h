@@ -345,6 +345,7 @@ private:
                                     const ElectionRequest& request) const;
     VoteRefusal refusal_within_term(MemberId from, const ElectionRequest& request) const;
     bool won(Moment now) const;
+    void note_refusal(MemberId from, const ElectionReply& reply);
 
     // ---- promise.cpp: promises, stickiness, the age of answers, the dead ----
     bool withholding(Moment now) const { return now.raw < options_.withhold_until; }
@@ -584,6 +585,7 @@ private:
     /// A candidate's, and who rehearses it.
     struct Campaign {
         std::vector<Grant> grants;
+        std::vector<MemberId> opponents;  ///< voters that will not vote for it in this term
         Nanos end = base::long_ago;
         ElectionRequest request;
         /// The longest write time that a voter has reported since the last pre-vote began.

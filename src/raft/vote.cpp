@@ -71,6 +71,7 @@ void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& rep
         campaign_.voters_write_time = std::max(campaign_.voters_write_time, reply.write_time);
     if (role_ != Role::pre_candidate && role_ != Role::candidate) return;
     if (!reply.granted) {
+        note_refusal(from, reply);
         if (reply.term <= hard_state_.term) return;
         // The proof that the leader is dead still stands: go on asking, in the later term.
         const std::optional<Succession> going_on = following_.succession;
@@ -95,6 +96,18 @@ void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& rep
     } else {
         become_leader(now);
     }
+}
+
+/// Stops prolonging a candidacy that can no longer win, as after a split vote. Its repeated
+/// requests would renew the promises of its voters, and so delay the next term.
+void Raft::note_refusal(MemberId from, const ElectionReply& reply) {
+    const bool is_final =
+        reply.refusal == VoteRefusal::voted_already || reply.refusal == VoteRefusal::log_behind;
+    if (!is_final || reply.pre_vote || reply.term != hard_state_.term) return;
+    if (!is_among(from, campaign_.opponents)) campaign_.opponents.push_back(from);
+    if (!is_quorum(configuration(),
+                   [&](MemberId id) { return !is_among(id, campaign_.opponents); }))
+        campaign_.repeat_at = base::never;
 }
 
 /// Every grant is looked at each time: one that has grown too old doesn't count any more (rule 1).

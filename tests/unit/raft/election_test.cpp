@@ -136,6 +136,32 @@ TEST(Election, ACandidacyEndsAfterElectionMinAndIsTriedAgainLater) {
     EXPECT_LE(solo.now.monotonic - began, 300ms);
 }
 
+TEST(Election, ACandidateWaitsForSlowDisksOnlyWhileItCanWin) {
+    for (const std::uint64_t opponents : {1u, 2u}) {
+        SCOPED_TRACE(opponents);
+        Solo solo(timing(1), founding(members({1, 2, 3, 4})));
+        while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
+        ElectionReply reply;
+        reply.term = 1;
+        reply.sent = solo.now.elapsed;
+        reply.write_time = 2s;
+        reply.pre_vote = reply.granted = true;
+        solo.hear(2, reply);
+        solo.hear(3, reply);
+        ASSERT_EQ(solo.raft.role(), Role::candidate);
+        const Nanos began = solo.now.monotonic;
+        reply.pre_vote = reply.granted = false;
+        reply.refusal = VoteRefusal::voted_already;
+        for (std::uint64_t id = 2; id < 2 + opponents; ++id) solo.hear(id, reply);
+        while (solo.raft.role() == Role::candidate) solo.wait_for_timer();
+        if (opponents == 1) {
+            EXPECT_GT(solo.now.monotonic - began, 4s);
+        } else {
+            EXPECT_EQ(solo.now.monotonic - began, 150ms);
+        }
+    }
+}
+
 TEST(Election, AVoteOlderThanElectionMinDoesNotCount) {
     Solo solo(timing(1), founding(members({1, 2, 3, 4, 5})));
     while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
