@@ -329,23 +329,31 @@ class _Watchdog:
         if _can_run_threads() and not _is_uwsgi_master() and self._claim_thread():
             import signal  # imported lazily, to keep `import quorate` fast
 
+            faults = {signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGTRAP, signal.SIGSYS}
+            starting = _thread.allocate_lock()
+            starting.acquire()
             mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
             try:
                 # The thread inherits this mask, so it cannot take a signal that the program collects with sigwait().
-                signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+                signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals() - faults)
                 # Not a threading.Thread: some programs join every thread in threading.enumerate().
-                _thread.start_new_thread(self._run, ())
+                _thread.start_new_thread(self._run, (starting,))
             except RuntimeError:  # the interpreter is exiting, or the process has no threads left
                 del self._threads[os.getpid()]
+                return
             finally:
                 signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+            # Python 3.11 crashes if a thread first runs while the interpreter exits.
+            if not _green.is_active():
+                starting.acquire()
 
     def _claim_thread(self) -> bool:
         """Returns True if this process has no watchdog thread, in which case the caller must provide it."""
         claim = object()
         return self._threads.setdefault(os.getpid(), claim) is claim
 
-    def _run(self) -> None:
+    def _run(self, starting: _thread.LockType) -> None:
+        starting.release()
         process = os.getpid()
         while True:
             _green.sleep_as_daemon(self._PERIOD)

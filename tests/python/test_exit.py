@@ -123,3 +123,13 @@ def test_a_worker_process_exits_even_if_one_of_its_threads_joins_all_the_others(
         print(worker.exitcode)
         """)
     assert (ran.stdout, ran.stderr) == ("0\n", "")
+
+
+def test_the_watchdog_thread_runs_before_the_program_can_exit():
+    ran = run_python("""
+        import sys, quorate
+        sys.setswitchinterval(1000)  # another thread runs only while this one waits
+        me = quorate.Coordinator()
+        print(len(sys._current_frames()))
+        """)
+    assert ran.stdout == "2\n"
