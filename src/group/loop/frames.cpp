@@ -135,10 +135,9 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             if (!m.standing.leader) loop.note_leaderless(from);
             loop.founding_.note_data(from, m.self, m.standing);
             if (!loop.inside_ || m.standing.incarnation == loop.group_.incarnation()) return;
-            const GroupSpec theirs =
-                spec_once_retimed(loop.context_, {m.self, m.standing, m.spec, m.nonce, {}});
+            const GroupSpec theirs = spec_once_retimed(loop.context_, m.spec, m.self, m.standing);
             if (differ_in_size_alone(theirs, loop.context_.options.spec))
-                loop.inside_->rivals.note_epoch(m.standing);
+                loop.inside_->rivals.note_epoch(from, m.standing);
         }
         void operator()(const wire::HelloReply& m) { loop.take_hello_reply(from, m); }
         void operator()(const wire::FoundingProposal& m) {
@@ -269,8 +268,7 @@ void GroupLoop::Impl::meet_rival(const wire::Header& from, const wire::HelloRepl
                   "run `quorate recover` on the most complete directory of this one, and `quorate "
                   "repair` on all others"
                 : ", and start with that incarnation's size. To keep it, disconnect this machine "
-                  "and "
-                  "run `quorate recover` on it, which leaves the other incarnation untouched";
+                  "and run `quorate recover` on it, which leaves the other incarnation untouched";
         // The losing incarnation must end. Exiting is not enough: a supervisor could restart its
         // members so quickly that it never loses its quorum. So mark the data directory as
         // unusable.

@@ -503,7 +503,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     const bool knows_durability = reply.self.role != Role::observer || reply.standing.incarnation;
     if (looks_on && !group_.raft && knows_durability) context_.set_durable(reply.spec.durable);
     const GroupSpec& ours = context_.options.spec;
-    const GroupSpec theirs = spec_once_retimed(context_, reply);
+    const GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.self, reply.standing);
     const bool same_but_size = differ_in_size_alone(theirs, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
     if (same_but_size && reply.standing.quorum) joining_.note_size(reply);

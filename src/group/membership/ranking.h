@@ -15,7 +15,8 @@ struct Ranking {
 };
 
 /// Returns whether `one` precedes `other` by founding epoch, and then by id. All members agree on
-/// this order, but it says little about true ages, because an epoch derives from a wall clock.
+/// this order, but it may differ from the order of their ages, because an epoch derives from a wall
+/// clock.
 bool has_earlier_date(const wire::Standing& one, const wire::Standing& other);
 
 /// Returns whether the incarnation `one` survives a split with `other`. Swapping the arguments

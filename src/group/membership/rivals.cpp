@@ -100,6 +100,18 @@ void Rivals::report_split(IncarnationId rival) {
     context_.outbox.post(Split{group_.incarnation(), rival});
 }
 
+/// Reports `holder` until it falls silent. Other rivals' lease holders wait for their turn.
+void Rivals::note_other_leader(MemberId id, const Peer& holder) {
+    if (!context_.other_leader.empty() && id != other_leader_) return;
+    if (context_.other_leader.empty() && group_.leader()) {
+        context_.log_warning(name_and_endpoint(holder) +
+                             " holds the lease of another group with this name");
+    }
+    other_leader_ = id;
+    other_leader_at_ = context_.now();
+    show_other_leader(name_and_endpoint(holder));
+}
+
 void Rivals::show_other_leader(std::string leader) {
     if (leader == context_.other_leader) return;
     context_.measurements.values().other_leader = !leader.empty();
@@ -176,6 +188,11 @@ Rivals::Contest& Rivals::contest_with(IncarnationId rival, const Timing& timing)
     for (const Timing& each : {timing, context_.timing()})
         contest.pause = std::max(contest.pause, 2 * (verdict_validity(each) + each.election_min));
     return contest;
+}
+
+/// Returns false if this member or the sender of `theirs` follows the rules of version 0.3.0.
+bool Rivals::uses_verdicts(const wire::Standing& theirs) const {
+    return theirs.seniority && context_.has_seniority();
 }
 
 bool Rivals::holds_lease() const {
@@ -265,20 +282,9 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
             const Ranking ranking = rank(own_standing(), theirs);
             if (ranking.prevails) log_victory(contest, peer, ranking.ground);
         }
-        // A restarted rival may have issued tokens, although it no longer knows of a commit.
-        wire::Standing issuer = theirs;
-        if (from.run > 1) issuer.token_epoch = std::max(theirs.token_epoch, theirs.epoch);
-        note_epoch(issuer);
+        note_epoch(from, theirs);
     }
-    if (is_holder && (context_.other_leader.empty() || from.sender == other_leader_)) {
-        if (context_.other_leader.empty() && group_.leader()) {
-            context_.log_warning(name_and_endpoint(peer) +
-                                 " holds the lease of another group with this name");
-        }
-        other_leader_ = from.sender;
-        other_leader_at_ = context_.now();
-        show_other_leader(name_and_endpoint(peer));
-    }
+    if (is_holder) note_other_leader(from.sender, peer);
     return std::nullopt;
 }
 
@@ -287,7 +293,7 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
 /// the incarnations that it outranks even then.
 std::optional<Defeat> Rivals::meet_recovery(const Peer& rival, const Contest& contest) const {
     const wire::Standing& theirs = rival.standing;
-    const bool by_verdict = theirs.seniority && context_.has_seniority();
+    const bool by_verdict = uses_verdicts(theirs);
     if ((by_verdict && theirs.quorum) || theirs.epoch <= group_.machine->founding().epoch ||
         !has_stored_data(rival))
         return std::nullopt;
@@ -307,7 +313,7 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
                                                 Nanos asked_at) {
     const wire::Standing& theirs = rival.standing;
     const Timing& timing = context_.timing();
-    const bool by_verdict = theirs.seniority && context_.has_seniority();
+    const bool by_verdict = uses_verdicts(theirs);
     const bool is_recent = context_.now() < asked_at + verdict_validity(timing);
     const bool is_ended = by_verdict && is_recent && theirs.seniority->verdict == Verdict::stays;
     const Ranking ranking = rank(theirs, own_standing());
@@ -366,11 +372,13 @@ void Rivals::on_heartbeat() {
     if (contests_.empty()) queries_since_ = base::never;
 }
 
-void Rivals::note_epoch(const wire::Standing& theirs) {
+void Rivals::note_epoch(const wire::Header& from, const wire::Standing& theirs) {
     if (theirs.incarnation == group_.incarnation()) return;
+    // A restarted rival may have issued tokens, although it no longer knows of a commit.
+    const std::uint64_t issued = std::max(theirs.token_epoch, from.run > 1 ? theirs.epoch : 0);
     // A lower epoch can have higher lock tokens.
-    const std::uint64_t both = consensus::covering_epoch(theirs.token_epoch, group_.epoch());
-    if (theirs.token_epoch < group_.epoch() && both == group_.epoch()) return;
+    const std::uint64_t both = consensus::covering_epoch(issued, group_.epoch());
+    if (issued < group_.epoch() && both == group_.epoch()) return;
     // Ignore the rival's epoch if this incarnation is about to lose to it. Raising this
     // incarnation's epoch would put the loser's fencing tokens above the survivor's.
     const bool has_won = own_verdict(theirs.incarnation) == Verdict::stays;
@@ -378,7 +386,7 @@ void Rivals::note_epoch(const wire::Standing& theirs) {
         return;
     rival_epoch_ = consensus::covering_epoch(rival_epoch_, both);
     // The verdict may differ from this member's ranking, so wait while the rival holds its lease.
-    if (theirs.lease && theirs.seniority && context_.has_seniority())
+    if (theirs.lease && uses_verdicts(theirs))
         raise_at_ = std::max(raise_at_, context_.now() + verdict_validity(context_.timing()));
 }
 

@@ -67,7 +67,7 @@ public:
     /// Does nothing if the rival's tokens are all below this incarnation's. Also does nothing if
     /// this incarnation is about to lose to the rival: the loser must not raise its epoch above the
     /// survivor's.
-    void note_epoch(const wire::Standing& theirs);
+    void note_epoch(const wire::Header& from, const wire::Standing& theirs);
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
     std::optional<consensus::RaiseEpoch> raise_epoch();
@@ -98,6 +98,7 @@ private:
     bool has_replied_since(const MemberRecord& member, Nanos since) const;
     void query_roster();
     void query_within(Nanos interval, const Peer& peer);
+    bool uses_verdicts(const wire::Standing& theirs) const;
     bool holds_lease() const;
     bool may_decide(const Contest& contest) const;
     wire::Verdict own_verdict(IncarnationId rival) const;
@@ -110,6 +111,7 @@ private:
                                    Ranking ranking) const;
     bool has_coexisted_with(const wire::Standing& theirs);
     void report_split(IncarnationId rival);
+    void note_other_leader(MemberId id, const Peer& holder);
     void show_other_leader(std::string leader);
 
     Context& context_;

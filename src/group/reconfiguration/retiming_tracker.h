@@ -25,7 +25,8 @@ namespace quorate::group {
 /// either knows of a run-time timing change, both support such changes, and the group is not
 /// leaderless. The result then has this member's timing, so that a difference does not count as a
 /// mismatch.
-GroupSpec spec_once_retimed(const Context& context, const wire::HelloReply& reply);
+GroupSpec spec_once_retimed(const Context& context, GroupSpec spec, const wire::Introduction& peer,
+                            const wire::Standing& standing);
 /// Returns whether this member's state or log contains a timing change, committed or not.
 bool is_retimed(const GroupState& group);
 
