@@ -585,7 +585,7 @@ private:
     /// A candidate's, and who rehearses it.
     struct Campaign {
         std::vector<Grant> grants;
-        std::vector<MemberId> opponents;  ///< voters that will not vote for it in this term
+        std::vector<MemberId> opponents;  ///< voters that have refused it in this term
         Nanos end = base::long_ago;
         ElectionRequest request;
         /// The longest write time that a voter has reported since the last pre-vote began.

@@ -101,13 +101,17 @@ void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& rep
 /// Stops prolonging a candidacy that can no longer win, as after a split vote. Its repeated
 /// requests would renew the promises of its voters, and so delay the next term.
 void Raft::note_refusal(MemberId from, const ElectionReply& reply) {
-    const bool is_final =
-        reply.refusal == VoteRefusal::voted_already || reply.refusal == VoteRefusal::log_behind;
-    if (!is_final || reply.pre_vote || reply.term != hard_state_.term) return;
+    // A voter that is still in an earlier term, or in its startup wait, may grant a later request.
+    // A `stale_term` refusal answers the request of an earlier candidacy.
+    const bool is_final = reply.term == hard_state_.term &&
+                          reply.refusal != VoteRefusal::withheld &&
+                          reply.refusal != VoteRefusal::stale_term;
+    if (reply.pre_vote || !is_final) return;
     if (!is_among(from, campaign_.opponents)) campaign_.opponents.push_back(from);
-    if (!is_quorum(configuration(),
-                   [&](MemberId id) { return !is_among(id, campaign_.opponents); }))
-        campaign_.repeat_at = base::never;
+    const auto may_grant = [&](MemberId id) {
+        return !is_among(id, campaign_.opponents) && !is_dead(id);
+    };
+    if (!is_quorum(configuration(), may_grant)) campaign_.repeat_at = base::never;
 }
 
 /// Every grant is looked at each time: one that has grown too old doesn't count any more (rule 1).

@@ -136,30 +136,41 @@ TEST(Election, ACandidacyEndsAfterElectionMinAndIsTriedAgainLater) {
     EXPECT_LE(solo.now.monotonic - began, 300ms);
 }
 
+/// Returns the length of a candidacy among four voters with slow disks. Voter 2 refuses with
+/// `refusal` from `term`, and voter 3 too if `both_refuse`. The candidate's term is 1.
+Nanos candidacy_after(VoteRefusal refusal, Term term, bool both_refuse,
+                      bool fourth_is_dead = false) {
+    Solo solo(timing(1), founding(members({1, 2, 3, 4})));
+    while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
+    ElectionReply reply;
+    reply.term = 1;
+    reply.sent = solo.now.elapsed;
+    reply.write_time = 2s;
+    reply.pre_vote = reply.granted = true;
+    solo.hear(2, reply);
+    solo.hear(3, reply);
+    EXPECT_EQ(solo.raft.role(), Role::candidate);
+    const Nanos began = solo.now.monotonic;
+    if (fourth_is_dead) solo.raft.declare_dead(solo.now, member(4), Proof::refusal);
+    reply.pre_vote = reply.granted = false;
+    reply.refusal = refusal;
+    reply.term = term;
+    solo.hear(2, reply);
+    solo.hear(both_refuse ? 3 : 2, reply);
+    while (solo.raft.role() == Role::candidate) solo.wait_for_timer();
+    return solo.now.monotonic - began;
+}
+
 TEST(Election, ACandidateWaitsForSlowDisksOnlyWhileItCanWin) {
-    for (const std::uint64_t opponents : {1u, 2u}) {
-        SCOPED_TRACE(opponents);
-        Solo solo(timing(1), founding(members({1, 2, 3, 4})));
-        while (solo.raft.role() != Role::pre_candidate) solo.wait_for_timer();
-        ElectionReply reply;
-        reply.term = 1;
-        reply.sent = solo.now.elapsed;
-        reply.write_time = 2s;
-        reply.pre_vote = reply.granted = true;
-        solo.hear(2, reply);
-        solo.hear(3, reply);
-        ASSERT_EQ(solo.raft.role(), Role::candidate);
-        const Nanos began = solo.now.monotonic;
-        reply.pre_vote = reply.granted = false;
-        reply.refusal = VoteRefusal::voted_already;
-        for (std::uint64_t id = 2; id < 2 + opponents; ++id) solo.hear(id, reply);
-        while (solo.raft.role() == Role::candidate) solo.wait_for_timer();
-        if (opponents == 1) {
-            EXPECT_GT(solo.now.monotonic - began, 4s);
-        } else {
-            EXPECT_EQ(solo.now.monotonic - began, 150ms);
-        }
+    using enum VoteRefusal;
+    for (const VoteRefusal refusal : {sticky, voted_already, log_behind}) {
+        EXPECT_GT(candidacy_after(refusal, 1, false), 4s);
+        EXPECT_EQ(candidacy_after(refusal, 1, true), 150ms);
+        EXPECT_EQ(candidacy_after(refusal, 1, false, true), 150ms);
     }
+    EXPECT_GT(candidacy_after(sticky, 0, true), 4s);
+    EXPECT_GT(candidacy_after(withheld, 1, true), 4s);
+    EXPECT_GT(candidacy_after(stale_term, 1, true), 4s);
 }
 
 TEST(Election, AVoteOlderThanElectionMinDoesNotCount) {
