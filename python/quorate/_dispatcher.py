@@ -9,6 +9,7 @@ import os
 import sys
 import threading
 import time
+import types
 import warnings
 import weakref
 from collections import deque
@@ -343,9 +344,10 @@ class _Watchdog:
                 return
             finally:
                 signal.pthread_sigmask(signal.SIG_SETMASK, mask)
-            # Python 3.11 crashes if a thread first runs while the interpreter exits.
-            if not _green.is_active():
-                starting.acquire()
+            # Python 3.11 crashes if a thread first runs while the interpreter exits. A patched function starts a
+            # greenlet, which is safe, and for which a caller in the hub could not wait.
+            if isinstance(_thread.start_new_thread, types.BuiltinFunctionType):
+                starting.acquire(timeout=10)
 
     def _claim_thread(self) -> bool:
         """Returns True if this process has no watchdog thread, in which case the caller must provide it."""

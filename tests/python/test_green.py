@@ -39,6 +39,15 @@ def run_patched(patch, program):
     return run_python(PATCHES[patch] + BEGINNING + textwrap.dedent(program), free_beacon())
 
 
+def test_a_native_watchdog_thread_runs_before_the_program_can_exit():
+    ran = run_patched("gevent-native-threads", """
+        sys.setswitchinterval(1000)  # another thread runs only while this one waits
+        me = quorate.Coordinator()
+        print(len(sys._current_frames()))
+        """)
+    assert ran.stdout == "2\n"
+
+
 @pytest.mark.parametrize("patch", PATCHES)
 def test_greenlets_contend_for_a_tooz_lock(patch):
     need("tooz")
