@@ -100,7 +100,8 @@ void Rivals::report_split(IncarnationId rival) {
     context_.outbox.post(Split{group_.incarnation(), rival});
 }
 
-/// Reports `holder` until it falls silent. Other rivals' lease holders wait for their turn.
+/// Reports `holder` as `other_leader` until it stops replying. Does nothing while another lease
+/// holder is reported.
 void Rivals::note_other_leader(MemberId id, const Peer& holder) {
     if (!context_.other_leader.empty() && id != other_leader_) return;
     if (context_.other_leader.empty() && group_.leader()) {
@@ -372,13 +373,13 @@ void Rivals::on_heartbeat() {
     if (contests_.empty()) queries_since_ = base::never;
 }
 
-void Rivals::note_epoch(const wire::Header& from, const wire::Standing& theirs) {
+void Rivals::note_epoch(const wire::Header& from, wire::Standing theirs) {
     if (theirs.incarnation == group_.incarnation()) return;
     // A restarted rival may have issued tokens, although it no longer knows of a commit.
-    const std::uint64_t issued = std::max(theirs.token_epoch, from.run > 1 ? theirs.epoch : 0);
+    if (from.run > 1) theirs.token_epoch = std::max(theirs.token_epoch, theirs.epoch);
     // A lower epoch can have higher lock tokens.
-    const std::uint64_t both = consensus::covering_epoch(issued, group_.epoch());
-    if (issued < group_.epoch() && both == group_.epoch()) return;
+    const std::uint64_t both = consensus::covering_epoch(theirs.token_epoch, group_.epoch());
+    if (theirs.token_epoch < group_.epoch() && both == group_.epoch()) return;
     // Ignore the rival's epoch if this incarnation is about to lose to it. Raising this
     // incarnation's epoch would put the loser's fencing tokens above the survivor's.
     const bool has_won = own_verdict(theirs.incarnation) == Verdict::stays;

@@ -66,8 +66,8 @@ public:
     /// Records the epoch of the rival that `theirs` describes, so that raise_epoch() can exceed it.
     /// Does nothing if the rival's tokens are all below this incarnation's. Also does nothing if
     /// this incarnation is about to lose to the rival: the loser must not raise its epoch above the
-    /// survivor's.
-    void note_epoch(const wire::Header& from, const wire::Standing& theirs);
+    /// survivor's. `from` shows whether the rival has restarted.
+    void note_epoch(const wire::Header& from, wire::Standing theirs);
     /// Returns a RaiseEpoch to propose if a rival's epoch must be exceeded and a proposal is due,
     /// otherwise nullopt. Call it every heartbeat.
     std::optional<consensus::RaiseEpoch> raise_epoch();

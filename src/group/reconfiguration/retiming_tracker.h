@@ -21,10 +21,10 @@
 
 namespace quorate::group {
 
-/// Returns the peer's spec for comparison with this member's. Two members converge on one timing if
-/// either knows of a run-time timing change, both support such changes, and the group is not
-/// leaderless. The result then has this member's timing, so that a difference does not count as a
-/// mismatch.
+/// Adjusts the `spec` of `peer` for comparison with this member's. Two members converge on one
+/// timing if either knows of a run-time timing change, both support such changes, and the group is
+/// not leaderless. The result then has this member's timing, so that a difference does not count as
+/// a mismatch.
 GroupSpec spec_once_retimed(const Context& context, GroupSpec spec, const wire::Introduction& peer,
                             const wire::Standing& standing);
 /// Returns whether this member's state or log contains a timing change, committed or not.
