@@ -54,7 +54,7 @@ std::vector<KeptFile> files_in(storage::Folder& folder, const std::filesystem::p
 
 Result<> write_beginning(const std::string& path, const Metadata& metadata, base::Random& random,
                          const io::LogStore::Write& beginning) {
-    auto folder = RealFolder::lock_for_member(path);
+    auto folder = RealFolder::lock_subdirectory(path);
     if (!folder) return folder.error();
     storage::LogWriter log_writer(**folder, metadata.owner, random.next(), {});
     if (auto begun = log_writer.begin(); !begun) return begun;

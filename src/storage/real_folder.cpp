@@ -251,10 +251,15 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock_for_member(const std::strin
     return lock_as(path, find_members_user(path));
 }
 
+Result<std::unique_ptr<RealFolder>> RealFolder::lock_subdirectory(const std::string& path) {
+    return lock_as(path, find_members_user(path), O_NOFOLLOW);
+}
+
 Result<std::unique_ptr<RealFolder>> RealFolder::lock_as(const std::string& path,
-                                                        std::optional<User> user) {
+                                                        std::optional<User> user, int open_flags) {
     if (auto made = make_folders(path); !made) return made.error();
-    Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+    Descriptor folder(
+        [&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | open_flags); });
     if (folder.get() < 0) return problem("cannot open the data directory", path);
     const auto open_lock = [&](int flags) {
         return Descriptor([&] {

@@ -35,6 +35,10 @@ public:
     /// runs as root, new files belong to the member's user: the owner of the lock file or, if there
     /// is none, of the directory.
     static Result<std::unique_ptr<RealFolder>> lock_for_member(const std::string& path);
+    /// Works like lock_for_member(), for a subdirectory of a data directory. Fails if it is a
+    /// symbolic link. The member's user could create one after a tool's check for links, and so
+    /// redirect root's writes.
+    static Result<std::unique_ptr<RealFolder>> lock_subdirectory(const std::string& path);
     /// Opens the directory for reading without locking it, even if a member is using it.
     static Result<std::unique_ptr<RealFolder>> open_read_only(const std::string& path);
     /// Returns true if the directory was locked when open_read_only() opened it.
@@ -72,7 +76,8 @@ private:
     };
 
     static Result<std::unique_ptr<RealFolder>> lock_as(const std::string& path,
-                                                       std::optional<std::pair<uid_t, gid_t>> user);
+                                                       std::optional<std::pair<uid_t, gid_t>> user,
+                                                       int open_flags = 0);
     Result<std::unique_ptr<File>> open_file(const std::string& name, int flags);
     RealFolder(std::string path, io::Descriptor folder, io::Descriptor lock)
         : path_(std::move(path)), folder_(std::move(folder)), lock_(std::move(lock)) {}

@@ -109,7 +109,7 @@ TEST_F(Obstacle, AMarkerOfAnotherUserStopsNeitherInspectionNorStart) {
 
 TEST_F(Obstacle, ALackOfDescriptorsIsNamedAtEveryStep) {
 #ifdef __SANITIZE_ADDRESS__
-    GTEST_SKIP() << "UBSan needs a pipe to check a vptr, and aborts without free descriptors";
+    GTEST_SKIP() << "this build includes UBSan, which needs free descriptors to check a vptr";
 #endif
     const std::vector<std::string> parts{"Too many open files", "ulimit -n"};
     rlimit before{};
@@ -175,6 +175,14 @@ TEST_F(Obstacle, RootDoesNotCreateTheTargetOfALockLink) {
     for (const auto tool : {recover_data, repair_data, undo_repair})
         expect_error(tool(path_), {"lock is a symbolic link"});
     EXPECT_FALSE(fs::exists(root_ / "other"));
+}
+
+TEST_F(Obstacle, ALinkInPlaceOfTheStagingDirectoryIsNotFollowed) {
+    const fs::path other = root_ / "other";
+    fs::create_directory(other);
+    fs::create_directory_symlink(other, path_ / "staging");
+    EXPECT_FALSE(RealFolder::lock_subdirectory(path_ / "staging"));
+    EXPECT_TRUE(fs::is_empty(other));
 }
 
 TEST_F(Obstacle, RootGivesAwayNoFileThatALinkLeadsTo) {
