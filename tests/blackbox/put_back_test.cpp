@@ -113,6 +113,12 @@ TEST_F(RestoredBackup, RecoveringALeaderWithoutALeaseKeepsItsWrites) {
     expect_history({"/before", "/only-new"}, {"/only-old"});
 }
 
+TEST_F(RestoredBackup, RecoveringTheMemberBesideALeaderWithoutALeaseKeepsItsWrites) {
+    start_without_a_lease();
+    recover_from(2);
+    expect_history({"/before", "/only-old"}, {"/only-new"});
+}
+
 TEST_F(RestoredBackup, RecoveryKeepsTheLatestWritesIfMostMembersAreRefused) {
     start_with_data();
     kill_all();

@@ -203,6 +203,19 @@ TEST_F(Recovery, AWitnessIsRefusedInFavourOfAFullMember) {
     expect_history({"/before"});
 }
 
+TEST_F(Recovery, ADirectoryWithoutASnapshotIsRefusedInFavourOfAnother) {
+    start_with_data();
+    for (auto& member : members_) member.reset();
+    for (const auto& file : fs::directory_iterator(directory(2))) {
+        if (file.path().filename().string().starts_with("state-")) fs::resize_file(file, 0);
+    }
+    const Ended refused = run({"recover", "--yes", "--data-dir", directory(2)});
+    EXPECT_EQ(refused.status, 73);
+    expect_text(refused.errors, {"no readable snapshot: recover from another member's directory"});
+    recover_from(0);
+    expect_history({"/before"});
+}
+
 TEST_F(Recovery, UndoBringsBackTheOnlyCopyOfTheData) {
     members_.resize(1);
     start_with_data();

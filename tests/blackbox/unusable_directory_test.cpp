@@ -82,6 +82,22 @@ TEST_F(UnusableDirectory, ABusyGroupOfOneStopsWhenItsFilesAreMovedAway) {
     expect_history({"/before", acknowledged});
 }
 
+TEST_F(UnusableDirectory, AGroupOfOneWhoseDirectoryWasDeletedRestartsFromItsBackup) {
+    members_.resize(1);
+    start_with_data();
+    stop(0);
+    const fs::path backup = folder_ / "backup";
+    fs::copy(directory(0), backup);
+    put(start(0), "/after-the-backup");
+    members_[0]->process.send_signal(SIGSTOP);  // so that it creates no file during the removal
+    fs::remove_all(directory(0));
+    members_[0]->process.send_signal(SIGCONT);
+    expect_exit(0, 73, {"restore a backup"});
+    fs::copy(backup, directory(0));
+    start(0);
+    expect_history({"/before"}, {"/after-the-backup"});
+}
+
 TEST_F(UnusableDirectory, EveryCommandNamesAMissingPermission) {
     start_with_data();
     stop(2);
