@@ -198,6 +198,26 @@ TEST(MovingLeader, ReadmitsAnObserverWithoutDataDirectoryThatDeclaredItDead) {
     group.expect_all_together();
 }
 
+TEST(MovingDuringAPowerCut, AMemberWhoseAddressAnotherHasIsNotEvictedBeforeThePeerTimeout) {
+    MovingWorld group(Sort::durable, true);
+    World& world = group.world();
+    for (Node node = 0; node < world.machines(); ++node) world.power_off(node);
+    const std::uint32_t former = world.host(2);
+    world.renumber(2, 50, false);
+    world.renumber(0, former, false);
+    for (const Node node : {0U, 1U, MovingWorld::observer}) world.start(node);
+    ASSERT_TRUE(world.run_until(5s, [&] { return world.leader().has_value(); }));
+    // Node 1 must lead, because node 0 sends no Hello to its own address.
+    world.submit(*world.process(*world.leader()),
+                 io::TransferLeadership{0, world.process(1)->loop->id()});
+    group.run_for(world.profile().spec.timing.peer_timeout * 3 / 4);
+    ASSERT_EQ(world.leader(), 1U);
+    EXPECT_EQ(group.departures, 0);
+    world.start(2);
+    group.run_for(10s);
+    group.expect_all_together();
+}
+
 class RestartAtANewPort : public testing::Test, protected SmallWorld {
 protected:
     RestartAtANewPort() : SmallWorld(group_of(5, true)) {}

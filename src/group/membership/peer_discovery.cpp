@@ -434,13 +434,15 @@ Nanos PeerDiscovery::asked_at(const wire::HelloReply& reply) {
 
 /// Handles a reply that `now_there` sent from `endpoint`. Only one process can listen there, so
 /// every other member that was known at `endpoint` before `asked_at`, the Hello's send time, is
-/// declared dead.
+/// declared dead. The exception is a peer that may have restarted elsewhere, if `now_there` is in
+/// the roster too: the two hosts may just have received other addresses.
 void PeerDiscovery::mark_predecessors_dead(MemberId now_there, const std::string& endpoint,
                                            Nanos asked_at) {
     std::vector<MemberId> gone;
     for (const auto& [id, peer] : peers_.all()) {
         const bool elsewhere = id == now_there || peer.intro.endpoint != endpoint;
-        if (!elsewhere && !peer.dead && peer.known_at < asked_at) gone.push_back(id);
+        if (elsewhere || peer.dead || peer.known_at >= asked_at) continue;
+        if (peer.located || !group_.has(now_there)) gone.push_back(id);
     }
     for (const MemberId& id : gone) {
         failure_detector_.declare_dead(id, "another member answers at its endpoint");
