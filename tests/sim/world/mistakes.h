@@ -43,6 +43,7 @@ private:
     void use_typo(Role role);
     void set_wrong_clocks();
     void start_in_isolation();
+    void outlast_drift();
     bool recover(Node node);
 
     base::Random random_;

@@ -60,6 +60,13 @@ void Mistakes::start_in_isolation() {
     world_.run_for(random_.between(0s, 2s));
 }
 
+/// Lets the group stay led for so long that the clocks' drift cannot make a later recovery seem to
+/// have started first.
+void Mistakes::outlast_drift() {
+    const Nanos timeout = profile_.slowest_timing().peer_timeout;
+    world_.run_for(std::chrono::duration_cast<Nanos>(100 * profile_.member.clock_drift * timeout));
+}
+
 /// Runs `quorate recover` on a stopped machine. Returns false if the command refuses.
 bool Mistakes::recover(Node node) {
     const auto beginning = storage::plan_recovery(survey_directory(world_, node), "",
@@ -90,6 +97,7 @@ void Mistakes::run_drill() {
     const DiskImage backup = world_.disk_image(source);
     for (auto steps = random_.below(3); steps > 0; --steps) do_routine_work();
     plant_.wait();
+    outlast_drift();
     const Node spare = plant_.add_spare();
     world_.replace_disk(spare, backup);
     if (!recover(spare))
@@ -106,6 +114,7 @@ void Mistakes::recover_instead_of_repair() {
     note("recover instead of repair");
     plant_.stop(*node);
     plant_.wait();
+    outlast_drift();
     recover(*node);
     may_interrupt_ = false;
     random_.one_in(4) ? start_in_isolation() : plant_.start_suspects();
