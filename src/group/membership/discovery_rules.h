@@ -98,16 +98,4 @@ inline std::vector<MemberId> visible_outsiders(const Context& context, const Pee
     return visible;
 }
 
-/// Returns how many peers are free to found a new incarnation. A peer is free if it is in no
-/// incarnation, or if its incarnation has no quorum and holds no data (QuorumWatch::is_unused).
-/// Counts only peers that pass may_found(), with either this member's group size or `size`.
-inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
-    const auto& all = peers.all();
-    return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
-        const wire::Standing& standing = each.second.standing;
-        const bool nowhere = !standing.incarnation || (standing.unused && !standing.quorum);
-        return nowhere && may_found(context, peers, each.second, size);
-    }));
-}
-
 }  // namespace quorate::group

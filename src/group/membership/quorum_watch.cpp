@@ -359,7 +359,7 @@ std::optional<std::string> QuorumWatch::why_overdue() const {
 /// an incarnation can be abandoned if both of these hold:
 /// - It has committed no application data, so none is lost.
 /// - It can never reach a quorum, because too many members have left it or are free to found
-///   another incarnation (count_ungrouped()).
+///   another incarnation.
 bool QuorumWatch::can_be_replaced() const {
     if (was_used(group_.raft->commit_index())) return false;
     // Application data can commit only if a quorum stores it. Voters that abandoned this
@@ -377,6 +377,7 @@ bool QuorumWatch::can_be_replaced() const {
     if (context_.now() < seen_.leader_heard_at + 4 * raft::max_write_time &&
         raft::is_quorum(group_.raft->configuration(), is_present))
         return false;
+    const bool unused = is_unused();
     const GroupSpec& spec = context_.options.spec;
     const std::uint32_t seat_floor = group_.machine->founding().seats() / 2 + 1;
     // The members that are free to found must meet two conditions: they are a majority of `size`,
@@ -384,11 +385,20 @@ bool QuorumWatch::can_be_replaced() const {
     // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - std::min(size, seat_floor) + 1);
-        // Once this member has seen an entry commit, such as a roster change, only peers that are
-        // in no incarnation count as free to found. Such peers may be founders that missed the
-        // commit and abandoned this incarnation.
-        if (!is_unused()) return visible_outsiders(context_, peers_).size() >= needed;
-        return count_ungrouped(context_, peers_, size) + 1 >= needed;
+        const auto is_free = [&](const auto& each) {
+            const Peer& peer = each.second;
+            // An earlier reply may date from before the peer entered this incarnation.
+            if (peer.answered_at <= seen_.leader_heard_at) return false;
+            const wire::Standing& theirs = peer.standing;
+            // Once this member has seen an entry commit, such as a roster change, only peers that
+            // are in no incarnation are free. They may be founders that missed the commit and
+            // abandoned this incarnation.
+            if (!unused) return !theirs.incarnation && may_found(context_, peers_, peer);
+            return (!theirs.incarnation || (theirs.unused && !theirs.quorum)) &&
+                   may_found(context_, peers_, peer, size);
+        };
+        return std::ranges::count_if(peers_.all(), is_free) + (unused ? 1 : 0) >=
+               std::int64_t{needed};
     };
     // Also try the size from this member's options if it exceeds the stored size. The operator may
     // have raised it, and peers may be waiting to found with the larger size.
