@@ -10,9 +10,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Nodes 0 to 2 form a durable group. Node 3 is a group of one with an earlier date.
+/// Nodes 0 to 2 form a durable group. Node 3 is a group of one with a wrong date.
 struct TrioAndStray : SmallWorld {
-    explicit TrioAndStray(std::bitset<4> is_old) : SmallWorld(calm_trio(), is_old.to_ulong()) {
+    explicit TrioAndStray(std::bitset<4> is_old, Nanos clock_error = -1h)
+        : SmallWorld(calm_trio(), is_old.to_ulong()) {
         world_.dismiss_referee();
         world_.add_machine();
         world_.configure = [is_old](Node node, group::LoopOptions& options) {
@@ -20,7 +21,7 @@ struct TrioAndStray : SmallWorld {
             options.member.role = Role::member;
             if (node == 3) options.spec.size = 1;
         };
-        world_.clock(3).step_realtime(-1h);
+        world_.clock(3).step_realtime(clock_error);
         for (Node node = 0; node < 3; ++node) {
             world_.network().cut(node, 3);
             world_.network().cut(3, node);
@@ -39,6 +40,7 @@ struct TrioAndStray : SmallWorld {
         profile.disks_stall = false;
         return profile;
     }
+    World& world() { return world_; }
     /// Connects the groups, and returns which members keep running.
     std::bitset<4> meet() {
         world_.network().mend_all();
@@ -51,6 +53,22 @@ struct TrioAndStray : SmallWorld {
 
 TEST(MixedSplits, TheLargerGroupSurvivesIfAllMembersAreCurrent) {
     EXPECT_EQ(TrioAndStray(0).meet(), 0b0111U);
+}
+
+TEST(MixedSplits, TheSurvivorCommitsAHigherEpochBeforeTheLoserStops) {
+    TrioAndStray split(0, 1h);
+    World& world = split.world();
+    const std::uint64_t losers_epoch = world.process(3)->mailbox.status().epoch;
+    ASSERT_LT(world.process(0)->mailbox.status().epoch, losers_epoch);
+    std::uint64_t survivors_epoch = 0;
+    world.on_event = [&](Process&, const Event& event) {
+        if (!std::holds_alternative<Refused>(event)) return;
+        for (Node node = 0; node < 3; ++node)
+            survivors_epoch =
+                std::max(survivors_epoch, world.process(node)->mailbox.status().epoch);
+    };
+    EXPECT_EQ(split.meet(), 0b0111U);
+    EXPECT_GT(survivors_epoch, losers_epoch);
 }
 
 TEST(MixedSplits, ExactlyOneSideSurvivesIfAnyMemberIsOld) {

@@ -218,6 +218,10 @@ Verdict Rivals::own_verdict(IncarnationId rival) const {
 wire::Seniority Rivals::seniority_for(IncarnationId receiver) {
     wire::Seniority seniority = own_seniority();
     seniority.verdict = own_verdict(receiver);
+    // Once the loser has stopped, it can no longer report its tokens. So commit the new epoch
+    // first.
+    if (seniority.verdict == Verdict::stays && must_raise_epoch())
+        seniority.verdict = Verdict::none;
     if (seniority.verdict != Verdict::none) {
         Contest& contest = contests_.at(receiver);
         contest.active_at = context_.now();
@@ -386,15 +390,24 @@ void Rivals::note_epoch(const wire::Header& from, wire::Standing theirs) {
     if (!has_won && (theirs.quorum || theirs.recovered) && rank(theirs, own_standing()).prevails)
         return;
     rival_epoch_ = consensus::covering_epoch(rival_epoch_, both);
-    // The verdict may differ from this member's ranking, so wait while the rival holds its lease.
-    if (theirs.lease && uses_verdicts(theirs))
-        raise_at_ = std::max(raise_at_, context_.now() + verdict_validity(context_.timing()));
+    // The verdict may differ from this member's ranking, so wait for it while the rival holds its
+    // lease.
+    if (has_won) {
+        awaits_verdict_until_ = base::long_ago;
+    } else if (theirs.lease && uses_verdicts(theirs)) {
+        awaits_verdict_until_ = context_.now() + verdict_validity(context_.timing());
+    }
+}
+
+/// Returns whether a rival's tokens are still higher, and this incarnation can raise its epoch.
+bool Rivals::must_raise_epoch() const {
+    return rival_epoch_ >= group_.epoch() && group_.epoch() != consensus::max_epoch &&
+           context_.joined && group_.leader() && !hears_older_peer(context_, peers_) &&
+           supports_level(group_, peers_, consensus::level_of_fleets);
 }
 
 std::optional<consensus::RaiseEpoch> Rivals::raise_epoch() {
-    if (rival_epoch_ < group_.epoch() || group_.epoch() == consensus::max_epoch ||
-        !context_.joined || !group_.leader() || hears_older_peer(context_, peers_) ||
-        context_.now() < raise_at_ || !supports_level(group_, peers_, consensus::level_of_fleets))
+    if (context_.now() < std::max(raise_at_, awaits_verdict_until_) || !must_raise_epoch())
         return std::nullopt;
     raise_at_ = context_.now() + context_.timing().election_max;
     // The new epoch must put this incarnation's fencing tokens above the rival's. A lock's token is

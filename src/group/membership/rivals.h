@@ -99,6 +99,7 @@ private:
     void query_roster();
     void query_within(Nanos interval, const Peer& peer);
     bool uses_verdicts(const wire::Standing& theirs) const;
+    bool must_raise_epoch() const;
     bool holds_lease() const;
     bool may_decide(const Contest& contest) const;
     wire::Verdict own_verdict(IncarnationId rival) const;
@@ -133,7 +134,8 @@ private:
     Nanos other_leader_at_ = base::long_ago;
     /// The highest epoch of a rival that this incarnation's epoch must exceed; 0 if there is none.
     std::uint64_t rival_epoch_ = 0;
-    Nanos raise_at_ = base::long_ago;  ///< The earliest time to propose RaiseEpoch.
+    Nanos raise_at_ = base::long_ago;              ///< The earliest time to repeat a RaiseEpoch.
+    Nanos awaits_verdict_until_ = base::long_ago;  ///< delays a RaiseEpoch during an open contest
 };
 
 }  // namespace quorate::group
