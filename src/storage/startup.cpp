@@ -66,7 +66,12 @@ Result<Recovered> load_remains(Folder& folder, MemberId owner, const Error& prob
     io::Remains remains{problem.message, manifest.incarnation, manifest.committed,
                         std::min(found.log_state.end.applied, found.log_state.end.last),
                         found.log_state.terms};
-    if (salvaged.base) {
+    if (salvaged.base && manifest.incarnation &&
+        manifest.incarnation != incarnation_in(*salvaged.base)) {
+        // The readable snapshot is from an incarnation that this member has abandoned.
+        remains.readable = 0;
+        remains.terms = {};
+    } else if (salvaged.base) {
         remains.incarnation = incarnation_in(*salvaged.base);
         const raft::Index covered = salvaged.base->index;
         remains.readable = std::clamp(salvaged.applied, covered, covered + salvaged.entries.size());
