@@ -180,7 +180,6 @@ TEST_F(DataDirectory, outdated_copy_taken_while_running_is_refused) {
     Member& other = *members_[(leader + 2) % 3];
     say(other, "before");
     const fs::path copy = folder_ / "copy";
-    await_all_files(one);
     for (int i = 0; i < 100; ++i) other.write_command("send-ordered load");
     fs::copy(directory(one), copy);
     // With the other follower stopped, a commit needs this member's disk.

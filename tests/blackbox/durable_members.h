@@ -62,15 +62,6 @@ protected:
             std::this_thread::sleep_for(Duration(10));
         }
     }
-    /// Waits until member `i` has created the last of its files, so that a test can copy, move or
-    /// delete them all while it runs.
-    void await_all_files(std::size_t i) const {
-        const auto until = std::chrono::steady_clock::now() + patience;
-        while (!std::filesystem::exists(directory(i) + "/member-age")) {
-            ASSERT_LT(std::chrono::steady_clock::now(), until);
-            std::this_thread::sleep_for(Duration(10));
-        }
-    }
     /// Corrupts each log segment of member `i` at offset `byte`.
     void damage_log(std::size_t i, std::streamoff byte) const {
         for (const auto& file : std::filesystem::directory_iterator(directory(i))) {

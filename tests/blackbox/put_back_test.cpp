@@ -10,10 +10,7 @@ namespace fs = std::filesystem;
 class RestoredBackup : public Durable {
 protected:
     std::string copy_of(std::size_t i) const { return directory(i) + "-copy"; }
-    void copy(std::size_t i) const {
-        await_all_files(i);
-        fs::copy(directory(i), copy_of(i));
-    }
+    void copy(std::size_t i) const { fs::copy(directory(i), copy_of(i)); }
     /// Restarts members 0 and 1 from copies that lack entries which member 2 has committed, and
     /// makes them commit different entries.
     void start_from_an_earlier_day(const Arguments& more = {}) {

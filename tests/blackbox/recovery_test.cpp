@@ -157,7 +157,6 @@ TEST_F(Recovery, TheMostCompleteDirectoryHasTheHighestTermAndNotTheLongestLog) {
     start_with_data();
     // Member 2 gets entries that the others lack, because they return to earlier copies.
     for (const std::size_t i : {0, 1}) {
-        await_all_files(i);
         fs::copy(directory(i), directory(i) + "-copy");
     }
     for (int i = 0; i < 50; ++i) say(*members_[2], "filler " + std::to_string(i));

@@ -38,7 +38,6 @@ TEST_F(UnusableDirectory, AnIdleLeaderStopsWhenItsDirectoryIsDeleted) {
     for (const auto until = std::chrono::steady_clock::now() + patience;
          members_[leader]->status()["state"] != "leader"; leader = (leader + 1) % 3)
         ASSERT_LT(std::chrono::steady_clock::now(), until) << "there is no leader";
-    await_all_files(leader);
     fs::remove_all(directory(leader));
     EXPECT_EQ(members_[leader]->process.await_event("disk")["state"], "failed");
     expect_exit(leader, 73, {"was deleted"});
@@ -50,7 +49,6 @@ TEST_F(UnusableDirectory, AnIdleLeaderStopsWhenItsDirectoryIsDeleted) {
 TEST_F(UnusableDirectory, AMemberStopsWhenACopyTakesThePlaceOfItsRenamedDirectory) {
     start_with_data();
     const fs::path renamed = folder_ / "renamed";
-    await_all_files(2);
     fs::rename(directory(2), renamed);
     fs::copy(renamed, directory(2));
     put(*members_[0], "/later");
@@ -65,7 +63,6 @@ TEST_F(UnusableDirectory, ABusyGroupOfOneStopsWhenItsFilesAreMovedAway) {
     start_with_data();
     const fs::path moved = folder_ / "moved";
     fs::create_directory(moved);
-    await_all_files(0);
     for (const auto& file : fs::directory_iterator(directory(0)))
         fs::rename(file, moved / file.path().filename());
     std::string acknowledged = "/before";
