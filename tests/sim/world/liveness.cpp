@@ -84,12 +84,17 @@ bool Liveness::has_witness_ahead_of_voters(const Nodes& nodes,
 bool Liveness::is_core(const Nodes& nodes) const {
     const Profile& profile = world_.profile();
     if (!std::ranges::all_of(nodes, [&](Node node) { return is_healthy(node); })) return false;
-    // Members that have never met need the beacon or a seed.
-    const bool have_met = std::ranges::all_of(
-        nodes, [&](Node node) { return static_cast<bool>(world_.process(node)->incarnation()); });
-    // A seed's address is of no use once its machine has moved.
+    // Without the beacon, members need a seed. One that has moved is of use only if the others know
+    // its new endpoint.
     const auto is_seed = [&](Node node) {
-        return node < profile.anchors && (have_met || world_.host(node) == node + 1);
+        const auto knows_endpoint = [&](Node other) {
+            const Process& seed = *world_.process(node);
+            const auto& members = world_.process(other)->mailbox.status().members;
+            const auto known = std::ranges::find(members, seed.loop->id(), &MemberInfo::id);
+            return other == node || (known != members.end() && known->endpoint == seed.endpoint);
+        };
+        return node < profile.anchors &&
+               (world_.host(node) == node + 1 || std::ranges::all_of(nodes, knows_endpoint));
     };
     if ((!profile.beacon || profile.weather.beacon_loss_one_in == 1) &&
         std::ranges::none_of(nodes, is_seed))
