@@ -377,6 +377,21 @@ bool QuorumWatch::can_be_replaced() const {
     if (context_.now() < seen_.leader_heard_at + 4 * raft::max_write_time &&
         raft::is_quorum(group_.raft->configuration(), is_present))
         return false;
+    // A peer's data shows that a quorum has stored the founding and elected a leader. That quorum
+    // can return, unless a voter has abandoned the incarnation. So do not be the first to do that:
+    // the peer may be unable to follow, and its data blocks a new founding.
+    const auto reports_data = [&](const auto& each) {
+        const wire::Standing& theirs = each.second.standing;
+        return theirs.incarnation == group_.incarnation() && !theirs.unused && !theirs.empty;
+    };
+    const auto is_former_voter = [&](const auto& each) {
+        return std::ranges::any_of(group_.raft->configuration().voters, [&](MemberId voter) {
+            return each.first != voter && derive_id(each.first, voter) == each.first;
+        });
+    };
+    if (std::ranges::any_of(peers_.all(), reports_data) &&
+        std::ranges::none_of(peers_.all(), is_former_voter))
+        return false;
     const bool unused = is_unused();
     const GroupSpec& spec = context_.options.spec;
     const std::uint32_t seat_floor = group_.machine->founding().seats() / 2 + 1;
