@@ -256,6 +256,18 @@ void GroupLoop::Impl::meet_rival(const wire::Header& from, const wire::HelloRepl
         inside_->rivals.meet(from, peer, discovery_.asked_at(reply), reply.spec.timing);
     if (!defeat) return;
     if (inside_->rivals.has_stored_data(peer)) {
+        // A repair could discard the only working history, so do not advise one yet.
+        if (!defeat->is_final && !reply.standing.quorum) {
+            return refuse(
+                defeat->why +
+                    ". That incarnation has no quorum, and this member's data is intact: start "
+                    "that incarnation's other members, and then this one. If they are lost or "
+                    "refused, stop "
+                    "its remaining members and run `quorate repair` on them, which discards its "
+                    "writes, "
+                    "and restart this member",
+                from.sender);
+        }
         std::string reason =
             defeat->why +
             ". This member's data is intact, and may include writes that the other incarnation "

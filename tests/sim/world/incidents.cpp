@@ -39,7 +39,13 @@ Incidents::Incidents(World& world, std::uint64_t seed)
         ledger_.on_frame(process, header);
     };
     world.on_event = [this](Process& process, const Event& event) {
-        if (std::holds_alternative<Refused>(event)) refused_.insert(process.node);
+        if (const auto* refused = std::get_if<Refused>(&event)) {
+            // This refusal advises a restart instead of a repair.
+            const bool is_provisional =
+                refused->reason.find("That incarnation has no quorum") != std::string::npos;
+            is_blocked_by_recovery_ |= is_provisional;
+            if (!is_provisional) refused_.insert(process.node);
+        }
         ledger_.on_event(process, event);
     };
 }
@@ -181,6 +187,13 @@ void Incidents::settle() {
     };
     Nanos led_at = world_.scheduler().now();
     const Nanos timeout = 20 * profile.slowest_timing().election_max;
+    const Nanos gives_up_recovery_at = led_at + timeout;
+    is_blocked_by_recovery_ = false;
+    const auto is_lost_recovery = [&](const Process& process) {
+        return is_blocked_by_recovery_ && world_.scheduler().now() > gives_up_recovery_at &&
+               process.incarnation() && process.loop->machine()->founding().is_recovery() &&
+               !process.mailbox.status().quorum;
+    };
     const Process* leader = nullptr;
     const bool has_ended = world_.run_until(liveness_bound(profile, false), [&] {
         for (const Node node : members_) {
@@ -188,6 +201,10 @@ void Incidents::settle() {
             if (world_.runs(node) && world_.process(node)->mailbox.status().join_problem.find(
                                          "that the leader lacks") != std::string::npos) {
                 ledger_.on_divergence(*world_.process(node));
+                world_.kill(node);
+                repair(node);
+            }
+            if (world_.runs(node) && is_lost_recovery(*world_.process(node))) {
                 world_.kill(node);
                 repair(node);
             }

@@ -50,6 +50,8 @@ private:
     std::vector<Node> victims_;        ///< those that incidents may affect
     std::vector<Incident> incidents_;  ///< the kinds that this seed enables
     std::map<Node, DiskImage> images_;
+    /// True if a recovery without a quorum has stopped a member of its predecessor.
+    bool is_blocked_by_recovery_ = false;
     std::set<Node> refused_;
     std::set<std::string> history_;  ///< the kinds of incident so far, for failure messages
     bool has_recovered_ = false;
