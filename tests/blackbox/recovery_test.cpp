@@ -102,6 +102,34 @@ TEST_F(Recovery, RecoveringALoserKeepsTheLosersWrites) {
     expect_history({"/before", "/unrepaired"}, {"/recovered"});
 }
 
+TEST_F(Recovery, RepairingARecoveryWithoutAQuorumKeepsThePredecessorsWrites) {
+    members_.resize(5);
+    start_with_data();
+    for (auto& member : members_) member.reset();
+    mend("recover", 0, {"--yes"});
+    put(start(0), "/recovered");
+    mend("repair", 1);
+    start(1);
+    const auto has_two_voters = [&] {
+        const std::string listed =
+            run({"members", "--json", "--connect", members_[0]->endpoint}).output;
+        return listed.find("\"voter\":true") != listed.rfind("\"voter\":true");
+    };
+    for (const auto until = std::chrono::steady_clock::now() + patience; !has_two_voters();) {
+        ASSERT_LT(std::chrono::steady_clock::now(), until);
+        members_[0]->process.await_event("seats", Duration(100));
+    }
+    members_[1].reset();
+    await_advice(*members_[0], "for a quorum");
+    for (const std::size_t i : {2, 3, 4}) start(i);
+    for (const std::size_t i : {2, 3, 4})
+        expect_exit(i, 77, {"That incarnation has no quorum", "and restart this member"});
+    members_[0].reset();
+    for (const std::size_t i : {0, 1}) mend("repair", i);
+    start_all();
+    expect_history({"/before"}, {"/recovered"});
+}
+
 TEST_F(Recovery, AStrayGroupOfOneCanKeepItsDataOrJoinTheGroup) {
     const Arguments alone{"--size", "1", "--data-dir", directory(3)};
     {
