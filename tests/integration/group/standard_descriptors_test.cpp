@@ -134,6 +134,10 @@ std::string newest_log(const std::filesystem::path& folder) {
         if (opened) inspector = std::move(*opened);
         return inspector && inspector->status();
     });
+    // A member whose directory is removed ends its thread, which would then never be joined.
+    inspector.reset();
+    metrics.reset();
+    first.reset();
     std::filesystem::remove_all(folder.path());
     daemon.end();
 }
