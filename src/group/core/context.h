@@ -143,9 +143,11 @@ struct Context {
 
     /// Sets the group size that is currently in effect. Called by ResizeTracker.
     void set_size(std::uint32_t size) { options.spec.size = size; }
-    /// Adopts the group's durability setting. Called only on an observer without a data directory,
-    /// because such an observer may join both durable and volatile groups.
-    void set_durable(bool durable) { options.spec.durable = durable; }
+    /// Adopts a group's durability if this member is an observer without a data directory, which
+    /// may join both durable and volatile groups.
+    void adopt_durability(bool durable) {
+        if (options.member.role == Role::observer && run == 0) options.spec.durable = durable;
+    }
 
     /// Publishes and logs a change of `join_problem`.
     void set_join_problem(std::string_view problem) {

@@ -35,12 +35,13 @@ Nanos Peers::heard(MemberId id, const base::PublicKey& key, Nanos now) {
 }
 
 const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool same_spec,
-                            bool same_but_size, Nanos now, std::uint32_t size) {
+                            bool same_but_size, Nanos now, std::uint32_t size, bool durable) {
     Peer& peer = at(id, now);
     peer.standing = standing;
     peer.same_spec = same_spec;
     peer.same_but_size = same_but_size;
     peer.size = size;
+    peer.durable = durable;
     peer.answered_at = now;
     return peer;
 }

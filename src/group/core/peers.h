@@ -33,13 +33,14 @@ struct Peer {
     /// Like `same_spec`, but the sizes may differ. True whenever `same_spec` is true.
     bool same_but_size = false;
     std::uint32_t size = 0;  ///< The group size in the peer's spec.
+    bool durable = false;    ///< The durability in the peer's spec.
     /// The time of the last frame accepted from the peer. Until the first frame, the time when this
     /// entry was created.
     Nanos heard_at = base::long_ago;
     /// The time of the last Raft frame accepted from the peer.
     Nanos raft_heard_at = base::long_ago;
-    /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
-    /// `size` come from that reply.
+    /// The time of the peer's last valid HelloReply. `standing` and the fields that describe its
+    /// spec come from that reply.
     Nanos answered_at = base::long_ago;
     /// The last time that another member's HelloReply showed this peer to be alive, by listing it
     /// as a contact. Replies from members of an incarnation do not count, because their lists may
@@ -130,7 +131,8 @@ public:
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now);
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
-                         bool same_but_size, Nanos now, std::uint32_t size = 0);
+                         bool same_but_size, Nanos now, std::uint32_t size = 0,
+                         bool durable = false);
     /// Records that the peer answered, at its advertised endpoint, a Hello sent at `asked_at`.
     /// Returns false if the peer is unknown or has already answered a later Hello.
     bool found(MemberId id, Nanos asked_at);

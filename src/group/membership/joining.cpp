@@ -18,6 +18,8 @@ bool Joining::on_turn() {
     if (begins) {
         const Peer* best = find_best();
         if (best == nullptr) return false;
+        // The last reply may have come from a stray group with the other durability.
+        context_.adopt_durability(best->durable);
         const wire::Standing& standing = best->standing;
         ask(standing.incarnation,
             standing.leader_endpoint.empty() ? best->intro.endpoint : standing.leader_endpoint);

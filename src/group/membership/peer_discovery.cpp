@@ -499,18 +499,17 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     introduce(from, reply.self);
     if (there) follow(from.sender, endpoint, asked_at);
     sizes_.consider_former(from.sender, reply);
-    // An observer without a data directory may join both durable and volatile groups.
-    const bool looks_on = context_.options.member.role == Role::observer && context_.run == 0;
     // Another observer does not know the group's durability until it has joined.
     const bool knows_durability = reply.self.role != Role::observer || reply.standing.incarnation;
-    if (looks_on && !group_.raft && knows_durability) context_.set_durable(reply.spec.durable);
+    if (!group_.raft && !joining_.is_under_way() && knows_durability)
+        context_.adopt_durability(reply.spec.durable);
     const GroupSpec& ours = context_.options.spec;
     const GroupSpec theirs = spec_once_retimed(context_, reply.spec, reply.self, reply.standing);
     const bool same_but_size = differ_in_size_alone(theirs, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
     if (same_but_size && reply.standing.quorum) joining_.note_size(reply);
     const Peer& peer = peers_.answered(from.sender, reply.standing, theirs == ours, same_but_size,
-                                       context_.now(), theirs.size);
+                                       context_.now(), theirs.size, theirs.durable);
     if (!there) peers_.greet(reply.self.endpoint, context_.now());
     if (!there) look_for(from, reply.self);
     if (!group_.raft) joining_.reached(endpoint);
