@@ -262,10 +262,8 @@ void GroupLoop::Impl::meet_rival(const wire::Header& from, const wire::HelloRepl
                 defeat->why +
                     ". That incarnation has no quorum, and this member's data is intact: start "
                     "that incarnation's other members, and then this one. If they are lost or "
-                    "refused, stop "
-                    "its remaining members and run `quorate repair` on them, which discards its "
-                    "writes, "
-                    "and restart this member",
+                    "refused, stop its remaining members and run `quorate repair` on them, which "
+                    "discards its writes, and restart this member",
                 from.sender);
         }
         std::string reason =

@@ -117,8 +117,8 @@ std::string Founding::why_forbidden() const {
         if (!is_running(holder)) {
             return holds +
                    ", but does not respond: start or reconnect it. To begin without that data, "
-                   "stop "
-                   "each waiting member and delete the file data-holders in its data directory";
+                   "stop each waiting member and delete the file data-holders in its data "
+                   "directory";
         }
         if (holder.has_quorum)
             return holds + " and has a quorum: if this member does not join, check the network";
@@ -127,9 +127,8 @@ std::string Founding::why_forbidden() const {
                (holder.peer.is_witness
                     ? "delete that witness's data directory to begin without data"
                     : "stop the remaining ones and run `quorate recover` on the most complete data "
-                      "directory "
-                      "(see `quorate inspect`), which discards the writes that only the lost ones "
-                      "had");
+                      "directory (see `quorate inspect`), which discards the writes that only the "
+                      "lost ones had");
     }
     return context_.only_joins
                ? "this member only joins (join_only, or a repaired data directory), and has found "
