@@ -10,6 +10,24 @@ namespace quorate::sim {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+/// Returns whether `leader` has appended the eviction of `id` after a whole peer_timeout of
+/// silence. That entry precedes the new configuration, which cannot commit without it.
+bool evicts_for_silence(const Process& leader, MemberId id) {
+    const raft::Raft& raft = *leader.loop->raft();
+    if (raft.heard_at(id) + leader.loop->timing().peer_timeout > leader.clock.now().monotonic)
+        return false;
+    for (raft::Index index = raft.handed_out() + 1; index < raft.configuration_index(); ++index) {
+        const auto command = consensus::decode(raft.log().at(index).data);
+        const auto* leave = command ? std::get_if<consensus::Leave>(&*command) : nullptr;
+        if (leave != nullptr && leave->member == id) return true;
+    }
+    return false;
+}
+
+}  // namespace
+
 /// Returns how long a learner may take for a round of catching up. On worn disks, that includes two
 /// writes.
 Nanos Referee::longest_round() const {
@@ -50,6 +68,7 @@ void Referee::look_at_unseated(const Process& process) const {
         const Process* holder = find_running(id);
         if (holder == nullptr || holder->loop->finished()) continue;
         const Nanos remembered = profile_.slowest_timing().peer_timeout + 1s;
+        if (evicts_for_silence(process, id)) continue;
         if (holder->refused_until + remembered > scheduler_.now()) continue;
         // One that has just come back was dead before, and the leader may not have heard of it yet.
         const Nanos back_since = watches_[holder->life]->started_at;
