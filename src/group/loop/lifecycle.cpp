@@ -5,6 +5,7 @@
 
 #include "group/loop/loop_impl.h"
 #include "group/membership/carried_state.h"
+#include "group/membership/discovery_rules.h"
 #include "group/membership/joining.h"
 
 namespace quorate::group {
@@ -197,6 +198,12 @@ void GroupLoop::Impl::meet(const MemberRecord& member) {
     notice_start(member.id, member.start());
     sender_.remember(member);
     if (member.id == context_.self) return;
+    // A newcomer passes through old rosters. It must keep an endpoint that it has just verified, or
+    // its replies would miss a leader that has moved since.
+    const Peer* const peer = peers_.find(member.id);
+    if (!context_.joined && peer != nullptr && peer->found_at != base::long_ago &&
+        peer->intro.endpoint != member.endpoint && answers(context_, peers_, *peer))
+        return sender_.found_elsewhere(member.id, peer->intro.endpoint);
     failure_detector_.note_endpoint(member.id, member.endpoint);
     peers_.introduce(member.id, {member.name, member.endpoint, member.role, member.level}, now());
 }
