@@ -1,0 +1,75 @@
+#include "base/send_window.h"
+
+#include <chrono>
+
+namespace quorate::base {
+
+namespace {
+/// Below this size, the headers would take a third of the link.
+constexpr std::size_t min_piece_bytes = 1024;
+/// Scaling alone keeps the ratio of two windows that share a link. Adding this amount evens it out.
+constexpr std::size_t fair_share_bytes = 256;
+constexpr Nanos transfer_idle_time = std::chrono::seconds(1);
+}  // namespace
+
+std::size_t SendWindow::next_piece(Nanos now, const Limits& limits) {
+    if (pieces_.empty() && used_at_ + transfer_idle_time < now) {
+        *this = {};
+        size_ = 2 * min_piece_bytes;
+        began_at_ = now;
+    }
+    // With two pieces in flight, the link carries one while the other is acknowledged.
+    const std::size_t size = std::min(size_, limits.max_bytes);
+    const std::size_t piece = std::min(std::max(size / 2, min_piece_bytes), limits.max_piece_bytes);
+    return pieces_.empty() || in_flight_ + piece <= size ? piece : 0;
+}
+
+void SendWindow::sent(Nanos now, std::uint64_t position, std::size_t bytes) {
+    in_flight_ += bytes;
+    pieces_.push_back({position, bytes, in_flight_, now});
+    used_at_ = now;
+}
+
+void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& limits) {
+    auto end = pieces_.begin();
+    for (; end != pieces_.end() && end->position <= position; ++end) {
+        in_flight_ -= end->bytes;
+        delivered_bytes_ += end->bytes;
+    }
+    if (end == pieces_.begin()) return;
+    const Piece newest = *std::prev(end);
+    pieces_.erase(pieces_.begin(), end);
+    used_at_ = now;
+    delivery_time_ = std::max(now - newest.sent_at, Nanos{1});
+    least_delivery_time_ = std::min(least_delivery_time_, delivery_time_);
+
+    // The link has delivered `newest.in_flight` bytes within `delivery_time_`. Scale that to the
+    // allowed time, but by at most a factor of two, because one sample may be an outlier.
+    // If even the fastest piece was slow, less of the lease's time is left for a queue.
+    const Nanos allowed = std::min(least_delivery_time_ + limits.delay,
+                                   std::max(2 * limits.delay, least_delivery_time_ * 5 / 4));
+    const double factor = std::min(
+        2.0, static_cast<double>(allowed.count()) / static_cast<double>(delivery_time_.count()));
+    const std::size_t fitting =
+        static_cast<std::size_t>(factor * static_cast<double>(newest.in_flight)) + fair_share_bytes;
+    if (delivery_time_ <= allowed) {
+        proven_ = std::max(proven_, newest.in_flight);
+        size_ = std::max(size_, fitting);
+    } else {
+        size_ = std::max(
+            {std::min(fitting, size_ + fair_share_bytes), size_ / 2, proven_ / 8, min_piece_bytes});
+    }
+    size_ = std::min(size_, limits.max_bytes);
+}
+
+void SendWindow::clear() {
+    pieces_.clear();
+    in_flight_ = 0;
+}
+
+double SendWindow::bytes_per_second(Nanos now) const {
+    const double seconds = std::chrono::duration<double>(now - began_at_).count();
+    return seconds > 0 ? static_cast<double>(delivered_bytes_) / seconds : 0;
+}
+
+}  // namespace quorate::base

@@ -1,0 +1,84 @@
+#include "base/send_window.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+namespace quorate::base {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Sends without pause over a link with an unlimited queue.
+struct WindowedLink {
+    void run_for(Nanos time) {
+        longest = {};
+        const std::uint64_t before = window.delivered_bytes();
+        for (const Nanos end = now + time; now < end;) {
+            while (const std::size_t bytes = window.next_piece(now, limits)) {
+                busy_until = std::max(busy_until, now) + Nanos(bytes * 1'000'000'000 / rate);
+                longest = std::max(longest, busy_until - now);
+                window.sent(now, offset += bytes, bytes);
+                acknowledgements.emplace_back(busy_until + round_trip, offset);
+            }
+            now = std::max(now, acknowledgements.front().first);
+            window.acknowledge(now, acknowledgements.front().second, limits);
+            acknowledgements.pop_front();
+        }
+        utilization = static_cast<double>(window.delivered_bytes() - before) /
+                      static_cast<double>(rate * (time / 1ms) / 1000);
+    }
+
+    std::uint64_t rate = 250'000;  ///< bytes per second
+    Nanos round_trip = 1ms;
+    SendWindow::Limits limits{40ms, 64 << 10, 512 << 10};
+    SendWindow window = {};
+    Nanos now = 100s;
+    Nanos busy_until{};
+    std::uint64_t offset = 0;
+    std::deque<std::pair<Nanos, std::uint64_t>> acknowledgements = {};
+    Nanos longest{};  ///< the longest wait for the link
+    double utilization = 0;
+};
+
+TEST(SendWindow, FillsALinkOfAnyRateWithinTheAllowedDelay) {
+    for (const std::uint64_t rate : {125'000U, 1'250'000U, 12'500'000U}) {
+        for (const Nanos round_trip : {1ms, 20ms}) {
+            WindowedLink link{.rate = rate, .round_trip = round_trip};
+            link.run_for(10s);
+            EXPECT_GT(link.utilization, 0.93) << rate;
+            EXPECT_LT(link.longest, 55ms + round_trip) << rate;
+        }
+    }
+}
+
+TEST(SendWindow, ShrinksWhenTheLinkSlowsDown) {
+    WindowedLink link{.rate = 1'000'000};
+    link.run_for(2s);
+    link.rate /= 5;
+    link.run_for(2s);
+    link.run_for(2s);
+    EXPECT_LT(link.longest, 55ms);
+    EXPECT_GT(link.utilization, 0.9);
+}
+
+TEST(SendWindow, IsNotStarvedByADelayWithAnotherCause) {
+    WindowedLink link{.rate = 100'000'000};
+    link.run_for(1s);
+    link.round_trip = 100ms;
+    link.run_for(2s);
+    const std::uint64_t before = link.window.delivered_bytes();
+    link.run_for(1s);
+    EXPECT_GT(link.window.delivered_bytes() - before, 500'000U);
+}
+
+TEST(SendWindow, BeginsSmallAgainAfterAPause) {
+    WindowedLink link{.rate = 100'000'000};
+    link.run_for(1s);
+    link.window.acknowledge(link.now, link.offset, link.limits);
+    EXPECT_EQ(link.window.next_piece(link.now + 900ms, link.limits), 64U << 10);
+    EXPECT_EQ(link.window.next_piece(link.now + 1100ms, link.limits), 1024U);
+}
+
+}  // namespace
+}  // namespace quorate::base
