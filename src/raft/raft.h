@@ -33,6 +33,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "base/send_window.h"
 #include "quorate/result.h"
 #include "raft/commit_notices.h"
 #include "raft/former_leases.h"
@@ -64,8 +65,9 @@ struct Options {
     /// pace (pace.h).
     std::size_t busy_rate = 16 << 20;
     std::size_t max_reads = 65536;  ///< waiting; over this a read would_block
+    /// The upper bounds of a snapshot's base::SendWindow.
     std::size_t snapshot_chunk_bytes = 64 * 1024;
-    std::size_t max_snapshot_in_flight_bytes = 512 * 1024;  ///< unacknowledged by one follower
+    std::size_t max_snapshot_in_flight_bytes = 512 * 1024;
     std::size_t max_snapshot_bytes = std::size_t{1} << 30;  ///< a longer state is not taken
     /// For each state that arrives: what it reads stands in the state's place from then on, and one
     /// that it can't read is not taken, as whoever sent it need not be the leader. Null: the bytes
@@ -123,6 +125,14 @@ enum class Trigger : std::uint8_t { none, timeout, leader_dead, transfer, foundi
 /// Why a member counts as dead (rule 7). A refusal may be somebody else's, or another process may
 /// have come to the member's address: then it may live, and hold a lease. Its own farewell ends it.
 enum class Proof : std::uint8_t { refusal, farewell };
+
+/// The progress of a snapshot, or of the committed entries that a follower lacks.
+struct TransferProgress {
+    bool is_snapshot = false;
+    std::uint64_t done_bytes = 0;
+    std::uint64_t total_bytes = 0;  ///< an estimate, unless `is_snapshot`
+    double bytes_per_second = 0;
+};
 
 class Raft {
 public:
@@ -219,6 +229,8 @@ public:
     /// Entries up to `index` (applied) are covered by `state`: forget all but the last `keep` of
     /// them. Returns the removed entries.
     Entries compact(Index index, State state, std::size_t keep);
+    /// Makes a leader send its snapshot to `id`, instead of the entries that the snapshot covers.
+    void send_snapshot(Moment now, MemberId id);
     /// No wait any more (a founding acknowledged by all N, rule 5).
     void stop_withholding() { options_.withhold_until = base::long_ago; }
     /// Makes that wait longer.
@@ -281,6 +293,16 @@ public:
     std::size_t bytes_in_flight(MemberId id) const;
     /// Leader: whether `id` is behind, and waits for its pace (pace.h).
     bool paced(Moment now, MemberId id) const;
+    /// On the leader, returns the transfer to `id`, or nullopt if that member is not catching up.
+    std::optional<TransferProgress> transfer_to(Moment now, MemberId id) const;
+    /// On the leader, returns the last entry that has reached all followers that keep up, whether
+    /// or not it is on their disks. A follower that is already catching up does not count.
+    Index delivered_index(Moment now) const;
+    /// Returns the base::SendWindow delay for a transfer through the log. It is measured by
+    /// delivered_index() on the leader, and by the applied entries elsewhere.
+    Nanos log_transfer_delay() const;
+    /// Returns whether this follower has received a part of a snapshot that it still needs.
+    bool receives_snapshot() const { return following_.incoming.index() > commit_index_; }
     /// Leader: whether somebody is being sent the state.
     bool sends_state() const;
     /// Leader: what followers that answer lack of what is committed comes after this; max_index if
@@ -378,6 +400,7 @@ private:
     Nanos quiet() const {
         return std::max<Nanos>(options_.heartbeat / 10, std::chrono::milliseconds(2));
     }
+    base::SendWindow::Limits catch_up_limits(const Progress& progress) const;
     bool is_overdue(Moment now, const Progress& progress) const;
     bool send_overtaking_heartbeat(Moment now, MemberId id, Progress& progress);
     bool knows_voters(const Progress& progress) const;
@@ -411,7 +434,9 @@ private:
     bool answers(Moment now, const Progress& progress) const;
     /// Whether a member that answers is being sent the state, or the log that comes after it.
     bool restores_somebody(Moment now) const;
-    void send_chunk(Moment now, MemberId id, Progress& progress);
+    base::SendWindow::Limits snapshot_limits() const;
+    void send_chunk(Moment now, MemberId id, Progress& progress, std::size_t max_bytes);
+    void rewind_snapshot(Progress& progress, std::size_t offset) const;
     void on_snapshot_reply(Moment now, MemberId from, const SnapshotReply& reply);
     void on_install_snapshot(Moment now, MemberId from, const InstallSnapshot& install);
     void install(std::shared_ptr<const Snapshot> snapshot);
@@ -483,9 +508,12 @@ private:
         std::size_t chunks_sent = 0;  ///< bytes of it
         std::size_t chunks_acknowledged = 0;
         bool last_chunk_sent = false;
-        Nanos snapshot_moved = base::long_ago;     ///< CLOCK_MONOTONIC of the last news of it
         Nanos snapshot_answered = base::long_ago;  ///< Moment::elapsed of the newest answered chunk
-        std::uint32_t snapshot_silences = 0;  ///< times that news failed to come, since the last
+        /// Limits the snapshot, by byte offsets, and the entries while it is behind, by indexes. It
+        /// uses Moment::elapsed, like the times that replies echo.
+        base::SendWindow window;
+        Index delivered =
+            0;  ///< the last entry that has arrived; at least `match` while replicating
         Index commit_told = 0;
         std::uint32_t rank = 0;
         std::uint8_t priority = 0;
@@ -496,7 +524,7 @@ private:
             Index before = 0;
             Index last = 0;
             std::size_t bytes = 0;
-            Nanos sent_at{};  ///< on the monotonic clock
+            Nanos sent_at{};  ///< Moment::elapsed
         };
         std::vector<InFlight> in_flight;  ///< unacknowledged Appends with entries
         std::size_t in_flight_bytes = 0;
@@ -515,6 +543,8 @@ private:
         void forget_in_flight() {
             in_flight.clear();
             in_flight_bytes = 0;
+            delivered = match;
+            window.clear();
         }
     };
     struct PendingRead {

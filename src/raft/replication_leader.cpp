@@ -170,7 +170,7 @@ bool Raft::waits_for_pace(Moment now, MemberId id, const Progress& progress) con
 /// Returns whether an Append with entries has been unacknowledged for election_min.
 bool Raft::is_overdue(Moment now, const Progress& progress) const {
     return !progress.in_flight.empty() &&
-           progress.in_flight.front().sent_at + options_.election_min < now.monotonic;
+           progress.in_flight.front().sent_at + options_.election_min < now.elapsed;
 }
 
 bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
@@ -190,8 +190,13 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
         progress.in_flight_bytes / progress.in_flight.size() < options_.max_append_bytes / 4 &&
         is_overdue(now, progress) && !leading_.round_due && !leading_.transfer && is_voter())
         return false;
+    // No commit waits for entries that are already committed, so they must not delay one either.
+    const bool catches_up = is_behind(id, progress);
+    const std::size_t max_bytes =
+        catches_up ? progress.window.next_piece(now.elapsed, catch_up_limits(progress))
+                   : options_.max_append_bytes;
     const bool more = progress.next <= end && progress.in_flight.size() < options_.max_in_flight &&
-                      progress.in_flight_bytes < options_.max_in_flight_bytes;
+                      progress.in_flight_bytes < options_.max_in_flight_bytes && max_bytes > 0;
     if (!more && !leading_.round_due && progress.commit_told >= leading_.notices.index())
         return false;
     // Frequent heartbeats behind a backlog can keep it from draining. One for each election_min
@@ -213,12 +218,13 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
     if (more) {
         const std::size_t most =
             std::min<std::size_t>(options_.max_append_entries, end - progress.next + 1);
-        entries = log_.slice(progress.next, most, options_.max_append_bytes);
+        entries = log_.slice(progress.next, most, max_bytes);
         if (witness) entries = without_application_data(entries);
         progress.next += entries.size();  // optimistic: the pipeline doesn't wait (section 10.2.1)
         std::size_t bytes = 0;
         for (const Entry& entry : entries) bytes += counted_bytes(entry);
-        progress.in_flight.push_back({prev, progress.next - 1, bytes, now.monotonic});
+        progress.in_flight.push_back({prev, progress.next - 1, bytes, now.elapsed});
+        if (catches_up) progress.window.sent(now.elapsed, progress.next - 1, bytes);
         progress.in_flight_bytes += bytes;
         progress.resume_at = leading_.pace.resume_after(progress.resume_at, bytes);
     }
@@ -345,11 +351,17 @@ void Raft::on_accepted(Moment now, Progress& progress, const AppendReply& reply)
     }
     progress.next = std::max(progress.next, progress.match + 1);
     if (progress.next > commit_index_) progress.states = 0;
+    progress.delivered = std::max(progress.delivered, progress.match);
     std::erase_if(progress.in_flight, [&](const Progress::InFlight& append) {
+        // A follower with a slow disk replies before it has stored the entries. The echoed time is
+        // less exact than `match`, because Appends share it and heartbeats may overtake them.
+        if ((reply.write_time > Nanos{} || reply.disk_stalled) && append.sent_at <= reply.sent)
+            progress.delivered = std::max(progress.delivered, append.last);
         const bool arrived = append.last <= progress.match;
         if (arrived) progress.in_flight_bytes -= append.bytes;
         return arrived;
     });
+    progress.window.acknowledge(now.elapsed, progress.delivered, catch_up_limits(progress));
     note_round(now, progress);
 }
 
@@ -364,10 +376,7 @@ void Raft::note_round(Moment now, Progress& progress) {
 }
 
 void Raft::on_rejected(Moment now, Progress& progress, const AppendReply& reply) {
-    if (progress.state == Progress::State::snapshot) {
-        progress.snapshot_silences = 0;  // it hears, and is heard: what was lost may go at once
-        return;
-    }
+    if (progress.state == Progress::State::snapshot) return;
     if (reply.sent < progress.probe_sent) return;  // answers a request from before the probe
     if (reply.needs_snapshot) {
         if (progress.match > 0) return;  // stale: it had the state since

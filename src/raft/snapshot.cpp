@@ -15,38 +15,38 @@ void Raft::begin_snapshot(Moment now, Progress& progress) {
     progress.snapshot = log_.snapshot();
     progress.chunks_sent = progress.chunks_acknowledged = 0;
     progress.last_chunk_sent = false;
-    progress.snapshot_moved = now.monotonic;
-    progress.snapshot_answered = base::long_ago;
-    progress.snapshot_silences = 0;
+    progress.snapshot_answered = now.elapsed;  // Earlier replies concern another transfer.
     progress.probe_due = false;
     progress.forget_in_flight();
+}
+
+void Raft::send_snapshot(Moment now, MemberId id) {
+    const auto found = leading_.progress.find(id);
+    if (found != leading_.progress.end() && found->second.state != Progress::State::snapshot &&
+        found->second.match < log_.snapshot()->index)
+        begin_snapshot(now, found->second);
+}
+
+base::SendWindow::Limits Raft::snapshot_limits() const {
+    return {base::transfer_delay(options_.election_min), options_.snapshot_chunk_bytes,
+            options_.max_snapshot_in_flight_bytes};
 }
 
 /// Sends the next chunk, if the window has room, and the heartbeat that is due; whether it sent
 /// anything.
 bool Raft::flush_snapshot(Moment now, MemberId id, Progress& progress) {
-    constexpr std::uint32_t most_doublings = 3;
-    const Nanos patience = options_.election_min * (1 << progress.snapshot_silences);
-    if (now.monotonic - progress.snapshot_moved >= patience) {
-        // No news: chunks or answers were lost, or the way is slow. On from where it is known to
-        // be, one chunk at a time and less and less often, until there is news; and where the log
-        // has left this state behind, with the one that the log goes on from.
-        const bool overtaken = log_.first_index() > progress.snapshot->index + 1;
-        if (overtaken && progress.chunks_acknowledged == 0) progress.snapshot = log_.snapshot();
-        progress.chunks_sent = progress.chunks_acknowledged;
-        progress.last_chunk_sent = false;
-        progress.snapshot_moved = now.monotonic;
-        progress.snapshot_silences = std::min(progress.snapshot_silences + 1, most_doublings);
-    }
-    const bool room =
-        progress.chunks_sent == progress.chunks_acknowledged ||
-        (progress.snapshot_silences == 0 && progress.chunks_sent - progress.chunks_acknowledged <
-                                                options_.max_snapshot_in_flight_bytes);
-    const bool more = !progress.last_chunk_sent && room;
+    const std::size_t piece = progress.window.next_piece(now.elapsed, snapshot_limits());
+    const bool more = !progress.last_chunk_sent && piece > 0;
     const bool held_back = more && waits_for_pace(now, id, progress);
     const bool chunk = more && !held_back;
     leading_.held_back |= held_back;
-    if (chunk) send_chunk(now, id, progress);
+    if (chunk) {
+        send_chunk(now, id, progress, piece);
+    } else if (leading_.round_due &&
+               progress.window.oldest_sent_at() < now.elapsed - options_.election_min) {
+        // The link may only be slow, so repeat no data. The reply to an empty chunk shows a loss.
+        send_chunk(now, id, progress, 0);
+    }
     // A heartbeat keeps the promise alive, and is accepted once the state is there, even if that
     // answer was lost.
     if (leading_.round_due) {
@@ -55,22 +55,35 @@ bool Raft::flush_snapshot(Moment now, MemberId id, Progress& progress) {
     return chunk || leading_.round_due;
 }
 
-void Raft::send_chunk(Moment now, MemberId id, Progress& progress) {
+void Raft::send_chunk(Moment now, MemberId id, Progress& progress, std::size_t max_bytes) {
     const Snapshot& whole = *progress.snapshot;
     const std::size_t left = state_bytes_for(id, whole) - progress.chunks_sent;
-    const std::size_t bytes = std::min(left, options_.snapshot_chunk_bytes);
+    const std::size_t bytes = std::min(left, max_bytes);
     InstallSnapshot install;
     install.term = hard_state_.term;
     install.offset = progress.chunks_sent;
-    install.done = bytes == left;
+    install.done = bytes == left && max_bytes > 0;
     install.sent = leading_.last_asked = now.elapsed;
     install.snapshot = std::make_shared<Snapshot>(
         Snapshot{whole.index, whole.term, whole.configuration,
                  whole.state.read(progress.chunks_sent, bytes), whole.terms});
+    if (max_bytes == 0) return send(id, std::move(install));
     progress.chunks_sent += bytes;
+    // Only an AppendReply acknowledges the last chunk, even an empty one.
+    progress.window.sent(now.elapsed, progress.chunks_sent + (install.done ? 1 : 0), bytes);
     progress.resume_at = leading_.pace.resume_after(progress.resume_at, bytes);
     progress.last_chunk_sent = install.done;
     send(id, std::move(install));
+}
+
+/// Continues the snapshot at `offset`, after the follower has reported a loss.
+void Raft::rewind_snapshot(Progress& progress, std::size_t offset) const {
+    // The entries after an older snapshot may have been compacted meanwhile.
+    if (offset == 0 && log_.first_index() > progress.snapshot->index + 1)
+        progress.snapshot = log_.snapshot();
+    progress.chunks_acknowledged = progress.chunks_sent = offset;
+    progress.last_chunk_sent = false;
+    progress.window.clear();
 }
 
 std::size_t Raft::state_bytes_for(MemberId id, const Snapshot& snapshot) const {
@@ -131,17 +144,16 @@ void Raft::on_snapshot_reply(Moment now, MemberId from, const SnapshotReply& rep
         reply.sent == progress.snapshot_answered && reply.received < progress.chunks_acknowledged;
     if (reply.sent < progress.snapshot_answered || overtaken) return;
     progress.snapshot_answered = reply.sent;
-    progress.snapshot_silences = 0;
-    if (reply.received > progress.chunks_acknowledged) {
-        progress.chunks_acknowledged = reply.received;
-        progress.chunks_sent = std::max(progress.chunks_sent, progress.chunks_acknowledged);
-        progress.snapshot_moved = now.monotonic;
-    } else if (reply.received < progress.chunks_acknowledged) {
-        // It has lost what it had: a new life of it, or a later leader's state in between.
-        progress.chunks_acknowledged = progress.chunks_sent = reply.received;
-        progress.last_chunk_sent = false;
-        progress.snapshot_moved = now.monotonic;
-    }
+    const auto received = static_cast<std::size_t>(reply.received);
+    // The follower has restarted, or has begun to receive another leader's snapshot.
+    if (received < progress.chunks_acknowledged) return rewind_snapshot(progress, received);
+    // A leader whose quorum still receives the snapshot must not step down, however late the reply.
+    if (received > progress.chunks_acknowledged) progress.heard_promptly = now.monotonic;
+    progress.chunks_acknowledged = received;
+    progress.chunks_sent = std::max(progress.chunks_sent, received);
+    progress.window.acknowledge(now.elapsed, received, snapshot_limits());
+    // Chunks arrive in order, so one that was sent before the answered chunk is lost.
+    if (progress.window.oldest_sent_at() < reply.sent) rewind_snapshot(progress, received);
 }
 
 void Raft::on_install_snapshot(Moment now, MemberId from, const InstallSnapshot& install) {

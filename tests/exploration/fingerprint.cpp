@@ -293,9 +293,8 @@ struct Fingerprinting {
                 digest.add(progress.chunks_sent);
                 digest.add(progress.chunks_acknowledged);
                 digest.add(progress.last_chunk_sent);
-                digest.monotonic(progress.snapshot_moved);
+                digest.elapsed(progress.window.oldest_sent_at());
                 digest.elapsed(progress.snapshot_answered);
-                digest.add(progress.snapshot_silences);
             }
             digest.add(progress.commit_told);
             digest.add(progress.rank);

@@ -171,13 +171,19 @@ TEST(Snapshot, IsSentInChunksAsFarAsTheWindowReaches) {
 TEST(Snapshot, GoesOnFromWhereTheReceiverIs) {
     Chunks leader;
     leader.arrived(300);
-    leader.wait(timing(1).election_min);
+    leader.wait(timing(1).election_min + 1ms);
     leader.forget();
+    leader.raft.tick(leader.now);
     leader.turn();
-    EXPECT_EQ(leader.count<InstallSnapshot>(2), 1u) << "what is lost is sent again, one by one";
-    EXPECT_EQ(leader.last<InstallSnapshot>(2)->offset, 300u);
-    leader.arrived(600);
-    EXPECT_EQ(leader.last<InstallSnapshot>(2)->offset, 900u) << "the window is open again";
+    ASSERT_EQ(leader.count<InstallSnapshot>(2), 1u);
+    EXPECT_EQ(leader.last<InstallSnapshot>(2)->snapshot->state.size(), 0u) << "only a probe";
+    leader.arrived(300);
+    EXPECT_EQ(leader.last<InstallSnapshot>(2)->offset, 600u) << "its reply shows the loss";
+    leader.forget();
+    leader.later(300);
+    EXPECT_EQ(leader.count<InstallSnapshot>(2), 0u) << "a duplicate reply repeats nothing";
+    leader.later(600);
+    EXPECT_EQ(leader.last<InstallSnapshot>(2)->offset, 900u);
     leader.wait(1ms);
     leader.forget();
     leader.turn();
