@@ -20,6 +20,18 @@ std::size_t log_bytes_in(const raft::Message& message) {
     return bytes;
 }
 
+/// Returns whether a member loses nothing if it installs a snapshot instead of applying the entry
+/// with this effect. A message or a poll's result exists only in the log.
+bool is_covered_by_snapshot(const consensus::Effect& effect) {
+    return std::holds_alternative<consensus::CommandStored>(effect) ||
+           std::holds_alternative<consensus::Repeated>(effect) ||
+           std::holds_alternative<consensus::RegistryChanged>(effect) ||
+           std::holds_alternative<consensus::RosterJoined>(effect) ||
+           std::holds_alternative<consensus::RosterLeft>(effect) ||
+           std::holds_alternative<consensus::RosterMoved>(effect) ||
+           std::holds_alternative<consensus::RosterChanged>(effect);
+}
+
 }  // namespace
 
 RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& proposer,
@@ -33,7 +45,9 @@ RaftDriver::RaftDriver(Context& context, const GroupState& group, Proposer& prop
       writes_(*group.raft, store, last_write, steps_.send),
       may_apply_(cost_outside_runs * context.options.applied_a_turn),
       may_send_(context.options.sent_a_turn),
-      applied_index_(group.raft->handed_out()) {}
+      applied_index_(group.raft->handed_out()),
+      compacted_index_(group.raft->log().snapshot()->index),
+      last_event_index_(applied_index_) {}
 
 void RaftDriver::process_output() {
     // Compacted entries are freed gradually, so that malloc reuses their memory instead of
@@ -79,7 +93,7 @@ void RaftDriver::carry_out(raft::Output& output) {
     writes_.add(context_.time, output);
     sync_handler_.answer(output);
     if (output.snapshot) {
-        applied_index_ = output.snapshot->index;
+        applied_index_ = compacted_index_ = last_event_index_ = output.snapshot->index;
         steps_.take_state(*output.snapshot);
     }
     if (output.committed.empty()) return;
@@ -111,7 +125,7 @@ void RaftDriver::apply_all(const raft::Entries& entries) {
         } else if (group_.machine->apply_run(run_)) {
             const auto& probe = context_.options.probe.applied;
             for (; probe && next != end; ++next) probe(next->index, *next);
-            applied_index_ = group_.machine->applied();
+            applied_index_ = last_event_index_ = group_.machine->applied();
             applied_bytes_ += bytes;
             was_in_run_ = true;
             may_apply_ -= std::min(may_apply_, bytes);
@@ -141,6 +155,7 @@ void RaftDriver::apply(const raft::Entry& entry) {
     if (!codec::changes_state(entry, context_.options.member.role)) return;
     applied_bytes_ += entry.data.size();
     for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data)) {
+        if (!is_covered_by_snapshot(effect)) last_event_index_ = entry.index;
         steps_.take_effect(effect);
     }
 }
@@ -149,40 +164,72 @@ void RaftDriver::compact_log(raft::Index applied) {
     Raft& raft = *group_.raft;
     const raft::Log& log = raft.log();
     const CompactionLimits& limits = context_.options.compaction;
-    const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
+    const bool is_long = applied - compacted_index_ >= limits.after_entries;
     // When a user state machine gets a large new snapshot, the log's snapshot still holds the old
     // one and its commands. Compacting frees them, and spares a newcomer their transfer.
     const std::uint64_t replacing =
-        group_.machine->user_machines().snapshot_bytes_since(log.snapshot()->index);
+        group_.machine->user_machines().snapshot_bytes_since(compacted_index_);
     if (!is_long && applied_bytes_ < limits.after_bytes && replacing <= limits.after_bytes / 4)
         return;
     // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
     // amount to a quarter of the registry and user state machines, so that the write is worth its
     // cost.
     const bool writes = context_.options.spec.durable;
-    const std::size_t state_bytes =
-        group_.machine->registry().tree().bytes() +
-        static_cast<std::size_t>(group_.machine->user_machines().bytes());
-    const std::size_t snapshot_threshold = writes ? state_bytes / 4 : 0;
+    const std::size_t snapshot_threshold = writes ? state_bytes() / 4 : 0;
     // The byte limit on the entries kept for lagging followers. In a durable group it grows with
     // the state, because more entries accumulate while a larger snapshot is transferred.
     const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
     if (applied_bytes_ + replacing < snapshot_threshold) return;
     const raft::Index needed_after = raft.needed_after(context_.time);
+    // For a member that is absent, entries up to the size of the state are the smaller transfer.
+    const std::size_t kept_for_absent = group_.machine->deployed() < context_.options.spec.size
+                                            ? std::min(state_bytes(), limits.keep_bytes_needed)
+                                            : 0;
     std::size_t keep = 0;
     std::size_t bytes = 0;
     auto entry = log.find(applied + 1);
     for (raft::Index index = applied; index >= log.first_index(); --index) {
-        const bool needed = index > needed_after;
         bytes += (--entry)->data.size();
+        const bool needed = index > needed_after || bytes < kept_for_absent;
         if (keep >= (needed ? limits.keep_entries_needed : limits.keep_entries)) break;
         if (bytes > (needed ? most_needed : limits.keep_bytes)) break;
         ++keep;
     }
     applied_bytes_ = 0;
+    compacted_index_ = applied;
     compacted_.push_back(raft.compact(
         applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep));
     writes_.compact(log.snapshot());
+}
+
+std::size_t RaftDriver::state_bytes() const {
+    return group_.machine->registry().tree().bytes() +
+           static_cast<std::size_t>(group_.machine->user_machines().bytes());
+}
+
+void RaftDriver::shorten_catch_up(MemberId member) {
+    Raft& raft = *group_.raft;
+    const raft::Log& log = raft.log();
+    // A newcomer starts from the log's snapshot, and gets no events from before its Join.
+    const bool is_new = !group_.counts(member);
+    const raft::Index has = is_new ? log.snapshot()->index : raft.match_index(member);
+    if ((!is_new && (has == 0 || has < last_event_index_)) || has + 1 < log.first_index() ||
+        raft.sends_state())
+        return;
+    // The margin covers the roster and the other state that state_bytes() omits. A newcomer needs a
+    // snapshot in any case.
+    const std::size_t margin = context_.options.compaction.chunk_bytes;
+    const std::size_t worthwhile = is_new ? margin : state_bytes() * 9 / 8 + 4 * margin;
+    std::size_t bytes = 0;
+    auto entry = log.find(has + 1);
+    for (raft::Index index = has; index < applied_index_ && bytes <= worthwhile; ++index, ++entry)
+        bytes += entry->data.size();
+    if (bytes <= worthwhile) return;
+    // Keep all entries, which other followers may need. The disk keeps its older snapshot.
+    raft.compact(applied_index_,
+                 raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)),
+                 static_cast<std::size_t>(applied_index_ + 1 - log.first_index()));
+    if (!is_new) raft.send_snapshot(context_.time, member);
 }
 
 void RaftDriver::free_compacted(std::size_t count, std::size_t bytes) {

@@ -137,6 +137,9 @@ public:
     bool has_more() const {
         return may_send_ == 0 || group_.raft->handed_out() < group_.raft->commit_index();
     }
+    /// Makes the leader send `member` a new snapshot, if that is much smaller than the entries that
+    /// the member lacks. Call it when the member requests to join.
+    void shorten_catch_up(MemberId member);
     void written(const io::Written& written) { writes_.done(context_.time, written); }
     /// Persists the applied index. Call it before the member stops.
     void persist_applied() { writes_.persist_applied(applied_index_); }
@@ -162,6 +165,8 @@ private:
     void apply(const raft::Entry& entry);
     void apply_all(const raft::Entries& entries);
     void compact_log(raft::Index applied);
+    /// Returns the size of the registry and the user state machines.
+    std::size_t state_bytes() const;
     /// Frees compacted entries until both `count` entries and `bytes` of data have been freed. May
     /// stop earlier, to keep the call short.
     void free_compacted(std::size_t count, std::size_t bytes);
@@ -182,6 +187,10 @@ private:
     std::size_t may_send_ = 0;
     Nanos applied_at_ = base::long_ago;
     raft::Index applied_index_ = 0;
+    /// The index of the last compaction. shorten_catch_up() may have made a newer snapshot.
+    raft::Index compacted_index_ = 0;
+    /// No applied entry after this index has an event that a snapshot would skip.
+    raft::Index last_event_index_ = 0;
     raft::Term applied_term_ = 0;
     /// Entries with a lower term than this may predate the host's last reboot. It is 0 unless
     /// note_reboot() was called. That call sets it to the maximum value, and applying the next
