@@ -4,7 +4,7 @@ set(reading common/command_line common/config_file common/cpu_list common/encodi
             common/line_io common/manual common/nearest common/option_values common/option_words common/security_options
             common/screen common/words member/member_commands member/member_options member/registry_commands
             run/run_option_list standby/program_status standby/switchovers standby/control common/machine_output
-            common/path_output member/limit_options)
+            common/path_output common/transfer_output member/limit_options)
 list(TRANSFORM reading PREPEND ${CMAKE_CURRENT_LIST_DIR}/)
 list(TRANSFORM reading APPEND .cpp)
 add_library(quorate_reading STATIC ${reading})

@@ -549,6 +549,19 @@ struct Inspection {
   machines @7 :List(MachineStatus);  # accompanies `status`, as do the following fields
   paths @8 :List(PathStatus);
   datagramProblem @9 :Text;
+  transfers @10 :List(TransferStatus);
+}
+
+# See include/quorate/transfer_status.h.
+struct TransferStatus {
+  kind @0 :Kind;
+  id @1 :Log.Id;
+  name @2 :Text;
+  doneBytes @3 :UInt64;
+  totalBytes @4 :UInt64;
+  bytesPerSecond @5 :UInt64;
+
+  enum Kind { snapshot @0; log @1; upload @2; }
 }
 
 # See include/quorate/path_status.h.

@@ -6,6 +6,7 @@
 
 #include "apps/common/clock_output.h"
 #include "apps/common/machine_output.h"
+#include "apps/common/transfer_output.h"
 #include "apps/page/findings.h"
 #include "apps/page/programs.h"
 #include "apps/page/text.h"
@@ -342,6 +343,13 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         find_risks(view, !programs || !programs->active.empty(), findings);
         find_member_problems(view, findings);
         paths_.describe(view.responses(), now_ms, now, findings);
+        for (const InspectedStatus* sender : view.responses()) {
+            for (const TransferStatus& transfer : sender->transfers) {
+                Json row = describe_transfer(transfer);
+                row.update({{"name", as_text(transfer.name)}, {"from", as_text(sender->name)}});
+                now["transfers"].push_back(std::move(row));
+            }
+        }
         if (const StatusSample* holder = best_of(samples, true)) {
             find_machine_problems(holder->response->machines, findings);
             now["machines"] = describe_machines(holder->response->machines);

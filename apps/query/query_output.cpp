@@ -9,6 +9,7 @@
 #include "apps/common/encoding.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/path_output.h"
+#include "apps/common/transfer_output.h"
 
 namespace quorate::apps {
 
@@ -195,6 +196,8 @@ Json describe_status(const InspectedStatus& inspected) {
     }
     json["paths"] = Json::array();
     for (const PathStatus& path : inspected.paths) json["paths"].push_back(describe_path(path));
+    for (const TransferStatus& transfer : inspected.transfers)
+        json["transfers"].push_back(describe_transfer(transfer));
     if (!inspected.datagram_problem.empty()) json["datagram_problem"] = inspected.datagram_problem;
     const GroupStatus& status = inspected.status;
     for (std::size_t i = 0; i < status.members.size(); ++i) {
@@ -274,6 +277,8 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
                  << '\n';
         }
     }
+    for (const TransferStatus& transfer : inspected.transfers)
+        text << "transfer     " << readable_transfer(transfer) << '\n';
     if (!inspected.datagram_problem.empty())
         text << "datagrams    " << screen.paint(Colour::red, inspected.datagram_problem) << '\n';
     for (const PathStatus& path : inspected.paths) {

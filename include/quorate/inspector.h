@@ -26,6 +26,7 @@
 #include "quorate/result.h"
 #include "quorate/security.h"
 #include "quorate/spec.h"
+#include "quorate/transfer_status.h"
 
 namespace [[gnu::visibility("default")]] quorate {
 
@@ -54,6 +55,7 @@ struct InspectedStatus {
     std::vector<MachineStatus> machines = {};
     std::vector<PathStatus> paths = {};  ///< to each endpoint of each monitored peer
     std::string datagram_problem = {};   ///< why the member has no UDP socket; empty if it has one
+    std::vector<TransferStatus> transfers = {};  ///< the transfers that the member is sending
 };
 struct InspectedElections {
     std::string group;
@@ -126,7 +128,7 @@ public:
     /// The node at `path` and `levels` levels below it, as they were at one moment: each after its parent, and sorted by
     /// name. Empty: there is no such node. Further errors: not_coordinated, no_quorum (the member is in no group yet),
     /// bad_argument (it is a witness). With `enough_bytes`, it stops at the first answer by which it has read that many
-    /// bytes of paths and data, and leaves the rest out. An answer has up to 1024 nodes, and about 256 KiB.
+    /// bytes of paths and data, and leaves the rest out. An answer has up to 1024 nodes, and at most about 256 KiB.
     Result<InspectedRegistry> registry(const std::string& path, std::uint32_t levels = 0,
                                        std::optional<std::uint64_t> enough_bytes = {});
     /// Changes the registry, as Registry::commit() does. The nodes that it makes stay: an inspector has no session, and

@@ -22,6 +22,7 @@
 #include "quorate/machine_status.h"
 #include "quorate/path_status.h"
 #include "quorate/spec.h"
+#include "quorate/transfer_status.h"
 
 namespace [[gnu::visibility("default")]] quorate {
 
@@ -143,6 +144,7 @@ struct GroupMetrics {
     std::optional<Duration> clock_offset = {};  ///< as in GroupStatus
     Duration clock_offset_error{};              ///< as in GroupStatus
     bool other_leader = false;                  ///< true while GroupStatus::other_leader is set
+    std::vector<TransferStatus> transfers = {};  ///< the transfers that this member is sending
 };
 
 }  // namespace quorate

@@ -26,4 +26,5 @@
 #include "quorate/security.h"
 #include "quorate/spec.h"
 #include "quorate/state_machine.h"
+#include "quorate/transfer_status.h"
 #include "quorate/zookeeper.h"

@@ -30,6 +30,12 @@ std::string_view to_string(PathState state) {
     return "unknown";
 }
 
+std::string_view to_string(TransferKind kind) {
+    return kind == TransferKind::snapshot ? "snapshot"
+           : kind == TransferKind::log    ? "log"
+                                          : "upload";
+}
+
 std::string_view to_string(DropCause cause) {
     switch (cause) {
         case DropCause::garbage:

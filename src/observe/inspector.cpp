@@ -107,7 +107,8 @@ Result<InspectedStatus> Inspector::status() {
                            std::move(*status),
                            std::move(answer->response.machines),
                            std::move(answer->response.paths),
-                           std::move(answer->response.datagram_problem)};
+                           std::move(answer->response.datagram_problem),
+                           std::move(answer->response.transfers)};
 }
 
 Result<InspectedElections> Inspector::elections() {

@@ -292,6 +292,26 @@ void describe_network_paths(Describer& to) {
                [](const GroupMetrics& m) { return m.datagram_send_errors; });
 }
 
+void describe_transfers(Describer& to) {
+    const auto gauge = [&](const char* name, const char* help, auto value) {
+        to.labelled(name, help, MetricType::Gauge,
+                    [&](FamilyBuilder& family, const NamedMetrics& of) {
+                        for (const TransferStatus& transfer : of.metrics.transfers) {
+                            family.add(of, static_cast<double>(transfer.*value),
+                                       {{"kind", std::string(to_string(transfer.kind))},
+                                        {"name", transfer.name},
+                                        {"id", transfer.id ? transfer.id.hex() : ""}});
+                        }
+                    });
+    };
+    gauge("transfer_done_bytes", "Bytes that a transfer from this member has delivered.",
+          &TransferStatus::done_bytes);
+    gauge("transfer_size_bytes", "Size of a transfer from this member.",
+          &TransferStatus::total_bytes);
+    gauge("transfer_bytes_per_second", "Mean rate of a transfer from this member.",
+          &TransferStatus::bytes_per_second);
+}
+
 }  // namespace
 
 std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all) {
@@ -302,6 +322,7 @@ std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all)
     describe_peers(describer);
     describe_network_paths(describer);
     describe_state_machines(describer);
+    describe_transfers(describer);
     return std::move(describer).finish();
 }
 

@@ -122,6 +122,9 @@ void QueryClient::send_what_is_due(Question& question, Nanos now) {
     }
     if (now < question.ask_at) return;
     question.ask_at = now + ask_again_after;
+    // A large change may still be on its way over a slow link.
+    if (std::exchange(question.was_sent, true) && question.transport->is_held_up(question.endpoint))
+        return;
     send(question, options_.group, question.asked);
     // A member ignores queries for another group, but answers one that names no group. Unless the
     // endpoint has just answered, also send such a companion query, so that an error can name the

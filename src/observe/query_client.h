@@ -69,6 +69,7 @@ private:
         base::Nanos offer_at{};  ///< when to offer a reverse connection next
         base::Nanos deadline{};
         std::optional<Answer> answer = {};
+        bool was_sent = false;
         bool refused = false;          ///< the endpoint refused a connection
         bool other_version = false;    ///< a frame of another protocol version has arrived
         std::string other_group = {};  ///< the group that responded instead of the requested one

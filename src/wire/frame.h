@@ -20,6 +20,7 @@
 #include "quorate/machine_status.h"
 #include "quorate/path_status.h"
 #include "quorate/polls.h"
+#include "quorate/transfer_status.h"
 #include "raft/messages.h"
 #include "registry/changes.h"
 #include "registry/path.h"
@@ -408,9 +409,10 @@ struct Inspection {
     std::variant<GroupStatus, std::vector<ElectionRecord>, RegistryPage, RequestDone,
                  std::vector<PollRecord>>
         answer;
-    std::vector<MachineStatus> machines = {};  ///< accompanies a GroupStatus
-    std::vector<PathStatus> paths = {};        ///< accompanies a GroupStatus
-    std::string datagram_problem = {};         ///< accompanies a GroupStatus
+    std::vector<MachineStatus> machines = {};    ///< accompanies a GroupStatus
+    std::vector<PathStatus> paths = {};          ///< accompanies a GroupStatus
+    std::string datagram_problem = {};           ///< accompanies a GroupStatus
+    std::vector<TransferStatus> transfers = {};  ///< accompanies a GroupStatus
 };
 
 using Body =

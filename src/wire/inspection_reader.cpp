@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "consensus/registry_parts.h"
+#include "consensus/user_machines.h"
 #include "wire/frame_reader.h"
 
 namespace quorate::wire {
@@ -46,6 +47,16 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
                     "too many paths in a status response");
             for (const auto each : source.getPaths()) read.paths.push_back(path_status(each));
             read.datagram_problem = sentence(source.getDatagramProblem());
+            require(source.getTransfers().size() <=
+                        limits_.members + consensus::UserMachines::max_machines,
+                    "too many transfers in a status response");
+            for (const auto each : source.getTransfers()) {
+                read.transfers.push_back({enumerator(each.getKind(), TransferKind::upload),
+                                          consensus::read_id<MemberId>(each.getId()),
+                                          required_name(each.getName()), each.getDoneBytes(),
+                                          each.getTotalBytes(),
+                                          static_cast<double>(each.getBytesPerSecond())});
+            }
             return read;
         case capn::Inspection::ELECTIONS: {
             std::vector<ElectionRecord> elections;

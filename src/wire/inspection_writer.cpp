@@ -22,6 +22,7 @@ constexpr std::size_t vote_words = 12;
 constexpr std::size_t poll_words = 28;
 constexpr std::size_t ballot_words = 6;
 constexpr std::size_t path_words = 7;
+constexpr std::size_t transfer_words = 8;
 
 std::size_t words_of(const std::string& text) {
     return text.size() / 8 + 2;
@@ -211,10 +212,25 @@ void write_paths(capn::Inspection::Builder to, const std::vector<PathStatus>& pa
         list[i].setLoss(path.loss);
     }
 }
+
+void write_transfers(capn::Inspection::Builder to, const std::vector<TransferStatus>& transfers) {
+    auto list = to.initTransfers(count_of(transfers.size()));
+    for (unsigned i = 0; i < list.size(); ++i) {
+        const TransferStatus& transfer = transfers[i];
+        list[i].setKind(to_schema<capn::TransferStatus::Kind>(transfer.kind));
+        write_id(list[i].initId(), transfer.id);
+        list[i].setName(as_text(transfer.name));
+        list[i].setDoneBytes(transfer.done_bytes);
+        list[i].setTotalBytes(transfer.total_bytes);
+        list[i].setBytesPerSecond(static_cast<std::uint64_t>(transfer.bytes_per_second));
+    }
+}
 }  // namespace
 
 std::size_t inspection_words(const Inspection& inspection) {
-    std::size_t words = 3 + words_of(inspection.datagram_problem);
+    std::size_t words = 5 + words_of(inspection.datagram_problem);
+    for (const TransferStatus& transfer : inspection.transfers)
+        words += transfer_words + words_of(transfer.name);
     for (const PathStatus& path : inspection.paths)
         words += path_words + words_of(path.name) + words_of(path.endpoint);
     for (const MachineStatus& machine : inspection.machines) {
@@ -231,6 +247,7 @@ void write_inspection(capn::Inspection::Builder to, const Inspection& inspection
     to.setName(as_text(inspection.name));
     std::visit(AnswerWriter{to}, inspection.answer);
     if (!inspection.paths.empty()) write_paths(to, inspection.paths);
+    if (!inspection.transfers.empty()) write_transfers(to, inspection.transfers);
     if (!inspection.datagram_problem.empty())
         to.setDatagramProblem(as_text(inspection.datagram_problem));
     if (inspection.machines.empty()) return;

@@ -6,6 +6,7 @@ import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
 import {machines} from "./machines.js";
 import {paths} from "./paths.js";
+import {transfers} from "./transfers.js";
 import {hasUserNodes, registry} from "./registry.js";
 import {switchovers} from "./standby.js";
 
@@ -57,7 +58,7 @@ function notLive() {
     : ["This page is not live", `The page's server (quorate page) is not responding.${since}`];
   const unknown = {leader: false, condition: "unknown", program: null};
   return {...data, live: false, health: "unknown", headline, problems: [{severity: "unknown", text}], leader: null,
-          paths: [], standby: data.standby && {redundancy: "unknown"},
+          paths: [], transfers: [], standby: data.standby && {redundancy: "unknown"},
           members: (data.members || []).map((member) => ({...member, ...unknown}))};
 }
 
@@ -93,6 +94,7 @@ function panels(now) {
   const hasRoom = !isStandby && allMachines.length === 0;
   panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
   panel("machines", allMachines.length > 0, machines, allMachines);
+  panel("transfers", (now.transfers || []).length > 0, transfers, now.transfers || []);
   panel("elections", true, elections, now.elections || [], now.coordinated, now.leader && now.leader.id, now.updated_ms,
         isStandby);
   panel("votes", hasRoom || allVotes.length > 0, votes, allVotes, now.coordinated, today);

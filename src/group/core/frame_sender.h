@@ -32,6 +32,7 @@ public:
               std::optional<IncarnationId> of = std::nullopt);
     /// Returns whether so much data is queued for `to` that heartbeats would be delayed.
     bool is_held_up(MemberId to) const { return transport_.is_held_up(endpoint_of(to)); }
+    bool is_held_up(const std::string& endpoint) const { return transport_.is_held_up(endpoint); }
     /// Builds a frame without sending it, so that the caller can encode it once for many receivers.
     wire::Frame frame_to(MemberId to, wire::Body body,
                          std::optional<IncarnationId> of = std::nullopt) const;

@@ -89,6 +89,10 @@ void Inspections::take_up(const Waiting& next) {
                 return answer(from.sender, question.reply_to, question.nonce,
                               RequestDone{0, why, 0, {}});
             }
+            if (const auto view = views_.find({from.sender, question.view});
+                view != views_.end() && view->second.nonce == question.nonce &&
+                sender_.is_held_up(question.reply_to))
+                return;  // The response to this repeated request is still on its way.
             return answer(from.sender, question.reply_to, question.nonce,
                           read(from.sender, question));
         case wire::Inspect::Subject::change:
@@ -107,6 +111,7 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
         if (group_.machine) describe_machines(*group_.machine, response.machines, is_connected);
         const GroupMetrics& metrics = context_.measurements.values();
         response.paths = metrics.paths;
+        response.transfers = metrics.transfers;
         response.datagram_problem = metrics.datagram_problem;
         free_at_ += share * (response.paths.size() * per_node);
     }
@@ -143,13 +148,21 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
         return view.first.first == asker && view.first.second != question.view;
     });
     const auto known = views_.find({asker, question.view});
-    registry::Tree tree =
-        known == views_.end() ? group_.machine->registry().tree() : known->second.tree;
+    const bool has_view = known != views_.end() || views_.size() < max_askers;
+    View view = known != views_.end() ? known->second : View{group_.machine->registry().tree()};
+    const base::SendWindow::Limits limits{base::transfer_delay(context_.timing().election_min),
+                                          page_bytes, page_bytes};
+    if (std::exchange(view.nonce, question.nonce) != question.nonce)
+        view.window.acknowledge(context_.now(), 0, limits);
+    view.window.clear();
+    // Only one page is in flight, so it takes both pieces of the window. A read without a view uses
+    // as few pages as possible, because the tree may change between them.
+    const std::size_t max_bytes =
+        has_view ? 2 * view.window.next_piece(context_.now(), limits) : page_bytes;
     std::size_t bytes = 0;
     page.more = registry::read_page(
-        tree,
-        {question.path, question.levels, question.after, wire::RegistryPage::most_nodes,
-         page_bytes},
+        view.tree,
+        {question.path, question.levels, question.after, wire::RegistryPage::most_nodes, max_bytes},
         [&](const std::string& path, const registry::Node& node) {
             // The client has no registry identity, so it gets only the data that anyone may read.
             const bool open = registry::permits(node.access, registry::may_read, {});
@@ -161,11 +174,12 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
             bytes += path.size() + data.size();
         });
     free_at_ += share * (page.nodes.size() * per_node + bytes / 1024 * per_kilobyte);
-    if (known != views_.end() || (page.more && views_.size() < max_askers)) {
+    if (known != views_.end() || (page.more && has_view)) {
         // Keep this version of the tree for the read's later pages. Keep it briefly after the last
         // page too, in case that response is lost and the client retries.
-        const Nanos used_at = context_.now() - (page.more ? Nanos{0} : longest_silence / 2);
-        views_[{asker, question.view}] = {std::move(tree), used_at};
+        view.used_at = context_.now() - (page.more ? Nanos{0} : longest_silence / 2);
+        view.window.sent(context_.now(), 0, bytes);
+        views_[{asker, question.view}] = std::move(view);
     }
     return page;
 }

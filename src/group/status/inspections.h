@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "base/send_window.h"
 #include "group/core/frame_sender.h"
 #include "group/log/proposer.h"
 #include "group/status/election_recorder.h"
@@ -61,6 +62,9 @@ private:
     struct View {
         registry::Tree tree;
         Nanos used_at{};
+        /// Sizes the pages. A request for the next page acknowledges the previous one.
+        base::SendWindow window = {};
+        std::uint64_t nonce = 0;  ///< of the last request
     };
 
     struct Waiting {

@@ -86,6 +86,22 @@ TEST(PagePresent, warns_of_a_stalled_disk) {
               "bob has a stalled disk and cannot vote or store entries.");
 }
 
+TEST(PagePresent, ListsTheTransfersOfAllMembers) {
+    InspectedStatus leader = status_of(ada, ada, 1);
+    leader.transfers = {{TransferKind::snapshot, three[cleo].id, "cleo", 500, 2000, 250}};
+    InspectedStatus follower = status_of(bob, ada, 1);
+    follower.transfers = {{TransferKind::upload, {}, "table", 1, 2, 3}};
+    const Json page =
+        Present().describe("plant.A", {sighting_of(leader), sighting_of(follower)}, {}, 0);
+    ASSERT_EQ(page["transfers"].size(), 2U);
+    const auto& rows = page["transfers"];
+    const Json& row = rows[rows[0]["from"] == "ada" ? 0 : 1];
+    EXPECT_EQ(row["name"], "cleo");
+    EXPECT_EQ(row["done_bytes"], 500);
+    EXPECT_EQ(row["total_bytes"], 2000);
+    EXPECT_EQ(row["bytes_per_second"], 250);
+}
+
 TEST(PagePresent, lists_a_faulty_network_path_first_and_warns_only_if_the_fault_persists) {
     for (const PathState state : {PathState::down, PathState::tcp_only, PathState::up}) {
         InspectedStatus leader = status_of(ada, ada, 1);

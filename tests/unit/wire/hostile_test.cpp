@@ -85,6 +85,18 @@ TEST(Inspection, HoldsNothingThatATerminalWouldObey) {
     EXPECT_EQ(drop_of(Inspect{Inspect::Subject::status, 1, "somewhere"}), Drop::garbage);
 }
 
+TEST(Inspection, CarriesTransfersWithPrintableNames) {
+    Inspection sent{1, "relay", status()};
+    sent.transfers = {{TransferKind::upload, {}, "table", 500, 2000, 250}};
+    const auto decoded = decode(encode(frame_of(sent)), {});
+    const TransferStatus read = std::get<Inspection>(std::get<Frame>(decoded).body).transfers.at(0);
+    EXPECT_EQ(
+        std::tie(read.kind, read.name, read.done_bytes, read.total_bytes, read.bytes_per_second),
+        std::tuple(TransferKind::upload, "table", 500U, 2000U, 250.0));
+    sent.transfers[0].name = "\x1b[2J";
+    EXPECT_EQ(drop_of(sent), Drop::garbage);
+}
+
 TEST(Inspection, OfPollsIsBoundedAndPrintable) {
     const auto drop_with = [](const auto& change) {
         std::vector<PollRecord> polls = poll_records();
