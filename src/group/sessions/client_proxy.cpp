@@ -1,5 +1,7 @@
 #include "group/sessions/client_proxy.h"
 
+#include "base/send_window.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -115,6 +117,7 @@ void ClientProxy::take(const consensus::ClientChanged& effect) {
     }
     queue.progress_at = context_.now();
     queue.resends = 0;
+    queue.delivery_time = {};
     news_.changed.push_back(effect);
     if (auto refusal = queue.refusals.extract(effect.turn.number)) {
         news_.changed.back().outcome = std::move(refusal.mapped());
@@ -163,6 +166,7 @@ void ClientProxy::has_more(std::uint64_t key, RequestQueue& queue) {
 
 void ClientProxy::send_again(std::uint64_t key, RequestQueue& queue) {
     queue.sent = 0;
+    queue.delivery_time = {};
     has_more(key, queue);
 }
 
@@ -181,8 +185,11 @@ void ClientProxy::notice_losses() {
     next_check_at_ = context_.now() + first_resend_timeout / 4;
     // The leader appends directly to its own log, so its requests cannot be lost in transit.
     if (group_.leads()) return;
+    const bool is_held_up = sender_.is_held_up(leader_);
     for (auto& [key, queue] : queues_) {
-        const Nanos timeout = first_resend_timeout * (1 << std::min(queue.resends, 10));
+        if (is_held_up && queue.sent > 0) queue.delivery_time = context_.now() - queue.progress_at;
+        const Nanos timeout = base::retry_timeout(
+            first_resend_timeout * (1 << std::min(queue.resends, 10)), queue.delivery_time);
         if (queue.sent == 0 || context_.now() < queue.progress_at + timeout) continue;
         ++queue.resends;
         send_again(key, queue);

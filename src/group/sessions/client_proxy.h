@@ -75,6 +75,8 @@ private:
         /// The number of times that the queue has timed out and been resent since one of its
         /// commands was last applied.
         int resends = 0;
+        /// How long the link to the leader has been seen to hold up the queue since `progress_at`.
+        Nanos delivery_time{};
         /// The errors of the requests that replace_if_refused() replaced, by sequence number.
         std::map<std::uint64_t, registry::Outcome> refusals;
     };
