@@ -73,6 +73,15 @@ public:
     /// The library skips this check if the snapshot was written with another `version`, or if
     /// ReplicatedOptions::compare_snapshots is false.
     virtual void restore(std::string_view snapshot) = 0;
+    /// Override this to keep a large snapshot out of dispatch(). A checkpoint calls it in place of
+    /// snapshot(). The result runs once on a thread of the library, while apply() and restore() go on,
+    /// and must return the bytes that snapshot() would have returned now. So capture an immutable
+    /// version of the state, such as a std::shared_ptr that apply() replaces or copies on write. An
+    /// exception from either function counts as one from snapshot().
+    ///
+    /// The default is an empty function, which means: call snapshot(). The library still calls
+    /// snapshot() for the initial state, and after restore().
+    virtual std::function<std::string()> snapshot_in_background() const;
 };
 
 /// The maximum size of the result of StateMachine::snapshot().
@@ -80,12 +89,14 @@ inline constexpr std::size_t max_snapshot_bytes = std::size_t{512} << 20;
 
 /// Options of a replica. Use the same snapshot options for all replicas of a machine.
 struct ReplicatedOptions {
-    /// A snapshot is taken once the commands since the last snapshot occupy this many bytes, or half
-    /// the size of that snapshot if that is more. 1 byte to 16 MiB.
+    /// A snapshot is taken and stored once the commands since the stored snapshot occupy this many bytes,
+    /// or half the size of that snapshot if that is more. 1 byte to 16 MiB.
     std::size_t snapshot_after_bytes = 1 << 20;
     /// A snapshot is also taken this long after the last one, if any command has been applied
-    /// since. Replicas compare their snapshots, so this bounds how long divergence stays
+    /// since. Replicas compare their checksums, so this bounds how long divergence stays
     /// undetected. Each whole MiB of snapshot adds one more interval: with 2 MiB, 5 s becomes 15 s.
+    /// The group stores such a snapshot only if the commands occupy half its size or are a day old, if
+    /// the version has changed, or if a replica needs it.
     /// At most 24 h; 0 disables these snapshots.
     Duration snapshot_interval = std::chrono::seconds(5);
     /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
@@ -117,7 +128,9 @@ public:
     Replicated(Group& group, std::string name, StateMachine& machine, ReplicatedOptions options = {});
     Replicated(Replicated&&) noexcept;
     Replicated& operator=(Replicated&&) noexcept;
-    ~Replicated();  ///< Stops this replica. Other replicas and the stored state are not affected.
+    /// Stops this replica, and waits for a running function from snapshot_in_background(). Other replicas
+    /// and the stored state are not affected.
+    ~Replicated();
 
     /// Submits a command of at most MemberOptions::message_bytes. The request completes after this
     /// replica has applied the command, with the reply in RequestDone::data.

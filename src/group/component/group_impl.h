@@ -29,6 +29,7 @@
 #include "group/lock_free/multi_reader_value.h"
 #include "group/machines/replicas.h"
 #include "group/thread/action_time.h"
+#include "group/thread/background_thread.h"
 #include "group/thread/event_queue.h"
 #include "group/thread/platform.h"
 #include "group/thread/published.h"
@@ -247,6 +248,8 @@ private:
 
     // group_replication.cpp
     group::ReplicaBackend replica_backend();
+    /// Triggers a dispatch, unless the member has left. Any thread may call it.
+    void wake_component();
     /// Runs the replicas on at most `share` of `budget`, and subtracts what they used.
     std::size_t run_replicas(std::size_t& budget, std::size_t share);
     /// Runs the replicas until they have nothing left to do.
@@ -305,6 +308,7 @@ private:
     bool pulled_ = false;
     int calls_ = 0;  ///< the number of CountedCalls
     const std::shared_ptr<Link> link_ = std::make_shared<Link>(this);
+    group::BackgroundThread snapshot_thread_{[this] { wake_component(); }};
     group::Replicas replicas_{replica_backend()};
     bool favours_replicas_ = false;  ///< alternates, to share an odd dispatch budget
     std::vector<std::shared_ptr<io::MirrorChannel>> mirrors_;

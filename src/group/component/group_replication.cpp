@@ -24,7 +24,17 @@ group::ReplicaBackend Group::Impl::replica_backend() {
                     return "member " + (found != status->members.end() ? '"' + found->name + '"'
                                                                        : id.hex().substr(0, 8));
                 },
-            .monotonic = [this] { return clock_.monotonic(); }};
+            .monotonic = [this] { return clock_.monotonic(); },
+            // A simulated host has only one thread.
+            .background = platform_.descriptors() == group::Descriptors::real
+                              ? snapshot_thread_.poster()
+                              : nullptr};
+}
+
+void Group::Impl::wake_component() {
+    // Leaving closes the flag's descriptor, after it has reset `thread_`.
+    const std::lock_guard lock(mutex_);
+    if (thread_) events_wait_.raise();
 }
 
 void Group::Impl::wake_worker() {

@@ -9,6 +9,10 @@ namespace quorate {
 
 StateMachine::~StateMachine() = default;
 
+std::function<std::string()> StateMachine::snapshot_in_background() const {
+    return {};
+}
+
 class QUORATE_HIDDEN Replicated::Impl {
 public:
     Impl(Group::Impl& group, std::string name, StateMachine& machine,

@@ -19,6 +19,12 @@ constexpr Nanos checkpoint_timeout = std::chrono::seconds(1);
 /// The minimum time without progress after which another replica abandons an upload.
 constexpr Nanos upload_timeout = std::chrono::seconds(5);
 
+/// Returns the time between periodic checkpoints, or 0 if there are none.
+Nanos checkpoint_period(const io::LocalReplica& replica, const UserMachine& machine) {
+    const auto mebibytes = static_cast<std::int64_t>(machine.control->snapshot.size() >> 20);
+    return replica.snapshot_interval * (1 + mebibytes);
+}
+
 /// Returns up to `bytes` bytes of `snapshot` from `offset` on. The result owns nothing.
 Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::size_t bytes) {
     const auto at = static_cast<std::size_t>(offset);
@@ -50,6 +56,7 @@ bool agrees_with_majority(const UserMachine::Control& control,
 
 void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
     seen_ = group_.machine->user_machines().control_changed_at();
+    has_more_chunks_ = false;
     if (replicas.empty() && progress_.empty()) return;
     if (!context_.joined || context_.leaving || !group_.leader() ||
         !supports_machines(group_, peers_))
@@ -214,7 +221,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 if (must_wait && waited < checkpoint_timeout) return std::nullopt;
                 return Step::report;
             }
-            const bool blocks = !replica.valid && machine.control->has_replica(context_.self);
+            // A replica that is still taking an earlier snapshot passes a checkpoint without one.
+            const bool blocks = (!replica.valid || replica.passed >= checkpoint.id) &&
+                                machine.control->has_replica(context_.self);
             return blocks ? std::optional(Step::detach) : std::nullopt;
         }
         // Without a majority, a faulty replica could overwrite the state of slow ones. But hung
@@ -240,7 +249,11 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 has_snapshot && own.report.checksum == checkpoint.chosen->checksum &&
                 own.state.size() == checkpoint.chosen->state_bytes &&
                 own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
-            return has_bytes && may_upload(own, machine) ? Step::upload : Step::abandon;
+            const bool is_wanted = machine.upload.size() > 0 ||
+                                   is_worth_uploading(replica, machine) ||
+                                   is_daily_upload_due(replica, machine);
+            return has_bytes && is_wanted && may_upload(own, machine) ? Step::upload
+                                                                      : Step::abandon;
         }
         const bool stalled = waited >= std::max(upload_timeout, 4 * election_max);
         return stalled ? std::optional(Step::abandon) : std::nullopt;
@@ -250,15 +263,30 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     return is_due(replica, machine, waited) ? std::optional(Step::open) : std::nullopt;
 }
 
+/// Uses the commands' timestamps, which survive restarts. A wrong clock only causes extra uploads.
+bool CheckpointDriver::is_daily_upload_due(const io::LocalReplica& replica,
+                                           const UserMachine& machine) const {
+    if (machine.commands.size() == 0) return false;
+    const auto oldest =
+        consensus::CommandRecord::read(machine.commands.from(machine.commands.begin()).data());
+    const Nanos now = context_.clock.realtime();
+    const Nanos max_age = std::chrono::hours(24) - checkpoint_period(replica, machine);
+    return Nanos(oldest.timestamp_ns) <= now - max_age ||
+           Nanos(oldest.timestamp_ns) >= now + max_age;
+}
+
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     const Checkpoint& checkpoint = machine.control->checkpoint;
     // The size of the commands that count towards the next checkpoint.
     std::uint64_t new_bytes = machine.commands.size();
+    const std::uint64_t threshold =
+        std::max(replica.snapshot_after_bytes, machine.control->snapshot.size() / 2);
     // If CompactionPin blocked the last checkpoint, it would block an immediate retry too. So count
     // only the commands since that checkpoint. The pin ends when the stored commands exceed
     // `max_bytes`, and a checkpoint is then due at once.
     if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
+        checkpoint.offset - machine.commands.begin() >= threshold &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {
         if (machine.commands.size() > CompactionPin::max_bytes) return true;
         new_bytes = machine.commands.end() - checkpoint.offset;
@@ -287,21 +315,25 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
         return note.version < control.required_version();
     };
     if (std::ranges::any_of(control.notes, is_too_old)) return true;
-    const std::size_t snapshot_bytes = machine.control->snapshot.size();
-    if (new_bytes >= std::max(replica.snapshot_after_bytes, snapshot_bytes / 2)) return true;
-    const auto mebibytes = static_cast<std::int64_t>(snapshot_bytes >> 20);
-    return machine.commands.size() > 0 && replica.snapshot_interval > Nanos::zero() &&
-           waited >= replica.snapshot_interval * (1 + mebibytes);
+    if (new_bytes >= threshold) return true;
+    const Nanos period = checkpoint_period(replica, machine);
+    if (machine.commands.size() == 0 || period == Nanos::zero() || waited < period) return false;
+    // Without new commands, comparing the replicas again would show nothing new.
+    return machine.commands.end() > checkpoint.offset || is_worth_uploading(replica, machine) ||
+           is_daily_upload_due(replica, machine);
 }
 
 bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,
                                       Progress& progress) const {
     const std::tuple proposal(step, checkpoint, group_.term());
-    // Repeating an upload appends a whole window of chunks again, although the log may just be
-    // slow. So wait as long again as the upload has stalled, which is an exponential backoff.
     Nanos timeout = context_.timing().election_max;
-    if (step == Step::upload)
+    if (step == Step::upload) {
+        // Wait as long again as the upload has stalled, which is an exponential backoff.
+        timeout = base::retry_timeout(timeout, progress.upload.window.delivery_time());
         timeout = std::clamp(progress.proposed_at - progress.stage_since, timeout, 8 * timeout);
+        // A leader's own log loses nothing.
+        if (group_.raft->handed_out() < progress.upload.last_index) timeout = base::never;
+    }
     const bool timed_out = context_.now() - progress.proposed_at >= timeout;
     if (progress.proposed == proposal && !timed_out) return false;
     progress.proposed = proposal;
@@ -313,25 +345,40 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
                               Progress& progress) {
     const Checkpoint& checkpoint = machine.control->checkpoint;
     const std::uint64_t uploaded = machine.upload.size();
-    if (should_propose(Step::upload, checkpoint.id, progress)) progress.upload_end = 0;
-    progress.upload_end = std::max(progress.upload_end, uploaded);
-    // A small window keeps the latency of commands low. It grows if the upload falls behind twice
-    // the rate of commands, so that the upload ends before they reach their limit.
+    const Raft& raft = *group_.raft;
+    Upload& upload = progress.upload;
+    if (upload.checkpoint != checkpoint.id || upload.term != group_.term())
+        upload = {checkpoint.id, group_.term()};
+    if (should_propose(Step::upload, checkpoint.id, progress)) upload.next = 0;
+    upload.next = std::max(upload.next, uploaded);
     const std::size_t chunk_bytes = context_.options.compaction.chunk_bytes;
+    const base::SendWindow::Limits limits{raft.log_transfer_delay(), chunk_bytes, 8 * chunk_bytes};
+    // A commit needs only a majority, and would leave a follower on a slower link far behind.
+    upload.window.acknowledge(
+        context_.now(), group_.leads() ? raft.delivered_index(context_.time) : uploaded, limits);
+    // The upload must end before the commands reach their limit. So it exceeds the window once it
+    // has fallen well behind twice their rate.
     const std::uint64_t pace = 2 * (machine.commands.end() - checkpoint.offset);
-    const std::uint64_t window =
-        std::min<std::uint64_t>(8 * chunk_bytes + (pace - std::min(pace, uploaded)),
-                                context_.options.member.uncommitted_bytes / 4);
-    const std::uint64_t end = std::min(uploaded + window, checkpoint.chosen->total_bytes);
-    while (progress.upload_end < end && !context_.copy_budget.is_spent()) {
-        const Payload chunk = chunk_of(replica.snapshot, progress.upload_end, chunk_bytes);
+    const std::uint64_t deficit = pace - std::min(pace, uploaded);
+    const std::uint64_t unapplied = std::min<std::uint64_t>(
+        limits.max_bytes + deficit, context_.options.member.uncommitted_bytes / 4);
+    const std::uint64_t end = std::min(uploaded + unapplied, checkpoint.chosen->total_bytes);
+    while (upload.next < end && !context_.copy_budget.is_spent()) {
+        const bool is_repeated = upload.next < upload.end;
+        std::size_t bytes = upload.window.next_piece(context_.now(), limits);
+        if (deficit > limits.max_bytes) bytes = chunk_bytes;
+        if (is_repeated)
+            bytes = static_cast<std::size_t>(
+                std::min<std::uint64_t>(chunk_bytes, upload.end - upload.next));
+        if (bytes == 0) return;
+        const Payload chunk = chunk_of(replica.snapshot, upload.next, bytes);
         const CopyBudget budget = context_.copy_budget;
         if (!propose_(consensus::ControlMachine{context_.self,
                                                 replica.name,
                                                 Step::upload,
                                                 checkpoint.id,
                                                 {},
-                                                progress.upload_end,
+                                                upload.next,
                                                 chunk})) {
             // The proposal was rejected, for example during a leadership transfer or because the
             // log is full. Refund the chunk's bytes to `copy_budget`, the limit on bytes copied per
@@ -340,7 +387,29 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
             context_.copy_budget = budget;
             return;
         }
-        progress.upload_end += chunk.size();
+        upload.next += chunk.size();
+        if (group_.leads()) upload.last_index = raft.log().last_index();
+        if (is_repeated) continue;
+        upload.end = upload.next;
+        upload.window.sent(context_.now(), group_.leads() ? upload.last_index : upload.end,
+                           chunk.size());
+        // Raft would put two short chunks into one Append, and the link would idle after it.
+        has_more_chunks_ |= bytes < chunk_bytes;
+        if (bytes < chunk_bytes) return;
+    }
+}
+
+void CheckpointDriver::list_uploads(std::vector<TransferStatus>& transfers) const {
+    for (const auto& [name, progress] : progress_) {
+        const UserMachine* const machine = group_.machine->user_machines().find(name);
+        if (machine == nullptr) continue;
+        const Checkpoint& checkpoint = machine->control->checkpoint;
+        if (checkpoint.phase != Checkpoint::Phase::uploading ||
+            checkpoint.id != progress.upload.checkpoint)
+            continue;
+        transfers.push_back({TransferKind::upload, MemberId{}, name, machine->upload.size(),
+                             checkpoint.chosen->total_bytes,
+                             progress.upload.window.bytes_per_second(context_.now())});
     }
 }
 

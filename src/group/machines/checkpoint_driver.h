@@ -15,12 +15,15 @@
 #include <span>
 #include <string>
 #include <tuple>
+#include <vector>
 
+#include "base/send_window.h"
 #include "group/core/context.h"
 #include "group/core/group_state.h"
 #include "group/core/peers.h"
 #include "group/machines/compaction_pin.h"
 #include "io/machine_exchange.h"
+#include "quorate/transfer_status.h"
 
 namespace quorate::group {
 
@@ -52,13 +55,27 @@ public:
     /// Call it when `request` has been applied. If this member's replica sent the request to remove
     /// its machine, sets that replica's ReplicaSignals::removed.
     void on_removal(RequestId request);
-    /// Returns whether a checkpoint has advanced since the last on_turn().
+    /// Appends the snapshots that this member is uploading to `transfers`.
+    void list_uploads(std::vector<TransferStatus>& transfers) const;
+    /// Returns whether a checkpoint has advanced since the last on_turn(), or an upload can go on.
     bool has_work() const {
-        return !progress_.empty() && group_.machine->user_machines().control_changed_at() != seen_;
+        return has_more_chunks_ || (!progress_.empty() &&
+                                    group_.machine->user_machines().control_changed_at() != seen_);
     }
 
 private:
     using Step = consensus::ControlMachine::Step;
+    /// This member's upload for one checkpoint, in one Raft term.
+    struct Upload {
+        std::uint64_t checkpoint = 0;
+        raft::Term term = 0;
+        std::uint64_t end = 0;  ///< the end of all chunks that were proposed
+        /// The offset of the next chunk. It is below `end` while chunks are repeated.
+        std::uint64_t next = 0;
+        raft::Index last_index = 0;  ///< on the leader, the entry of the last chunk
+        /// Its positions are log indexes on the leader, and byte offsets elsewhere.
+        base::SendWindow window = {};
+    };
     /// What this member has observed and proposed for one machine.
     struct Progress {
         /// The checkpoint's progress as last observed: (id, phase, uploaded bytes, reported).
@@ -69,7 +86,7 @@ private:
         /// The last step that was proposed, its checkpoint and the Raft term.
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
-        std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
+        Upload upload;
         /// These two fields keep a replica from recreating a machine that was removed. `replica`
         /// identifies the last local replica that ran while the machine existed. `created_at`
         /// distinguishes that machine from a later one of the same name.
@@ -97,6 +114,10 @@ private:
     MemberId find_acknowledger(const io::LocalSnapshot& own,
                                const consensus::UserMachine::Control& control) const;
     bool must_abstain(const io::LocalSnapshot& own, const consensus::UserMachine& machine) const;
+    /// Returns whether the oldest stored command would be a day old before the next periodic
+    /// checkpoint.
+    bool is_daily_upload_due(const io::LocalReplica& replica,
+                             const consensus::UserMachine& machine) const;
     bool is_due(const io::LocalReplica& replica, const consensus::UserMachine& machine,
                 Nanos waited) const;
     /// Returns whether `step` is new, or must be proposed again because it may have been lost.
@@ -110,6 +131,7 @@ private:
     const Propose propose_;
     std::map<std::string, Progress> progress_;
     std::uint64_t seen_ = 0;  ///< UserMachines::control_changed_at() in the last on_turn()
+    bool has_more_chunks_ = false;
 };
 
 }  // namespace quorate::group

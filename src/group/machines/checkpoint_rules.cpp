@@ -197,6 +197,35 @@ MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoin
     return {};
 }
 
+bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMachine& machine) {
+    const consensus::UserMachine::Control& control = *machine.control;
+    const consensus::Checkpoint& checkpoint = control.checkpoint;
+    if (!checkpoint.chosen || control.snapshot_id == 0) return true;
+    const consensus::SnapshotReport& chosen = *checkpoint.chosen;
+    // The upload may cost up to twice the commands that it replaces, or reach their threshold.
+    const std::uint64_t command_bytes = checkpoint.offset - machine.commands.begin();
+    if (2 * command_bytes >= chosen.total_bytes ||
+        command_bytes >= std::max(replica.snapshot_after_bytes, control.snapshot.size() / 2))
+        return true;
+    // This includes stored commands that are newer than the stored snapshot, because only a replica
+    // of their version offers a snapshot. After a rollback, older replicas could not apply them.
+    if (chosen.version != control.snapshot_report.version) return true;
+    const auto differs = [&](const consensus::SnapshotReport& report) {
+        return report.failures > 0 ||
+               (report.total_bytes > 0 && report.checksum != chosen.checksum);
+    };
+    const auto needs_snapshot = [&](const consensus::ReplicaNote& note) {
+        const consensus::SnapshotReport* const report = checkpoint.report_of(note.replica);
+        const bool keeps_no_state = note.observer && report != nullptr && report->total_bytes == 0;
+        const bool has_fault = !note.problem.empty() && note.problem != stalled_replica &&
+                               note.problem != slowly_restoring_replica &&
+                               note.problem != repaired_replica && !keeps_no_state;
+        return has_fault || note.unverified || note.version < control.required_version();
+    };
+    return std::ranges::any_of(checkpoint.reports, differs) ||
+           std::ranges::any_of(control.notes, needs_snapshot);
+}
+
 bool may_upload(const io::LocalSnapshot& own, const consensus::UserMachine& machine) {
     const consensus::UserMachine::Control& control = *machine.control;
     if (is_outdated(own, control) || find_dispute(own, control)) return false;

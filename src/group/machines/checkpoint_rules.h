@@ -9,11 +9,22 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "io/machine_exchange.h"
 
 namespace quorate::group {
+
+/// The values of ReplicaNote::problem for a replica that is only late, or already repaired. They
+/// are the same in all releases.
+inline constexpr std::string_view stalled_replica =
+    "stalled: committed commands have been waiting for over 2 s; check that the component calls "
+    "dispatch()";
+inline constexpr std::string_view slowly_restoring_replica =
+    "restoring the state has taken over 2 s";
+inline constexpr std::string_view repaired_replica =
+    "diverged from the other replicas within the last minute, and was restored";
 
 /// Returns whether the stored commands are so close to their limit that a checkpoint must not wait.
 bool is_urgent(const consensus::UserMachine& machine);
@@ -57,6 +68,10 @@ std::vector<MemberId> find_unconfirmed_submitters(const io::LocalSnapshot& own,
 /// Returns a *dissenter*: a replica of the same version whose state and replies both differ from
 /// `own`, although apply() threw on neither replica. Returns an empty id if there is none.
 MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoint& checkpoint);
+
+/// Returns whether the snapshot that the latest checkpoint has chosen should replace the stored
+/// one, or none was chosen. Otherwise the checkpoint has served only to compare the replicas.
+bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMachine& machine);
 
 /// Returns whether this replica may upload its snapshot `own`, which the checkpoint has chosen. The
 /// upload replaces the stored snapshot, and drops the commands before the checkpoint.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <exception>
 #include <memory>
 #include <utility>
 
@@ -23,20 +22,6 @@ constexpr std::size_t max_pending_errors = 64;
 constexpr std::uint64_t max_first_snapshots = 3;
 
 }  // namespace
-
-std::optional<std::string> exception_of(const std::function<void()>& call) {
-    try {
-        call();
-        return std::nullopt;
-    } catch (const std::exception& exception) {
-        return exception.what();
-    } catch (...) {
-        // glibc cancels a thread by unwinding its stack, which also ends up here, but with no
-        // current exception. Rethrow in that case, because glibc aborts if the unwinding stops.
-        if (!std::current_exception()) throw;
-        return "an exception that is not a std::exception";
-    }
-}
 
 MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
                                StateMachine& machine, const ReplicatedOptions& options)
@@ -99,12 +84,15 @@ void MachineReplica::reject(Error error) {
 
 void MachineReplica::stop() {
     machine_ = nullptr;
+    // The task may use the machine, which its owner is about to destroy.
+    if (const auto task = std::exchange(task_, nullptr)) task->run();
     pending_from_ = nothing_pending;
     on_current = nullptr;
     on_error = nullptr;
 }
 
 void MachineReplica::member_left() {
+    taking_.reset();
     status_.member = {};
     status_.valid = status_.ready = false;
     status_.current_in = 0;
@@ -217,9 +205,10 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     status_.passed = 0;
     status_.snapshot = {};
     status_changed_ = true;
-    cursor_ = awaited_snapshot_ = replayed_through_ = 0;
+    taking_.reset();
+    cursor_ = awaited_snapshot_ = replayed_through_ = last_snapshot_at_ = 0;
     retry_at_ = base::long_ago;
-    awaits_verdict_ = has_replayed_ = false;
+    awaits_verdict_ = has_replayed_ = differed_late_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
     digests_ = ReplyDigests(view.member);
     has_submitted_ = false;
@@ -230,6 +219,7 @@ void MachineReplica::invalidate() {
     status_changed_ |= std::exchange(status_.valid, false);
     status_.ready = false;
     current_in_ = 0;
+    taking_.reset();
 }
 
 /// Returns true if the new incarnation in `view` is known to include all commands that this replica
@@ -257,13 +247,15 @@ bool MachineReplica::is_carried_over(const io::MachineView& view) const {
 
 void MachineReplica::capture_initial_state() {
     started_ = true;
-    if (const auto what = exception_of([this] { initial_state_ = machine_->snapshot(); })) {
+    if (const auto what =
+            exception_of([this] { initial_state_ = Payload(machine_->snapshot()); })) {
         report(ErrorCode::machine_failed, "snapshot() threw for the initial state: " + *what);
     }
 }
 
 std::size_t MachineReplica::advance(std::size_t& budget) {
     inspect_view();
+    if (has_snapshot_to_finish()) finish_background_snapshot();
     if (machine_ == nullptr || !status_.member) return 0;
     if (!started_) capture_initial_state();
     const std::size_t before = budget;
@@ -316,7 +308,7 @@ void MachineReplica::restore(const UserMachine& stored) {
         }
         if (!failure && machine_ != nullptr) failure = verify_restore(stored);
     } else if (initial_state_) {
-        failure = exception_of([&] { machine_->restore(*initial_state_); });
+        failure = exception_of([&] { machine_->restore(initial_state_->view()); });
     } else {
         failure = "the initial state is not available";
     }
@@ -415,9 +407,9 @@ void MachineReplica::update_status(const UserMachine& stored) {
     const bool lacks_first_snapshot =
         stored.control->snapshot_id == 0 && snapshots_taken_ < max_first_snapshots &&
         stored.control->checkpoint.phase == Checkpoint::Phase::abandoned;
-    const bool wants_checkpoint =
-        status_.valid && !awaits_verdict_ &&
-        (!failed_.empty() || dispute_ || difference_ != Difference::none || lacks_first_snapshot);
+    const bool wants_checkpoint = status_.valid && !awaits_verdict_ && !taking_ &&
+                                  (!failed_.empty() || differed_late_ || dispute_ ||
+                                   difference_ != Difference::none || lacks_first_snapshot);
     status_changed_ |=
         std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;
     if (!status_.valid) {

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,6 +21,7 @@
 #include "group/machines/recent_replies.h"
 #include "group/machines/replication_feed.h"
 #include "group/machines/reply_digests.h"
+#include "group/machines/snapshot_task.h"
 #include "quorate/state_machine.h"
 
 namespace quorate::group {
@@ -34,6 +36,8 @@ struct ReplicaBackend {
     std::function<std::size_t()> max_outstanding;  ///< returns MemberOptions::mailbox_commands
     std::function<std::string(MemberId)> name_of;
     std::function<base::Nanos()> monotonic;
+    /// Must trigger a dispatch after each task. If it is empty, the next dispatch runs the task.
+    RunInBackground background = {};
 };
 
 class MachineReplica {
@@ -51,7 +55,8 @@ public:
     std::size_t notify();
     /// Records that the member has left the group. The state stays readable.
     void member_left();
-    /// Stops all further calls to the machine and the handlers.
+    /// Stops all further calls to the machine and the handlers. Waits for a snapshot that is being
+    /// taken in the background.
     void stop();
     /// Reports `error` and stops the replica before it has started.
     void reject(Error error);
@@ -65,6 +70,10 @@ public:
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
     bool is_behind(std::uint64_t log_index) const { return pending_from_ <= log_index; }
     bool has_backlog() const { return pending_from_ != nothing_pending; }
+    /// Returns whether advance() can complete a snapshot that was begun in the background.
+    bool has_snapshot_to_finish() const {
+        return task_ && (task_->is_done() || !backend_.background);
+    }
     /// Replaces the tag in the outcome of a submitted command with the reply, or with an error.
     void fill_reply(RequestDone& done);
     /// Returns an error if the state may not reflect all commands that advance() has reached.
@@ -117,6 +126,15 @@ private:
     // machine_replica_checks.cpp
     void pass_checkpoints(const UserMachine& stored);
     void take_snapshot(std::uint64_t checkpoint);
+    void finish_snapshot(SnapshotTask::Output state);
+    void finish_background_snapshot();
+    /// Returns the last checkpoint whose position the replica has reached.
+    std::uint64_t reached() const { return taking_ ? taking_->reached : status_.passed; }
+    void pass_without_snapshot(std::uint64_t checkpoint);
+    void compare_late(const consensus::SnapshotReport& chosen);
+    bool is_initial(std::string_view state) const {
+        return initial_state_ && initial_state_->view() == state;
+    }
     /// Returns whether this replica's snapshot may differ from `chosen` although nothing is wrong:
     /// the replica is unverified, or it is an observer whose format may be newer.
     bool expects_difference(const consensus::SnapshotReport& chosen) const;
@@ -147,7 +165,7 @@ private:
     bool started_ = false;
     /// The state before the first command, to which a reset group returns. Nullopt if snapshot()
     /// threw.
-    std::optional<std::string> initial_state_;
+    std::optional<Payload> initial_state_;
     bool untouched_ = true;      ///< true until the first apply() or restore()
     IncarnationId incarnation_;  ///< of the commands that were applied
     std::uint64_t cursor_ = 0;   ///< the offset of the next record in UserMachine::commands
@@ -168,7 +186,24 @@ private:
     /// The first Control::created_at that this replica saw. Used to detect the machine's removal.
     std::optional<std::uint64_t> created_at_;
 
+    // ---- the snapshot that is being taken ----
+    struct Taking {
+        io::LocalSnapshot snapshot;  ///< all but the fields that depend on the state's bytes
+        base::Nanos began{};
+        /// The snapshot's checkpoint, or a later one that the replica has passed meanwhile.
+        std::uint64_t reached = 0;
+    };
+    /// Reset if the state becomes invalid. The task then still runs, but its result is dropped.
+    std::optional<Taking> taking_;
+    std::shared_ptr<SnapshotTask> task_;  ///< null unless a task runs in the background
+
     // ---- verification ----
+    /// The last checkpoint for which this replica has taken a snapshot, even before a replay.
+    std::uint64_t last_snapshot_at_ = 0;
+    /// True if the replica reached that checkpoint only after it had ended without an upload.
+    bool is_late_ = false;
+    /// True if the last snapshot was too late to be reported, and differed from the chosen one.
+    bool differed_late_ = false;
     /// The commands for which apply() threw, until a checkpoint verifies the resulting state.
     std::vector<io::FailedCommand> failed_;
     ReplyDigests digests_;
@@ -240,8 +275,5 @@ private:
     std::optional<Error> problem_;
     std::deque<Error> errors_;  ///< not yet passed to on_error
 };
-
-/// Calls `call`. Returns the description of the exception that it threw, or nullopt if none.
-std::optional<std::string> exception_of(const std::function<void()>& call);
 
 }  // namespace quorate::group

@@ -66,25 +66,24 @@ void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     if (status_.snapshot.checkpoint != 0) check_verdict(stored);
     if (!has_common_origin_ && control.snapshot_id != 0) adopt_first_snapshot(stored);
-    if (status_.valid && status_.passed < control.snapshot_id &&
-        cursor_ == stored.commands.begin()) {
+    if (status_.valid && reached() < control.snapshot_id && cursor_ == stored.commands.begin()) {
         take_snapshot(control.snapshot_id);
         check_verdict(stored);
     }
     if (machine_ == nullptr || !status_.valid) return;
     digests_.rebase(control.snapshot_id);
-    if (status_.passed >= checkpoint.id || cursor_ != checkpoint.offset) return;
-    if (checkpoint.is_running()) {
-        take_snapshot(checkpoint.id);
-        // If the checkpoint has already chosen a snapshot, discard the bytes just taken, so that
-        // they are never uploaded. A destroyed replica on this member may have begun the upload,
-        // and continuing it with these bytes would mix two snapshots.
-        if (checkpoint.chosen) status_.snapshot.state = status_.snapshot.replies = {};
-        check_verdict(stored);
-    } else {
-        status_.passed = checkpoint.id;
-        status_changed_ = true;
-    }
+    if (reached() >= checkpoint.id || cursor_ != checkpoint.offset) return;
+    const bool is_late = !checkpoint.is_running();
+    const bool is_compared = checkpoint.id <= last_snapshot_at_ && !differed_late_;
+    if (is_late && (!checkpoint.chosen || !compares_snapshots_ || is_compared))
+        return pass_without_snapshot(checkpoint.id);
+    take_snapshot(checkpoint.id);
+    check_verdict(stored);
+}
+
+void MachineReplica::pass_without_snapshot(std::uint64_t checkpoint) {
+    (taking_ ? taking_->reached : status_.passed) = checkpoint;
+    status_changed_ = true;
 }
 
 /// Handles the first stored snapshot that this replica sees. With compare_snapshots off, replicas
@@ -97,7 +96,7 @@ void MachineReplica::adopt_first_snapshot(const UserMachine& stored) {
     const bool is_own = first_snapshot_.first == control.snapshot_id &&
                         first_snapshot_.second == keyed_checksum(stored_state(control));
     has_common_origin_ = compares_snapshots_ || is_own ||
-                         (stored.commands.begin() == 0 && initial_state_ == stored_state(control));
+                         (stored.commands.begin() == 0 && is_initial(stored_state(control)));
     if (!has_common_origin_) invalidate();
 }
 
@@ -114,7 +113,7 @@ std::optional<std::string> MachineReplica::verify_restore(const UserMachine& sto
     if (const auto what = exception_of([&] { state = machine_->snapshot(); })) {
         return "snapshot() threw for the restored state: " + *what;
     }
-    inert_ = inert_ && state == initial_state_;
+    inert_ = inert_ && is_initial(state);
     const bool matches = state == stored_state(*stored.control);
     if (is_newer) {
         downgraded_ = !matches;
@@ -135,7 +134,7 @@ std::optional<std::string> MachineReplica::verify_restore(const UserMachine& sto
                "can submit commands, but is not current");
     } else if (!matches && status_.version == 0) {
         status_.round_trip =
-            classify_round_trip(stored_state(*stored.control), state, state == initial_state_);
+            classify_round_trip(stored_state(*stored.control), state, is_initial(state));
     } else if (!matches) {
         return "the restored state (" + std::to_string(state.size()) +
                " bytes) differs from the snapshot (" + std::to_string(source.state_bytes) +
@@ -157,10 +156,15 @@ void MachineReplica::report_doubtful_restore() {
 }
 
 void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
+    const ReplyDigests::Sums& reply_digests = digests_.mark(checkpoint);
+    if (task_) return pass_without_snapshot(checkpoint);  // The previous one is not finished.
     const base::Nanos began = backend_.monotonic();
+    const consensus::Checkpoint& latest = stored().control->checkpoint;
+    is_late_ = latest.id == checkpoint && latest.phase == consensus::Checkpoint::Phase::abandoned;
+    last_snapshot_at_ = checkpoint;
     io::LocalSnapshot snapshot{.checkpoint = checkpoint};
     snapshot.failed = failed_;
-    snapshot.reply_digests = digests_.mark(checkpoint);
+    snapshot.reply_digests = reply_digests;
     snapshot.dispute = dispute_;
     snapshot.has_unmet_claim = has_unmet_claim_;
     snapshot.downgraded = downgraded_;
@@ -173,38 +177,75 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     // But a machine with only one replica must be able to store a snapshot too. So after one replay
     // no confirmation is needed, even if apply() has since thrown for further commands.
     snapshot.report.needs_confirmation = !failed_.empty() && !has_replayed_;
+    snapshot.report.own_replies = digests_.claim();
+    snapshot.report.all_replies = digests_.total();
+    snapshot.replies = Payload(replies_.encode());
+    taking_ = {std::move(snapshot), began, checkpoint};
+
+    SnapshotTask::Input input{
+        {}, inert_ ? initial_state_ : std::nullopt, compares_snapshots_ || !has_common_origin_};
+    if (auto what = exception_of([&] { input.serialize = machine_->snapshot_in_background(); }))
+        return finish_snapshot({std::move(what), {}});
+    if (machine_ == nullptr) return;
+    if (!input.serialize) {
+        input.serialize = [this] { return machine_->snapshot(); };
+        SnapshotTask task(std::move(input));
+        task.run();
+        return finish_snapshot(task.take());
+    }
+    input.background = backend_.background;
+    task_ = std::make_shared<SnapshotTask>(std::move(input));
+    if (backend_.background) backend_.background([task = task_] { task->run(); });
+    awaits_verdict_ = false;
+    status_.snapshot = {.took = status_.snapshot.took};
+    status_changed_ = true;
+}
+
+void MachineReplica::finish_background_snapshot() {
+    const std::shared_ptr<SnapshotTask> task = std::exchange(task_, nullptr);
+    task->run();
+    if (machine_ != nullptr) finish_snapshot(task->take());
+}
+
+void MachineReplica::finish_snapshot(SnapshotTask::Output state) {
+    if (!taking_) return;
+    auto [snapshot, began, reached] = *std::exchange(taking_, std::nullopt);
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
-    std::string state;
-    if (const auto what = exception_of([&] { state = machine_->snapshot(); })) {
-        report(ErrorCode::machine_failed, "snapshot() threw: " + *what + consequence);
-    } else if (state.size() > max_snapshot_bytes) {
+    consensus::SnapshotReport& own = snapshot.report;
+    if (state.exception) {
+        report(ErrorCode::machine_failed, "snapshot() threw: " + *state.exception + consequence);
+    } else if (state.bytes.size() > max_snapshot_bytes) {
         report(ErrorCode::too_large,
-               "the snapshot of " + std::to_string(state.size()) +
+               "the snapshot of " + std::to_string(state.bytes.size()) +
                    " bytes exceeds the limit of 512 MiB, so shrink the state" + consequence);
     } else if (!is_placeholder_) {
-        snapshot.inert = inert_ = inert_ && state == initial_state_;
-        snapshot.report.own_replies = inert_ ? 0 : digests_.claim();
-        snapshot.report.all_replies = digests_.total();
-        std::string replies = replies_.encode();
+        snapshot.inert = inert_ = state.is_initial;
+        if (inert_) own.own_replies = 0;
         // Pad an empty snapshot to one byte. The group stores an empty snapshot as soon as it is
         // chosen, without an upload, which would bypass the safety checks in may_upload().
-        if (state.empty() && replies.empty()) replies.push_back('\0');
-        snapshot.state = Payload(std::move(state));
-        snapshot.replies = Payload(std::move(replies));
-        snapshot.report.has_snapshot = true;
+        if (state.bytes.size() == 0 && snapshot.replies.size() == 0)
+            snapshot.replies = Payload(std::string(1, '\0'));
+        snapshot.state = std::move(state.bytes);
+        own.has_snapshot = true;
         // With compare_snapshots off, replicas compare only how often apply() threw.
-        snapshot.report.checksum =
-            compares_snapshots_ ? keyed_checksum(snapshot.state.view()) : failed_.size();
+        own.checksum = compares_snapshots_ ? state.checksum : own.failures;
         if (!compares_snapshots_ && !has_common_origin_)
-            first_snapshot_ = {checkpoint, keyed_checksum(snapshot.state.view())};
-        snapshot.report.state_bytes = snapshot.state.size();
-        snapshot.report.total_bytes = snapshot.state.size() + snapshot.replies.size();
+            first_snapshot_ = {snapshot.checkpoint, state.checksum};
+        own.state_bytes = snapshot.state.size();
+        own.total_bytes = snapshot.state.size() + snapshot.replies.size();
     }
+    if (!own.has_snapshot) own.own_replies = own.all_replies = 0;
+    // If the checkpoint has already chosen a snapshot, discard these bytes, so that they are never
+    // uploaded. A destroyed replica on this member may have begun the upload, and continuing it
+    // with these bytes would mix two snapshots.
+    const consensus::Checkpoint& latest = stored().control->checkpoint;
+    if (!own.has_snapshot || latest.id != snapshot.checkpoint || latest.chosen)
+        snapshot.state = snapshot.replies = {};
     snapshot.took = backend_.monotonic() - began;
     awaits_verdict_ = true;
     ++snapshots_taken_;
-    status_.passed = checkpoint;
+    status_.passed = reached;
     status_.snapshot = std::move(snapshot);
     status_changed_ = true;
 }
@@ -220,6 +261,7 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     const std::uint64_t id = status_.snapshot.checkpoint;
+    if (id == 0) return;  // The snapshot is still being taken.
     const bool is_latest = checkpoint.id == id;
     // Delay the comparison until the upload has begun, because until then the chosen replica can
     // still abandon the checkpoint.
@@ -230,8 +272,16 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
         (stored.upload.size() == 0 || expects_difference(*checkpoint.chosen)))
         return;
     if (std::exchange(awaits_verdict_, false)) {
-        if (is_latest && checkpoint.phase == consensus::Checkpoint::Phase::abandoned) {
-            handle_abandoned(stored);
+        const bool is_abandoned =
+            is_latest && checkpoint.phase == consensus::Checkpoint::Phase::abandoned;
+        if (is_abandoned && checkpoint.chosen &&
+            (is_late_ || !checkpoint.has_report_of(status_.member))) {
+            compare_late(*checkpoint.chosen);
+        } else {
+            differed_late_ = false;
+        }
+        if (is_abandoned) {
+            if (!is_late_) handle_abandoned(stored);
         } else if (is_latest && checkpoint.chosen) {
             compare_with(*checkpoint.chosen, checkpoint);
         } else if (control.snapshot_id == id) {
@@ -242,6 +292,18 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
         return;
     status_.snapshot = {.took = status_.snapshot.took};
     status_changed_ = true;
+}
+
+/// Compares a snapshot that was too late for its checkpoint, as after a restart. The other replicas
+/// have not seen its checksum, so a difference only requests another checkpoint. If the replica is
+/// late for that one too, its error makes the group upload a snapshot, which repairs it.
+void MachineReplica::compare_late(const consensus::SnapshotReport& chosen) {
+    const consensus::SnapshotReport& own = status_.snapshot.report;
+    const bool differs = own.has_snapshot && own.failures == 0 && chosen.failures == 0 &&
+                         own.version == chosen.version && own.checksum != chosen.checksum &&
+                         !status_.is_unverified();
+    if (std::exchange(differed_late_, differs) && differs && !problem_)
+        report(ErrorCode::diverged, "this replica's state" + describe_difference(chosen));
 }
 
 /// Handles an abandoned checkpoint, which leaves the stored snapshot and commands in place. If this

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "group/machines/checkpoint_rules.h"
 
 namespace quorate::group {
 
@@ -12,14 +13,9 @@ namespace {
 
 constexpr Nanos replica_lag_limit = std::chrono::seconds(2);
 constexpr Nanos time_to_announce = std::chrono::seconds(10);
-constexpr std::string_view stalled_replica =
-    "stalled: committed commands have been waiting for over 2 s; check that the component calls "
-    "dispatch()";
 /// How long a replica's status keeps reporting that it has diverged from the other replicas. The
 /// repair takes only milliseconds, so monitoring would otherwise miss the divergence.
 constexpr Nanos divergence_shown_for = std::chrono::minutes(1);
-constexpr std::string_view repaired_replica =
-    "diverged from the other replicas within the last minute, and was restored";
 constexpr std::size_t max_waivers_per_entry = 8192;
 /// The minimum time between proposals of this member's reply digest (consensus::ReplyClaim). If
 /// this member's replica stalls, the other replicas check their replies against that digest during
@@ -141,7 +137,7 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
 
     std::string_view problem = replica.problem;
     if (problem.empty() && note.cursor) {
-        problem = restoring ? "restoring the state has taken over 2 s" : stalled_replica;
+        problem = restoring ? slowly_restoring_replica : stalled_replica;
     }
     if (problem.empty() && context_.now() < tracked.diverged_until) problem = repaired_replica;
     if (problem == tracked.problem) return;

@@ -3,6 +3,7 @@
 // replicas have applied all commands up to that index. The component's thread owns it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -39,7 +40,10 @@ public:
     /// called from a function of a user's machine.
     std::size_t run(std::size_t& budget);
     /// Returns whether run() has work to do.
-    bool has_work() const { return has_backlog() || (!empty() && backend_.feed.has_newer_view()); }
+    bool has_work() const {
+        return has_backlog() || (!empty() && backend_.feed.has_newer_view()) ||
+               std::ranges::any_of(replicas_, &MachineReplica::has_snapshot_to_finish);
+    }
     /// Returns whether the last run() has left work undone.
     bool has_backlog() const { return !empty() && due_; }
     bool is_advancing() const { return advancing_; }

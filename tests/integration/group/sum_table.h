@@ -28,6 +28,20 @@ struct SumTable : StateMachine {
     }
     std::string snapshot() const override {
         if (before_snapshot) before_snapshot();
+        return encode();
+    }
+    std::function<std::string()> snapshot_in_background() const override {
+        if (!in_background) return {};
+        ++background_snapshots;
+        SumTable copy;
+        copy.sums = sums;
+        copy.padding = padding;
+        return [copy, hook = in_the_background] {
+            if (hook) hook();
+            return copy.encode();
+        };
+    }
+    std::string encode() const {
         std::string text;
         for (const auto& [key, sum] : sums)
             text.insert(is_reversed ? 0 : text.size(), key + " " + std::to_string(sum) + "\n");
@@ -58,6 +72,9 @@ struct SumTable : StateMachine {
     std::function<void()> before_snapshot;
     std::function<void()> before_restore;
     std::function<void()> after_restore;
+    bool in_background = false;
+    mutable int background_snapshots = 0;
+    std::function<void()> in_the_background;  ///< called by the result of snapshot_in_background()
 };
 
 /// A replica of a SumTable that records the calls of its on_current and on_error handlers.
