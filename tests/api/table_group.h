@@ -10,7 +10,8 @@ namespace quorate::testing {
 
 class TableGroup : public TableGroupBase {
 public:
-    explicit TableGroup(std::uint32_t size) : TableGroupBase(size), replicas_(size) {}
+    explicit TableGroup(std::uint32_t size, const ClusterOptions& options = {.seed = 1})
+        : TableGroupBase(size), cluster(options), replicas_(size) {}
 
     /// Starts member `i`, or restarts it after stop().
     Group& start(std::size_t i) {
@@ -46,7 +47,7 @@ public:
         return cluster.run_until(condition);
     }
 
-    Cluster cluster{{.seed = 1}};
+    Cluster cluster;
     Adjust adjust;
 
 private:

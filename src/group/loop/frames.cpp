@@ -141,7 +141,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         }
         void operator()(const wire::HelloReply& m) { loop.take_hello_reply(from, m); }
         void operator()(const wire::FoundingProposal& m) {
-            if (loop.founding_.proposed(from, m)) loop.joining_.stop();
+            if (!loop.joining_.receives_state() && loop.founding_.proposed(from, m))
+                loop.joining_.stop();
         }
         void operator()(const wire::FoundingAck& m) { loop.founding_.answered(from, m); }
         void operator()(const wire::FoundingDone& m) { loop.founding_.founded(m); }
@@ -296,7 +297,10 @@ void GroupLoop::Impl::take_join_request(const wire::Header& from,
                                         const wire::JoinRequest& request) {
     discovery_.introduce(from, request.self);
     if (context_.leaving) return;
-    if (inside_) return inside_->admission.asked(from, request);
+    if (inside_) {
+        if (group_.leads()) inside_->driver.shorten_catch_up(from.sender);
+        return inside_->admission.asked(from, request);
+    }
     wire::JoinReply outside;
     outside.nonce = request.nonce;
     outside.answer = wire::JoinReply::Answer::no_leader;

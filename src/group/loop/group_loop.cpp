@@ -5,6 +5,7 @@
 #include "base/voters.h"
 #include "group/loop/loop_impl.h"
 #include "group/membership/carried_state.h"
+#include "group/status/transfers.h"
 
 namespace quorate::group {
 
@@ -338,7 +339,8 @@ void GroupLoop::Impl::look_for_group() {
     // receiver, and start the sequence numbers of their application messages at 0. Reset
     // `messages_` to match.
     if (context_.self != former) messages_.reset();
-    if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
+    if (!inside_ && !joining_.is_under_way() && !joining_.receives_state())
+        founding_.begin_if_possible();
 }
 
 /// Stores which peers hold the group's data, because this blank member could otherwise found an
@@ -423,7 +425,11 @@ void GroupLoop::Impl::on_heartbeat() {
     }
     links_.on_heartbeat();
     path_watch_.on_heartbeat();
-    context_.measurements.values().may_fail = seats_.may_fail();
+    GroupMetrics& metrics = context_.measurements.values();
+    metrics.may_fail = seats_.may_fail();
+    metrics.transfers.clear();
+    list_transfers(context_, group_, sender_, metrics.transfers);
+    if (inside_) inside_->checkpoints.list_uploads(metrics.transfers);
     diagnostics_.publish_metrics();
 }
 
@@ -431,6 +437,8 @@ void GroupLoop::Impl::on_heartbeat() {
 /// lost contact with the leader.
 void GroupLoop::Impl::rejoin_if_needed() {
     if (group_.has(context_.self, context_.run) && watch_.is_led()) return;
+    // The snapshot may contain the admission, and the requests would slow it down on a thin link.
+    if (group_.raft->receives_snapshot() && watch_.is_led() && !group_.leads()) return;
     if (group_.leads()) {
         inside_->admission.admit_self();
     } else {

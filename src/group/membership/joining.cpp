@@ -29,7 +29,7 @@ bool Joining::on_turn() {
     }
     if (context_.now() >= target_->ask_at) {
         target_->ask_at = context_.now() + context_.timing().heartbeat;
-        send_request();
+        if (!receives_state()) send_request();
     }
     return begins;
 }
@@ -215,11 +215,17 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
         arriving_ = {};
         arriving_from_ = from.incarnation;
     }
+    const std::size_t before = received_bytes();
     const auto arrived = arriving_.take(install, context_.options.max_state_bytes, [&] {
         return std::make_shared<ReceivedStateReader>(context_, from.incarnation);
     });
     if (arrived.unreadable) return;
     if (!arrived.whole) {
+        if (received_bytes() > before) {
+            state_sender_ = from.sender;
+            state_progress_at_ = context_.now();
+            if (asks(from.incarnation)) target_->since = context_.now();
+        }
         const raft::SnapshotReply reply{install.term, install.snapshot->index,
                                         arriving_.received(install.snapshot->index), install.sent};
         sender_.send(from.sender, sender_.endpoint_of(from.sender), wire::RaftFrame{reply},
@@ -229,6 +235,11 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
     const consensus::StateMachine& machine = codec::LoadedImage::in(*arrived.whole).machine();
     enter_(arrived.whole, std::make_unique<consensus::StateMachine>(machine),
            hold_off_.withheld_in(from.incarnation, hold_off_.withhold_until()));
+}
+
+bool Joining::receives_state() const {
+    return received_bytes() > 0 && !peers_.is_dead(state_sender_) &&
+           context_.now() < state_progress_at_ + context_.timing().peer_timeout;
 }
 
 void Joining::request_snapshot(const wire::Header& from, const raft::Append& append) {

@@ -101,6 +101,11 @@ public:
 
     // ---- Raft messages from an incarnation that has admitted this member, before it enters ----
     void take_state(const wire::Header& from, const raft::InstallSnapshot& install);
+    /// Returns whether a snapshot has made progress within peer_timeout. Its incarnation then
+    /// lives and holds the group's state, so this member must take part in no other founding.
+    bool receives_state() const;
+    /// Returns the bytes of that snapshot that have arrived.
+    std::size_t received_bytes() const { return arriving_.received(arriving_.index()); }
     /// Answers an Append with needs_snapshot, so that the leader sends its snapshot.
     void request_snapshot(const wire::Header& from, const raft::Append& append);
 
@@ -142,6 +147,8 @@ private:
     /// The incarnation that is sending `arriving_`. A snapshot from another incarnation must start
     /// afresh, because terms of different incarnations are not comparable.
     IncarnationId arriving_from_;
+    MemberId state_sender_;
+    Nanos state_progress_at_ = base::long_ago;
 };
 
 }  // namespace quorate::group

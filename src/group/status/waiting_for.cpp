@@ -9,6 +9,10 @@ namespace quorate::group {
 namespace {
 
 std::string waiting_outside(const Context& context, const Peers& peers, const Joining& joining) {
+    if (joining.receives_state()) {
+        return "for the group's state, of which " + std::to_string(joining.received_bytes()) +
+               " bytes have arrived";
+    }
     if (joining.is_under_way()) return "for the leader to admit this member and send the state";
     if (!may_found(context)) return "for a group with a quorum: start its members";
     const GroupSpec& spec = context.options.spec;
