@@ -117,6 +117,17 @@ TEST(Seeds, TheFirstSeedsWithAMistakePass) {
     }
 }
 
+TEST(Seeds, TheFirstSeedsWithALargeStatePass) {
+    for (const auto run : {run_seed, run_durable_seed}) {
+        for (std::uint64_t seed = 1, transfers = 0; transfers < runs(16); ++seed) {
+            const Verdict verdict =
+                run(seed, {.dimensions = {.state = true}, .only_dimensions = true});
+            EXPECT_TRUE(verdict.ok()) << verdict.describe();
+            transfers += verdict.counters.large_states;
+        }
+    }
+}
+
 void play_file(const char* path, Verdict (*run)(std::uint64_t, const RunOptions&)) {
     std::ifstream file(path);
     ASSERT_TRUE(file) << path;

@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 52> told = {{
+constexpr std::array<Field, 53> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -53,6 +53,7 @@ constexpr std::array<Field, 52> told = {{
     {&Counters::incidents, "incidents"},
     {&Counters::ledger_writes, "writes during incidents"},
     {&Counters::mistakes, "operator mistakes"},
+    {&Counters::large_states, "large states"},
     {&Counters::exempt_surplus, "seeds exempt for a surplus machine"},
     {&Counters::exempt_max_voters, "for limited voters"},
     {&Counters::exempt_majority_lost, "for a lost majority"},

@@ -59,6 +59,7 @@ struct Counters {
     std::uint64_t incidents = 0;
     std::uint64_t ledger_writes = 0;
     std::uint64_t mistakes = 0;
+    std::uint64_t large_states = 0;  ///< runs of the dimension `state`
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).
     std::uint64_t exempt_surplus = 0;
     std::uint64_t exempt_max_voters = 0;

@@ -19,7 +19,7 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 7> dimension_names = {{
+constexpr std::array<DimensionName, 8> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
@@ -27,6 +27,7 @@ constexpr std::array<DimensionName, 7> dimension_names = {{
     {&Dimensions::clocks, "clocks", 6},
     {&Dimensions::components, "components", 6},
     {&Dimensions::mistakes, "operator", 0},  // see has_mistake()
+    {&Dimensions::state, "state", 0},        // see has_large_state()
 }};
 
 template <class Value>
@@ -210,6 +211,10 @@ std::optional<Dimensions> parse_dimensions(std::string_view text) {
 
 bool has_mistake(std::uint64_t seed, Dimensions allowed) {
     return allowed.mistakes && base::Random(seed ^ 0x09e2a702ULL).one_in(3);
+}
+
+bool has_large_state(std::uint64_t seed, Dimensions allowed) {
+    return allowed.state && base::Random(seed ^ 0x1a26e57aULL).one_in(5);
 }
 
 void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {

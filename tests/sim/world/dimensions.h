@@ -22,6 +22,7 @@ struct Dimensions {
     bool clocks = false;
     bool components = false;
     bool mistakes = false;  ///< the dimension `operator`
+    bool state = false;
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -37,16 +38,19 @@ inline constexpr Dimensions default_dimensions{.size = true,
                                                .disks = true,
                                                .clocks = true,
                                                .components = true,
-                                               .mistakes = true};
+                                               .mistakes = true,
+                                               .state = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);
 
 /// Enables a random subset of `allowed` in `profile`, and draws their parameters. Never enables
-/// `operator`, which has a profile of its own (mistakes.h).
+/// `operator` or `state`, which have profiles of their own (mistakes.h, large_state.h).
 void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed);
 /// Returns whether the seed enables the dimension `operator`.
 bool has_mistake(std::uint64_t seed, Dimensions allowed);
+/// Returns whether the seed enables the dimension `state`.
+bool has_large_state(std::uint64_t seed, Dimensions allowed);
 
 /// Returns `low` or `high` in half of the calls, and otherwise a time between them.
 Nanos draw_extreme(base::Random& random, Nanos low, Nanos high);

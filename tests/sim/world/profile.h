@@ -113,6 +113,9 @@ struct Profile {
     bool mixes_versions =
         false;  ///< true if the replicas of a state machine differ in their version
 
+    /// If true, some replicas take their snapshots in the background, and are slow at it.
+    bool snapshots_in_background = false;
+
     /// Returns whether the run ends with the phase of incidents.h.
     bool has_incidents() const { return spec.durable && (dimensions.fleet || dimensions.disks); }
     bool has_surplus_machine() const { return deployed() > std::max(spec.size, resize_to); }

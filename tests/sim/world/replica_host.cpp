@@ -44,6 +44,12 @@ struct ReplicaHost::Machine final : StateMachine {
         }
         return encode(state) + (version == 2 ? new_format : "");
     }
+    std::function<std::string()> snapshot_in_background() const override {
+        if (!host.world_.profile().snapshots_in_background || host.life_ % 2 == 0) return {};
+        std::string bytes = snapshot();
+        *host.expects_task_ = true;
+        return [bytes = std::move(bytes)] { return bytes; };
+    }
     void restore(std::string_view bytes) override {
         ++host.world_.counters().restores;
         if (record.history.includes(state.chain, furthest) && !was_lost) furthest = state.chain;
@@ -183,7 +189,21 @@ ReplicaHost::ReplicaHost(World& world, Process& process, std::uint64_t seed)
                  .never = [] { return std::optional<Error>(); },
                  .max_outstanding = [this] { return world_.profile().member.mailbox_commands; },
                  .name_of = [](MemberId id) { return "member " + brief(id); },
-                 .monotonic = [this] { return process_.clock.now().monotonic; }}) {}
+                 .monotonic = [this] { return process_.clock.now().monotonic; },
+                 .background =
+                     [this, expected = expects_task_](std::function<void()> task) {
+                         // The library also frees snapshots this way, possibly after this host's
+                         // end.
+                         std::exchange(*expected, false) ? run_later(std::move(task)) : task();
+                     }}) {}
+
+void ReplicaHost::run_later(std::function<void()> task) {
+    const Nanos longest = random_.one_in(10) ? Nanos(3s) : 50ms;
+    world_.scheduler().after(random_.between(1us, longest), [this, task = std::move(task)] {
+        task();
+        if (world_.find(life_) != nullptr) wake();
+    });
+}
 
 ReplicaHost::~ReplicaHost() = default;
 

@@ -92,6 +92,7 @@ private:
         std::size_t acknowledged = 0;
     };
     void issue(io::Command command, Pending request);
+    void run_later(std::function<void()> task);
     void dispatch();
     void complete(const RequestDone& posted);
     void check_outcome(const RequestDone& tagged, const Pending& request);
@@ -100,6 +101,8 @@ private:
     Process& process_;  ///< valid only while the simulated process is alive
     const Life life_;
     base::Random random_;
+    /// True from a call of snapshot_in_background() until the library starts its task.
+    const std::shared_ptr<bool> expects_task_ = std::make_shared<bool>(false);
     group::Replicas replicas_;
     std::map<std::string, std::shared_ptr<Machine>> open_;
     std::map<RequestId, Pending> requests_;

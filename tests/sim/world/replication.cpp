@@ -165,7 +165,12 @@ std::optional<std::string> Replication::find_difference(const MachineRecord& mac
         if (!first) first = host->state(machine);
         if (host->state(machine) != *first) return who + " differs from another replica";
         const auto* stored = process->loop->machine()->user_machines().find(machine.name);
-        if (stored == nullptr || stored->commands.size() > 0) return who + " is not compacted";
+        if (stored == nullptr) return who + " is not stored";
+        // Commands that are small beside the snapshot stay stored, once they have been compared.
+        const consensus::Checkpoint& last = stored->control->checkpoint;
+        const bool is_compared = last.chosen && last.offset == stored->commands.end() &&
+                                 2 * stored->commands.size() < last.chosen->total_bytes;
+        if (stored->commands.size() > 0 && !is_compared) return who + " is not compacted";
     }
     return std::nullopt;
 }

@@ -9,6 +9,7 @@
 #include "tests/sim/world/faults.h"
 #include "tests/sim/world/hostile.h"
 #include "tests/sim/world/incidents.h"
+#include "tests/sim/world/large_state.h"
 #include "tests/sim/world/liveness.h"
 #include "tests/sim/world/mistakes.h"
 #include "tests/sim/world/operator.h"
@@ -199,7 +200,10 @@ Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options
     draw_dimensions(profile, seed, options.dimensions);
     const bool makes_mistake = has_mistake(seed, options.dimensions);
     const bool has_faults = !options.only_dimensions || profile.dimensions.any();
-    if (!makes_mistake && !has_faults) return {};
+    const bool transfers =
+        has_large_state(seed, options.dimensions) && profile.spec.kind == Kind::coordinated;
+    profile.snapshots_in_background = options.dimensions.state;
+    if (!makes_mistake && !transfers && !has_faults) return {};
     Verdict verdict;
     verdict.seed = seed;
     verdict.profile = profile.describe();
@@ -207,6 +211,12 @@ Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options
         const Story story(options.trace);
         Mistakes mistakes(profile, seed, story, verdict.counters);
         play_phases(mistakes, verdict);
+    }
+    if (transfers && verdict.ok()) {
+        const Story story(options.trace);
+        LargeState state(LargeState::draw_plan(seed, profile.spec.durable), seed, story,
+                         verdict.counters);
+        play_phases(state, verdict);
     }
     if (has_faults && verdict.ok()) {
         if (profile.spec.kind == Kind::coordinated) {
