@@ -157,6 +157,8 @@ void measure_submit(const Profile& profile, const Report& report) {
 }
 
 void measure_state_transfer(const Profile& profile, const Report& report) {
+    measure_checkpoints(profile, report);
+    measure_thin_links(profile, report);
     for (const int outstanding : {1, 64}) measure_transfers(profile.timing, outstanding, report);
 }
 

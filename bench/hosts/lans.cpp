@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cmath>
 #include <cstdio>
@@ -175,12 +176,19 @@ void Lans::set_carrier(std::size_t host, std::size_t lan, bool present) {
     configure(switch_space(), {"link set " + port_name(host, lan) + (present ? " up" : " down")});
 }
 
-void Lans::limit_rate(std::size_t host, std::size_t lan, int kbit_per_second) {
+void Lans::limit_rate(std::size_t host, std::size_t lan, int kbit_per_second,
+                      std::chrono::milliseconds queue) {
     const std::string add = " qdisc add root dev ";
-    const std::string bucket =
-        " tbf latency 50ms burst 3200 rate " + std::to_string(kbit_per_second) + "kbit";
+    const std::string bucket = " tbf latency " + std::to_string(queue.count()) + "ms burst " +
+                               std::to_string(std::max(3200, kbit_per_second / 8)) + " rate " +
+                               std::to_string(kbit_per_second) + "kbit";
     output_of("tc -n " + switch_space() + add + port_name(host, lan) + bucket);
     output_of("tc -n " + space(host) + add + "eth" + std::to_string(lan) + bucket);
+}
+
+std::uint64_t Lans::received_bytes(std::size_t host, std::size_t lan) const {
+    return std::stoull(
+        run(host, "cat /sys/class/net/eth" + std::to_string(lan) + "/statistics/rx_bytes"));
 }
 
 }  // namespace quorate::netns

@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,8 +51,11 @@ public:
     /// stay up. Unlike drop(), it spawns no process, so even short outages have an accurate length.
     void black_out(std::size_t lan, std::chrono::milliseconds length);
     void set_carrier(std::size_t host, std::size_t lan, bool present);
-    /// Limits the bandwidth of the host's link in both directions, queueing packets up to 50 ms.
-    void limit_rate(std::size_t host, std::size_t lan, int kbit_per_second);
+    /// Limits the bandwidth of the host's link in both directions, queueing packets up to `queue`.
+    void limit_rate(std::size_t host, std::size_t lan, int kbit_per_second,
+                    std::chrono::milliseconds queue = std::chrono::milliseconds(50));
+    /// Returns the bytes that the host has received, including all headers.
+    std::uint64_t received_bytes(std::size_t host, std::size_t lan) const;
 
 private:
     std::string switch_space() const { return prefix_ + "switch"; }
