@@ -24,6 +24,9 @@ namespace quorate::consensus {
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
+///
+/// MemberRecord::level must never exceed 6. A leader of 0.3.0 that finds more in every record
+/// raises the group to that level and then refuses itself, so a rollback would stop the group.
 inline constexpr std::uint16_t newest_level = 6;
 /// The level that adds a seat for every member, and RaiseEpoch.
 inline constexpr std::uint16_t level_of_fleets = 6;
@@ -38,11 +41,11 @@ inline constexpr std::uint16_t level_of_machines = 4;
 /// The level that adds versions and the removal of user state machines.
 inline constexpr std::uint16_t level_of_machine_versions = 5;
 /// Returns the level that a group adopts by itself if all its members support `supported`. A group
-/// adopts the levels from level_of_machines to newest_level only when a command needs them, so that
-/// it otherwise keeps admitting older members.
+/// adopts the levels from level_of_machines on only when a command needs them, so that it otherwise
+/// keeps admitting older members. After a rollback, `supported` can exceed newest_level, because
+/// the roster still lists the levels of the newer release.
 constexpr std::uint16_t automatic_level(std::uint16_t supported) {
-    const bool on_demand = supported >= level_of_machines && supported <= newest_level;
-    return on_demand ? level_of_machines - 1 : supported;
+    return supported < level_of_machines ? supported : level_of_machines - 1;
 }
 
 /// What the roster knows of a member.

@@ -132,6 +132,13 @@ TEST(Levels, AGroupBeginsWithWhatAllItsFoundersUnderstand) {
     EXPECT_EQ(StateMachine(founding).level(), 1);
 }
 
+/// `quorate recover` founds a group from a record that a newer release may have written.
+TEST(Levels, AGroupNeverBeginsAtAnUnknownLevel) {
+    Founding founding = founded_by(1, {.size = 1});
+    founding.roster[0].level = next_level;
+    EXPECT_EQ(StateMachine(founding).level(), usual_level);
+}
+
 TEST(Levels, AGroupMovesOnWithItsSlowestMember) {
     GroupStory group(1, {.size = 3});
     group.apply(joining(2, level_after_next));
