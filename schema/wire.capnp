@@ -672,6 +672,8 @@ struct Status {
   clockOffsetErrorNs @24 :Int64;
   waitingFor @25 :Text;
   otherLeader @26 :Text;
+  protocolLevel @27 :UInt16;    # 0 if not reported
+  oldestRelease @28 :Text;
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;

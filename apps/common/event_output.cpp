@@ -4,6 +4,7 @@
 #include <ctime>
 
 #include "apps/common/encoding.h"
+#include "apps/common/level_output.h"
 #include "apps/common/option_words.h"
 
 namespace quorate::apps {
@@ -361,6 +362,7 @@ void add_status(Json& reply, const GroupStatus& status) {
     reply["quorum"] = status.quorum;
     reply["may_fail"] = status.may_fail;
     if (status.keys_omitted) reply["keys_omitted"] = true;
+    add_protocol_level(reply, status);
     if (!status.join_problem.empty()) reply["join_problem"] = status.join_problem;
     if (!status.waiting_for.empty()) reply["waiting_for"] = status.waiting_for;
     if (!status.other_leader.empty()) reply["other_leader"] = status.other_leader;

@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "apps/common/command_line.h"
+#include "apps/common/level_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/manual.h"
 #include "apps/common/subcommand.h"
@@ -101,6 +102,7 @@ Json describe(const KeptData& kept) {
               {"last_index", kept.last_index},
               {"told_index", kept.told_index},
               {"files", std::move(files)}};
+    add_protocol_level(line, kept);
     if (kept.damage) line["damage"] = kept.damage->message;
     return line;
 }
@@ -120,8 +122,8 @@ void print(const KeptData& kept) {
         std::cout << "\nmachine   " << readable_machine(machine);
     std::cout << "\nterm      " << kept.term
               << (kept.vote ? ", voted for " + kept.vote.hex().substr(0, 8) : ", no vote") << '\n'
-              << "snapshot  up to entry " << kept.state_index << ", " << kept.state_bytes
-              << " bytes\n"
+              << readable_protocol_level("protocol  ", kept) << "snapshot  up to entry "
+              << kept.state_index << ", " << kept.state_bytes << " bytes\n"
               << "log       up to entry " << kept.last_index
               << "; delivered to the component up to entry " << kept.told_index << "\n\n";
     for (const KeptFile& file : kept.files) {

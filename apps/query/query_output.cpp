@@ -7,6 +7,7 @@
 
 #include "apps/common/clock_output.h"
 #include "apps/common/encoding.h"
+#include "apps/common/level_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/path_output.h"
 #include "apps/common/transfer_output.h"
@@ -233,7 +234,8 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << "term         " << status.term << ", epoch " << status.epoch << '\n'
          << "incarnation  " << (status.incarnation ? status.incarnation.hex() : "none") << '\n'
          << "committed    up to index " << status.commit_index << '\n'
-         << "quorum       " << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
+         << readable_protocol_level("protocol     ", status) << "quorum       "
+         << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
          << "may_fail     " << status.may_fail << '\n'
          << "size         " << status.size << '\n'
          << "members      " << status.members.size() << '\n'

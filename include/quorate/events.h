@@ -344,6 +344,11 @@ struct GroupStatus {
     /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this
     /// member has met none within the last seconds. Two components may then act as the leader.
     std::string other_leader = {};
+    /// The group's protocol level. 0 before the member has joined, in a leaderless group, and from a member before 0.4.0.
+    std::uint16_t protocol_level = 0;
+    /// The oldest release of Quorate that can open the group's data, so that all members can return to it, such as
+    /// "0.3.0". Empty if `protocol_level` is 0, or newer than this member supports.
+    std::string oldest_release = {};
     bool operator==(const GroupStatus&) const = default;
 };
 

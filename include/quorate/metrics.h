@@ -143,6 +143,8 @@ struct GroupMetrics {
     std::uint64_t datagram_send_errors = 0;  ///< datagrams that the kernel refused, as with EMSGSIZE
     std::optional<Duration> clock_offset = {};  ///< as in GroupStatus
     Duration clock_offset_error{};              ///< as in GroupStatus
+    std::uint16_t protocol_level = 0;           ///< as in GroupStatus
+    std::string oldest_release = {};            ///< as in GroupStatus
     bool other_leader = false;                  ///< true while GroupStatus::other_leader is set
     std::vector<TransferStatus> transfers = {};  ///< the transfers that this member is sending
 };

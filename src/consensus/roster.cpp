@@ -46,6 +46,16 @@ std::uint16_t StateMachine::level_of_all() const {
     return level;
 }
 
+std::string_view StateMachine::oldest_release() const {
+    static_assert(newest_level == level_of_fleets, "add the first release of the new level");
+    if (level_ > newest_level) return {};
+    // The roster counts as well as the group's level: a leader of 0.3.0 or earlier stops the group
+    // if every record states a level above its own.
+    const std::uint16_t needed = std::max(level_, level_of_all());
+    if (needed >= level_of_fleets) return "0.3.0";
+    return needed >= level_of_machine_versions ? "0.2.0" : "0.1.0";
+}
+
 void StateMachine::take(std::uint64_t /*index*/, const RaiseLevel& command, Effects& /*effects*/) {
     // One that understands less may have come in since this was proposed.
     if (command.level <= level_of_all()) level_ = std::max(level_, command.level);

@@ -106,6 +106,15 @@ void describe_standing(Describer& to) {
     to.gauge("term", "The current Raft term.", [](const GroupMetrics& m) { return m.term; });
     to.gauge("epoch", "The epoch of the group's incarnation; 0 if this member has not joined one.",
              [](const GroupMetrics& m) { return m.epoch; });
+    to.gauge("protocol_level", "The group's protocol level; 0 if this member has not joined.",
+             [](const GroupMetrics& m) { return m.protocol_level; });
+    to.labelled("oldest_release_info",
+                "Always 1. The release label names the oldest release of Quorate that can open "
+                "the group's data.",
+                MetricType::Gauge, [](FamilyBuilder& family, const NamedMetrics& of) {
+                    if (!of.metrics.oldest_release.empty())
+                        family.add(of, 1, {{"release", of.metrics.oldest_release}});
+                });
     to.gauge("commit_index", "Index of the last log entry that this member knows to be committed.",
              [](const GroupMetrics& m) { return m.commit_index; });
     to.gauge("log_entries", "Number of log entries held in memory.",

@@ -94,6 +94,8 @@ Result<KeptData> inspect_data(const std::string& path) {
     if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
     if (const auto machine = storage::apply_all(found.stored)) {
         kept.state_bytes = found.stored.base->state.size();
+        kept.protocol_level = machine->level();
+        kept.oldest_release = machine->oldest_release();
         for (const consensus::MemberRecord& member : machine->roster())
             kept.members.push_back(member.name);
         describe_machines(*machine, kept.machines, [&](MemberId) { return kept.in_use; });

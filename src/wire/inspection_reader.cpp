@@ -140,6 +140,8 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.join_problem = sentence(source.getJoinProblem());
     read.waiting_for = sentence(source.getWaitingFor());
     read.other_leader = sentence(source.getOtherLeader());
+    read.protocol_level = source.getProtocolLevel();
+    read.oldest_release = sentence(source.getOldestRelease());
     require(source.getMembers().size() <= limits_.members, "too many members in a status response");
     for (const auto member : source.getMembers()) {
         read.members.push_back({some_id<MemberId>(member.getId()), required_name(member.getName()),

@@ -15,7 +15,7 @@ using consensus::to_schema;
 using consensus::write_id;
 
 // An upper bound each, the struct's own fields and its list's place included.
-constexpr std::size_t status_words = 31;
+constexpr std::size_t status_words = 33;
 constexpr std::size_t member_words = 7;
 constexpr std::size_t election_words = 20;
 constexpr std::size_t vote_words = 12;
@@ -32,7 +32,8 @@ struct MeasureAnswer {
     std::size_t operator()(const GroupStatus& status) const {
         std::size_t words = status_words + words_of(status.endpoint) +
                             words_of(status.beacon_problem) + words_of(status.join_problem) +
-                            words_of(status.waiting_for) + words_of(status.other_leader);
+                            words_of(status.waiting_for) + words_of(status.other_leader) +
+                            words_of(status.oldest_release);
         for (const MemberInfo& member : status.members) {
             words += member_words + words_of(member.name) + words_of(member.endpoint) +
                      consensus::words_of(member.properties);
@@ -90,6 +91,8 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
     to.setJoinProblem(as_text(status.join_problem));
     to.setWaitingFor(as_text(status.waiting_for));
     to.setOtherLeader(as_text(status.other_leader));
+    to.setProtocolLevel(status.protocol_level);
+    to.setOldestRelease(as_text(status.oldest_release));
     auto members = to.initMembers(count_of(status.members.size()));
     for (unsigned i = 0; i < status.members.size(); ++i) {
         const MemberInfo& member = status.members[i];

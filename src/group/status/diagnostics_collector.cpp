@@ -178,6 +178,8 @@ void DiagnosticsCollector::publish_metrics() {
     metrics.quorum = raft && watch_.has_confirmed_quorum();
     metrics.term = group_.term();
     metrics.epoch = group_.epoch();
+    metrics.protocol_level = group_.machine ? group_.machine->level() : std::uint16_t{0};
+    metrics.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     metrics.commit_index = raft ? raft->commit_index() : 0;
     metrics.log_entries = raft ? raft->log().last_index() + 1 - raft->log().first_index() : 0;
     metrics.syncs_waiting = raft ? raft->reads_waiting() : 0;

@@ -65,6 +65,8 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.join_problem = context_.join_problem;
     status.waiting_for = waiting_for_();
     status.other_leader = context_.other_leader;
+    status.protocol_level = group_.machine ? group_.machine->level() : std::uint16_t{0};
+    status.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     status.may_fail = seats_.may_fail();
     status.successor = leadership_.successor();
     status.members.resize(group_.roster().size());

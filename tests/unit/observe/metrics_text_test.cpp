@@ -52,6 +52,16 @@ TEST(PrometheusText, HasOneLineASeries) {
     }
 }
 
+TEST(PrometheusText, NamesTheOldestReleaseOnlyIfItIsKnown) {
+    GroupMetrics metrics = sample();
+    EXPECT_EQ(prometheus_text("a.A", metrics).find("release=\""), std::string::npos);
+    metrics.protocol_level = 4;
+    metrics.oldest_release = "0.3.0";
+    const std::string text = prometheus_text("a.A", metrics);
+    EXPECT_TRUE(holds_line(text, R"(quorate_protocol_level{group="a.A"} 4)"));
+    EXPECT_TRUE(holds_line(text, R"(quorate_oldest_release_info{group="a.A",release="0.3.0"} 1)"));
+}
+
 TEST(PrometheusText, CountsHistogramsUpwards) {
     const std::string text = prometheus_text("feeder.A", sample());
     const std::string name = "quorate_commit_latency_seconds";

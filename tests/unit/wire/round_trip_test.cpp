@@ -311,6 +311,8 @@ TEST(Inspections, ArriveAsTheyWereSent) {
     EXPECT_EQ(known.loop_lateness, whole_status().loop_lateness);
     EXPECT_TRUE(known.disk_full);
     EXPECT_TRUE(known.disk_stalled);
+    EXPECT_EQ(known.protocol_level, 5);
+    EXPECT_EQ(known.oldest_release, "0.2.0");
     EXPECT_EQ(known.members, whole_status().members);
     EXPECT_EQ(known.beacon_problem, whole_status().beacon_problem);
     const auto record = std::get<std::vector<ElectionRecord>>(

@@ -160,6 +160,8 @@ inline GroupStatus whole_status() {
     result.loop_lateness = {base::Nanos(30), base::Nanos(4000)};
     result.disk_full = true;
     result.disk_stalled = true;
+    result.protocol_level = 5;
+    result.oldest_release = "0.2.0";
     result.timing = Timing::wan();
     return result;
 }
