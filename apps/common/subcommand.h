@@ -36,7 +36,7 @@ inline constexpr ExitStatus exit_statuses[] = {
     {exit_usage, "invalid usage or configuration, or a system limit or permission is insufficient"},
     {exit_no_answer,
      "cannot listen on an address, or the queried member or server was not found or did not "
-     "respond"},
+     "respond; with status --ready, also: the member is not ready"},
     {exit_internal,
      "internal error, a failed system call, a limit of fewer than 64 file descriptors, or a "
      "benchmark that cannot run"},

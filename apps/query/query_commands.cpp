@@ -2,6 +2,7 @@
 // from outside.
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 
 #include "apps/common/option_words.h"
@@ -19,6 +20,18 @@ namespace {
 
 void print(const std::vector<Json>& lines) {
     for (const Json& line : lines) std::cout << json_line(line);
+}
+
+/// Returns no_answer, which exits with 69, unless the member has joined and has a quorum.
+Result<> check_ready(const InspectedStatus& inspected) {
+    const GroupStatus& status = inspected.status;
+    const bool has_joined = status.state != State::outside &&
+                            std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
+    const bool is_leaderless = !status.incarnation;  // such a group never has a quorum
+    if (has_joined && (status.quorum || is_leaderless)) return Done{};
+    return Error{ErrorCode::no_answer, inspected.name + " is not ready: it has " +
+                                           (has_joined ? "no quorum in " : "not joined ") +
+                                           inspected.group};
 }
 
 /// Looks again and again: a member keeps nothing of who watches it.
@@ -88,10 +101,12 @@ int status_command(const Arguments& arguments) {
                            std::cout << json_line(describe_status(*answer));
                        } else {
                            const Screen screen = Screen::of(STDOUT_FILENO);
-                           std::cout << readable_status(*answer, screen)
-                                     << readable_peer_paths(*answer, options.inspector, screen);
+                           std::cout << readable_status(*answer, screen);
+                           // A probe must not wait for unreachable peers.
+                           if (!options.ready)
+                               std::cout << readable_peer_paths(*answer, options.inspector, screen);
                        }
-                       return Done{};
+                       return options.ready ? check_ready(*answer) : Result<>(Done{});
                    });
 }
 

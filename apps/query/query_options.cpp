@@ -43,6 +43,10 @@ OptionGroups inspect_options(const std::string& name) {
             ("listen", po::value<std::string>(), "address to receive responses on, as tcp://HOST:PORT; the member must be able to reach it\n(default: the local address that routes to the member)")
             ("json", po::bool_switch(), "print one JSON object per line");
     }
+    if (name == "status") {
+        options.add_options()
+            ("ready", po::bool_switch(), "exit with 69 unless the member has joined and has a quorum; for readiness probes");
+    }
     if (name == "switchover") {
         options.add_options()
             ("to", po::value<std::string>(), "name of the member to make active (default: a ready standby)");
@@ -242,6 +246,7 @@ InspectCommandOptions check_any(const po::variables_map& map) {
     if (map.count("output") > 0) check_registry(map, options);
     if (map.count("wait-ms") > 0) options.wait = milliseconds_in(map, "wait-ms", 1);
     options.absent = map.count("absent") > 0 && map["absent"].as<bool>();
+    options.ready = map.count("ready") > 0 && map["ready"].as<bool>();
     if (map.count("to") > 0) {
         options.to = map["to"].as<std::string>();
         if (options.to.empty()) throw Unusable{"--to must not be empty: expected a member's name"};
@@ -337,9 +342,14 @@ Manual status_manual() {
         "each program. With --config, it prefers the member that the file configures.\n"
         "\n"
         "It lists the network paths to the member's peers, with their state, round-trip\n"
-        "time and loss. Without --json, it also queries the peers for their faulty paths.\n",
+        "time and loss. Without --json, it also queries the peers for their faulty paths.\n"
+        "\n"
+        "With --ready, it queries no peers, and no other member in place of the one that\n"
+        "--config names. A member of a leaderless group is ready once it has joined.\n",
         "  # Discover a member of the group, and print its status:\n"
-        "  quorate status --group plant.A\n");
+        "  quorate status --group plant.A\n"
+        "  # Exit with 0 only if that member is ready:\n"
+        "  quorate status --ready --group plant.A\n");
 }
 Manual members_manual() {
     return query_manual(

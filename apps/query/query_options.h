@@ -38,6 +38,7 @@ struct InspectCommandOptions {
     bool dry_run = false;    ///< says what it would do, and does nothing
     /// Set for `copy`, which asks no member, and takes none of the fields above.
     std::optional<CopyCommandOptions> copy = {};
+    bool ready = false;  ///< status: the exit status reports whether the member is ready
 };
 
 /// `name`: the subcommand's.

@@ -37,12 +37,13 @@ int with_inspect_options(const std::string& name, Manual (*manual)(), const Argu
 }
 
 /// Returns options that name the member of the --config file if it responds promptly, and otherwise
-/// the options for finding any member.
+/// the options for finding any member. With --ready, no other member may stand in for it.
 inline InspectorOptions own_member_if_running(const InspectCommandOptions& options) {
     if (options.own_endpoint.empty()) return options.inspector;
     InspectorOptions own = options.inspector;
     own.endpoint = options.own_endpoint;
     own.seeds.clear();
+    if (options.ready) return own;
     InspectorOptions probe = own;
     probe.timeout = std::min<Duration>(own.timeout, std::chrono::milliseconds(500));
     const auto opened = Inspector::open(probe);

@@ -23,5 +23,42 @@ TEST_F(Appliance, StatusAndInspectShowTheProtocolLevelAndTheOldestRelease) {
     expect_text(run({"inspect", "--data-dir", directory(0)}).output, {line});
 }
 
+/// Repeats `quorate status --ready` until it exits with `wanted` and has printed `message`.
+void await_readiness(const Member& member, int wanted, const std::string& message = "") {
+    for (const auto until = std::chrono::steady_clock::now() + patience;;) {
+        const Ended probe = run({"status", "--ready", "--connect", member.endpoint});
+        if (probe.status == wanted && probe.errors.find(message) != std::string::npos) return;
+        ASSERT_LT(std::chrono::steady_clock::now(), until) << probe.output << probe.errors;
+    }
+}
+
+TEST_F(Appliance, IsReadyOnlyWhileItHasJoinedAndHasAQuorum) {
+    const Member& first = start(0);
+    await_readiness(first, 69, "m0 is not ready: it has not joined test.A");
+    put(start(1), "/data");  // a durable group with data waits for its quorum
+    await_readiness(first, 0);
+    members_[1]->process.kill();
+    await_readiness(first, 69, "m0 is not ready: it has no quorum in test.A");
+    EXPECT_EQ(run({"status", "--connect", first.endpoint}).status, 0);
+}
+
+TEST_F(Appliance, IsReadyWithoutAQuorumInALeaderlessGroup) {
+    await_readiness(Member("alone", {"--kind", "membership"}), 0);
+}
+
+TEST_F(Appliance, NoOtherMemberRespondsToAProbeInPlaceOfTheConfiguredOne) {
+    const Member healthy("healthy", {"--size", "1"});
+    await_readiness(healthy, 0);
+    Member hung("hung", {});
+    hung.process.send_signal(SIGSTOP);
+    std::filesystem::create_directories(folder_);
+    const std::string config = folder_ / "hung.conf";
+    std::ofstream(config) << "group = test.A\nbeacon = off\nlisten = " << hung.endpoint
+                          << "\nseed = " << healthy.endpoint << '\n';
+    const Ended probe = run({"status", "--ready", "--config", config, "--timeout-ms", "300"});
+    EXPECT_EQ(probe.status, 69) << probe.output;
+    expect_text(probe.errors, {hung.endpoint});
+}
+
 }  // namespace
 }  // namespace quorate::blackbox
