@@ -28,7 +28,7 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 /// Who the component is, and how its groups reach their members unless join_group() says otherwise.
-/// The fields below `component` are those of MemberOptions, with its defaults and units.
+/// Except for `component` and `data_dir`, the fields are those of MemberOptions, with its defaults and units.
 struct CoordinatorOptions {
     /// Shown to the other members: 1 to 64 printable characters. Empty: host name and process id.
     std::string component = {};
@@ -69,8 +69,11 @@ struct CoordinatorOptions {
     bool join_only = MemberOptions{}.join_only;
     bool auto_repair = MemberOptions{}.auto_repair;
     std::size_t mailbox_bytes = MemberOptions{}.mailbox_bytes;
+    /// A durable group that is joined without MemberOptions keeps its data in the subdirectory TYPE.INSTANCE of this
+    /// directory. Both are created if they are missing. Volatile groups ignore it.
+    std::string data_dir = {};
 
-    /// The same, as join_group() takes it.
+    /// The same, as join_group() takes it. The result has no `data_dir`, because each group needs its own.
     MemberOptions member() const;
 };
 

@@ -124,7 +124,7 @@ public:
 
     /// Adds a host and returns its Coordinator, which is valid as long as the cluster. Members of a
     /// group find each other, so the options for addresses, seeds, the beacon, security and
-    /// real-time scheduling are ignored. MemberOptions::data_dir names a directory on the host's
+    /// real-time scheduling are ignored. A `data_dir` names a directory on the host's
     /// simulated disk. `program` runs now and after each restart. If it blocks until other hosts
     /// exist, call add() from after(0s, ...) for each host.
     Coordinator& add(CoordinatorOptions options = {}, Program program = {});

@@ -29,6 +29,7 @@ class Coordinator(_Closing):
 
     def _set_up(self, options: CoordinatorOptions) -> None:
         self._member = options.member()
+        self._data_dir = os.fsdecode(options.data_dir)
         self._groups, self._prepared = {}, set()
         self._dispatcher = Dispatcher(self)
 
@@ -52,14 +53,17 @@ class Coordinator(_Closing):
         The call returns within milliseconds, unless it must resolve a host name in `listen` or read `data_dir`. Events
         report further progress. Keyword arguments set the fields of GroupSpec (size=3) and of MemberOptions
         (data_dir="/var/lib/relay"). MemberOptions fields override the Coordinator's options for this group.
+        Without `options` and `data_dir`, a durable group uses TYPE.INSTANCE below the Coordinator's `data_dir`.
 
         Errors: bad_argument, cannot_bind, left (the component is still leaving this group), not_permitted,
         unusable_data.
         """
         agreed = {name: fields.pop(name) for name in list(fields) if name in GroupSpec.__dataclass_fields__}
-        options = _with(MemberOptions, options or self._member, fields)
         spec, dispatcher = _with(GroupSpec, spec, agreed), self._dispatcher
         name = f"{type}.{instance}"
+        if options is None and self._data_dir and spec.durable:
+            fields.setdefault("data_dir", os.path.join(self._data_dir, name))
+        options = _with(MemberOptions, options or self._member, fields)
         is_prepared = name in self._prepared
         with contextlib.nullcontext() if self.get_group(type, instance) else dispatcher.joining(not is_prepared):
             if is_prepared:

@@ -31,7 +31,11 @@ void quorate_coordinator_destroy(quorate_coordinator* coordinator) {
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group) {
     return guarded(__func__, [&] {
-        auto [spec, member] = options != nullptr ? *options : quorate_options{};
+        auto [spec, member, parent] = options != nullptr ? *options : quorate_options{};
+        if (spec.durable && member.data_dir.empty() && !parent.empty()) {
+            member.data_dir =
+                parent + "/" + required(type, "type") + "." + required(instance, "instance");
+        }
         if (member.log.levels != LogLevels{}) {
             auto sink = open_log_to_stderr();
             if (!sink) return fail(sink.error());

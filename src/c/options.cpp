@@ -82,7 +82,8 @@ struct StringSetter {
 };
 
 void set_option(quorate_options& options, std::string_view name, int64_t value) {
-    auto& [spec, member] = options;
+    GroupSpec& spec = options.spec;
+    MemberOptions& member = options.member;
     const IntSetter set{name, value};
     if (name == "size") return set(spec.size);
     if (name == "max_voters") return set(spec.max_voters);
@@ -128,7 +129,8 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
 }
 
 void set_option(quorate_options& options, std::string_view name, const char* value) {
-    auto& [spec, member] = options;
+    GroupSpec& spec = options.spec;
+    MemberOptions& member = options.member;
     const StringSetter set{name, value};
     if (name == "kind") return set(spec.kind);
     if (name == "profile") return set(spec.timing);
@@ -141,6 +143,7 @@ void set_option(quorate_options& options, std::string_view name, const char* val
     if (name == "beacon_interface") return set(member.beacon_interface);
     if (name == "clock") return set(member.clock);
     if (name == "data_dir") return set(member.data_dir);
+    if (name == "coordinator_data_dir") return set(options.coordinator_data_dir);
     if (name == "log") return set(member.log);
     if (name == "secret_key") return set(member.security.secret_key);
     if (name == "authorized_keys") return set(member.security.authorized_keys);

@@ -7,4 +7,5 @@
 struct quorate_options {
     quorate::GroupSpec spec;
     quorate::MemberOptions member;
+    std::string coordinator_data_dir;  ///< As CoordinatorOptions::data_dir.
 };

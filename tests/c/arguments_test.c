@@ -182,7 +182,7 @@ static void recognizes_every_released_option_name(void) {
     char strings[] =
         "kind profile seed role listen advertise also_advertise beacon beacon_interface clock "
         "data_dir log secret_key authorized_keys token secret_key_file token_file worker_policy "
-        "action_policy";
+        "action_policy coordinator_data_dir";
     quorate_options* options = options_for(1);
     for (char* name = strtok(integers, " "); name; name = strtok(NULL, " ")) {
         OK(quorate_options_set_int(options, name, 1));

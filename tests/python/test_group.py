@@ -236,6 +236,17 @@ def test_a_durable_member_with_keys_keeps_its_registry_across_a_restart(plant: P
     plant.until(lambda: again.registry().find("/kept").data() == b"7")
 
 
+def test_the_coordinators_data_dir_has_a_subdirectory_for_each_durable_group(tmp_path: Path) -> None:
+    with quorate.Coordinator(beacon="", data_dir=tmp_path / "data") as coordinator:
+        coordinator.join_group("plant", "A", size=1, durable=True, priority=3)
+        coordinator.join_group("plant", "B", size=1, durable=True, data_dir=tmp_path / "own")
+        coordinator.join_group("volatile", "A", size=1)
+        with pytest.raises(quorate.Error, match="data_dir is not set"):
+            coordinator.join_group("plant", "C", quorate.GroupSpec(durable=True), quorate.MemberOptions(beacon=""))
+    assert [each.name for each in (tmp_path / "data").iterdir()] == ["plant.A"]
+    assert quorate.inspect_data(str(tmp_path / "own")).group == "plant.B"
+
+
 def test_async_for_yields_events_while_other_tasks_run(plant: Plant) -> None:
     anna, bert = plant.join("anna", 2), plant.join("bert", 2)
     bert.on_vote_request(lambda asked: bert.send_vote(asked.poll, True))

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <climits>
+#include <filesystem>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -285,7 +286,12 @@ Coordinator::~Coordinator() {
 
 JoinResult Coordinator::join_group(const std::string& type, const std::string& instance,
                                    const GroupSpec& spec) {
-    return join_group(type, instance, spec, impl_->options().member());
+    const CoordinatorOptions& options = impl_->options();
+    MemberOptions member = options.member();
+    // The join validates `type` and `instance` before it uses the path.
+    if (spec.durable && !options.data_dir.empty())
+        member.data_dir = std::filesystem::path(options.data_dir) / (type + "." + instance);
+    return join_group(type, instance, spec, member);
 }
 
 JoinResult Coordinator::join_group(const std::string& type, const std::string& instance,
