@@ -7,6 +7,7 @@
 #include "apps/common/manual.h"
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
+#include "apps/member/cpu_quota.h"
 #include "apps/member/member_options.h"
 #include "apps/query/query_output.h"
 #include "apps/run/guard_checks.h"
@@ -111,6 +112,7 @@ int doctor_command(const Arguments& arguments) {
         if (several && !options->json) std::cout << group << ":\n";
         std::vector<Finding> findings = examinations.findings_of(examination);
         if (const auto voters = examine_voters(spec)) findings.push_back(*voters);
+        findings.push_back(examine_cpu_quota(spec, count_usable_cpus()));
         for (Finding& finding : findings) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
                 *text = translate_option_names(std::move(*text));

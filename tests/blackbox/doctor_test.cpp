@@ -42,6 +42,7 @@ std::string own_beacon() {
 TEST(Doctor, says_that_all_is_well_with_the_exit_code_too) {
     const Examination examination({"--beacon", own_beacon()});
     EXPECT_EQ(examination.status, 0);
+    EXPECT_FALSE(examination.of("cpu_quota").is_null());
     for (const char* check : {"listen", "beacon", "beacon_others"}) {
         EXPECT_EQ(examination.verdict(check), "ok") << examination.of(check);
     }
