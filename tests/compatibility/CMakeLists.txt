@@ -5,6 +5,8 @@ function(compatibility_test kind path)
 endfunction()
 
 compatibility_test(cpp ${PROJECT_SOURCE_DIR}/include)
+add_test(NAME compatibility.rejects COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_rejects.py)
+set_tests_properties(compatibility.rejects PROPERTIES LABELS house)
 if(TARGET quorate_python)
   compatibility_test(python ${PROJECT_BINARY_DIR}/python)
 endif()

@@ -6,7 +6,8 @@
     check.py command_line build/release/bin/quorate
 
 With --record VERSION, it writes the list of a new release instead. Change a recorded line only if its declaration was
-respelled without any effect on callers, or if the changelog lists it as a correction.
+respelled without any effect on callers, or if the changelog lists it as a correction. The check also fails if a
+release, which is a heading "## VERSION" in CHANGELOG.md, has no list.
 
 Each interface() function yields one list per element. The first line describes the element, and is recorded. Further
 lines are shorter signatures that the element also satisfies, because its last parameters have defaults.
@@ -14,10 +15,21 @@ lines are shorter signatures that the element also satisfies, because its last p
 
 import argparse
 import importlib
+import re
 import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+
+
+def unrecorded_releases(kind: str) -> list[str]:
+    """Returns an error message for each release whose list is missing or empty."""
+    releases = re.findall(r"(?m)^## (\d+\.\d+\.\d+)\b", (HERE.parents[1] / "CHANGELOG.md").read_text())
+    if not releases:
+        return ['CHANGELOG.md names no release: expected headings such as "## 0.1.0"']
+    lists = {version: HERE / version / f"{kind}.txt" for version in releases}
+    return [f"release {version} has no list: run check.py {kind} PATH --record {version} on that release"
+            for version, file in lists.items() if not (file.exists() and file.read_text().strip())]
 
 
 def main() -> int:
@@ -37,8 +49,9 @@ def main() -> int:
     recorded = [(file.parent.name, line) for file in sorted(HERE.glob(f"*/{given.kind}.txt"))
                 for line in file.read_text().splitlines()]
     missing = [f"removed or changed since {version}: {line}" for version, line in recorded if line not in offered]
-    print(*missing, f"{len(recorded) - len(missing)} of {len(recorded)} recorded elements exist", sep="\n")
-    return 1 if missing or not recorded else 0
+    problems = missing + unrecorded_releases(given.kind)
+    print(*problems, f"{len(recorded) - len(missing)} of {len(recorded)} recorded elements exist", sep="\n")
+    return 1 if problems else 0
 
 
 if __name__ == "__main__":
