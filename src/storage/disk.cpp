@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/timespec.h"
+#include "storage/write_progress.h"
 
 namespace quorate::storage {
 
@@ -118,6 +119,7 @@ void Disk::work() {
             lock.lock();
             if (!outcome) break;
         }
+        report_progress(lock, wrote_log);
         if (const auto age = std::exchange(age_, std::nullopt)) {
             lock.unlock();
             log_writer_.store_age(*age);
@@ -149,6 +151,24 @@ void Disk::work() {
     lock.unlock();
     // A failure to write the stop block is harmless: all earlier writes are already synced.
     (void)log_writer_.stop();
+}
+
+/// Begins and ends the rounds of write_progress.h. Must be called between two steps, when no write
+/// is in progress. `wrote_log` is true if the last step was write_log(), which takes the whole
+/// queue.
+void Disk::report_progress(std::unique_lock<io::Mutex>& lock, bool wrote_log) {
+    const auto advance = [&] {
+        lock.unlock();
+        folder_->publish_progress(++progress_);
+        lock.lock();
+    };
+    if (is_in_round(progress_)) {
+        if (wrote_log || waiting_.empty()) advance();
+    } else if (const base::Nanos now = monotonic_now(); now >= next_round_at_) {
+        next_round_at_ = now + min_round_interval;
+        advance();
+        if (waiting_.empty()) advance();
+    }
 }
 
 /// Waits for work or shutdown. Returns true if neither came within mark_after_, so that a sync

@@ -73,6 +73,7 @@ private:
     /// allocates or frees a node.
     using Queue = std::list<Waiting, base::RecyclingAllocator<Waiting>>;
     void work();
+    void report_progress(std::unique_lock<io::Mutex>& lock, bool wrote_log);
     bool is_quiet(std::unique_lock<io::Mutex>& lock);
     void publish(std::unique_lock<io::Mutex>& lock, io::Written written);
     bool wait_for(Shortage shortage);
@@ -86,6 +87,8 @@ private:
     const base::Nanos check_every_;
     /// When the files are checked next, on the monotonic clock. Disk thread only.
     base::Nanos check_at_;
+    std::uint64_t progress_ = 0;  ///< see write_progress.h; disk thread only
+    base::Nanos next_round_at_ = base::long_ago;
     const std::function<void()> wake_;
     /// The snapshots passed to compact(). These references ensure that a snapshot is destroyed on
     /// the thread that calls the Disk, never on the disk thread.

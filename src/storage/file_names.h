@@ -10,6 +10,7 @@
 
 namespace quorate::storage {
 
+inline constexpr const char* lock_name = "lock";
 inline constexpr const char* metadata_name = "member";           ///< the metadata file
 inline constexpr const char* manifest_name = "member-manifest";  ///< see manifest.h
 /// The name of the marker file that `quorate repair` leaves. While it exists and the member has no

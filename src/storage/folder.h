@@ -59,6 +59,9 @@ public:
     /// Returns an error if the directory's original path now leads to a copy: another directory
     /// whose small file `name` has the same content. Succeeds if it cannot find out.
     virtual Result<> check_not_replaced(const std::string& /*name*/) { return Done{}; }
+    /// Makes the write progress counter (write_progress.h) visible to other processes, without
+    /// writing to the disk. `progress` must be above 0 and above every earlier value.
+    virtual void publish_progress(std::uint64_t /*progress*/) {}
     /// Returns an id that is unique to the machine's current boot, or 0 if unknown.
     virtual std::uint64_t boot() const { return 0; }
     /// Sets the callback that runs when opening, creating, writing or renaming a file fails for

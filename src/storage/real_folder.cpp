@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "storage/blocks.h"
+#include "storage/file_names.h"
 
 namespace quorate::storage {
 
@@ -23,7 +24,6 @@ namespace {
 
 using io::Descriptor;
 
-constexpr const char* lock_name = "lock";
 constexpr mode_t for_its_user = 0600;
 
 Error problem(const std::string& what, const std::string& path) {
@@ -407,6 +407,28 @@ Result<> RealFolder::check_not_replaced(const std::string& name) {
     const auto own_text = read_file(*this, name);
     if (!own_text || *own_text != *others_text) return Done{};
     return Error{ErrorCode::unusable_data, path_ + " was replaced by a copy"};
+}
+
+/// Unlocks bytes 1 to `progress` of the lock file. Byte 0 and all later bytes stay locked, so every
+/// version still finds the directory in use. A failure only makes a backup wait longer.
+void RealFolder::publish_progress(std::uint64_t progress) {
+    struct flock gap = whole_file();
+    gap.l_type = F_UNLCK;
+    gap.l_start = 1;
+    gap.l_len = static_cast<off_t>(progress);
+    (void)fcntl(lock_.get(), F_OFD_SETLK, &gap);
+}
+
+std::optional<std::uint64_t> RealFolder::read_progress() const {
+    const Descriptor file([&] { return openat(folder_.get(), lock_name, O_RDONLY | O_CLOEXEC); });
+    if (file.get() < 0) {
+        (void)shared_->read_error("cannot open", path_ + '/' + lock_name);
+        return std::nullopt;
+    }
+    struct flock rest = whole_file();
+    rest.l_start = 1;
+    if (fcntl(file.get(), F_OFD_GETLK, &rest) != 0 || rest.l_type == F_UNLCK) return std::nullopt;
+    return rest.l_start == 0 ? 0 : static_cast<std::uint64_t>(rest.l_start) - 1;
 }
 
 std::uint64_t RealFolder::boot() const {

@@ -43,6 +43,9 @@ public:
     static Result<std::unique_ptr<RealFolder>> open_read_only(const std::string& path);
     /// Returns true if the directory was locked when open_read_only() opened it.
     bool in_use() const { return in_use_; }
+    /// Returns the last value that the holder of the lock has passed to publish_progress(), or 0 if
+    /// there is none. Returns nullopt if the directory is not locked now.
+    std::optional<std::uint64_t> read_progress() const;
     /// Returns the first failure to list the directory, or to open or read a file, that is no
     /// evidence of damage, such as a lack of permission, descriptors or memory. Returns nullopt if
     /// there was none.
@@ -59,6 +62,7 @@ public:
     Result<> sync() override;
     Result<> check_present(const std::string& name, const File* opened) const override;
     Result<> check_not_replaced(const std::string& name) override;
+    void publish_progress(std::uint64_t progress) override;
     std::uint64_t boot() const override;
     void when_short(std::function<bool(Shortage)> wait) override {
         shared_->when_short = std::move(wait);
