@@ -1,6 +1,7 @@
-// Inspects, repairs and recovers the data directory of a durable member
-// (docs/how-to/durability.md). These functions are the library form of `quorate inspect`, `repair`
-// and `recover`. Repair and recovery require that no member is using the directory.
+// Inspects, repairs, recovers and backs up the data directory of a durable member
+// (docs/how-to/durability.md). These functions are the library form of `quorate inspect`, `repair`,
+// `recover`, `backup` and `restore`. Repair and recovery require that no member is using the
+// directory.
 //
 //   const auto kept = quorate::inspect_data("/var/lib/relay");
 //   if (kept && kept->damage) alarm(kept->damage->message);
@@ -87,5 +88,41 @@ Result<std::string> recover_data(const std::string& path);
 /// that holds the formerly present files. Fails if no files are set aside. After a crash during the
 /// call, no member starts in the directory until another call has completed it.
 Result<std::string> undo_repair(const std::string& path);
+
+/// Describes a backup file.
+struct BackupInfo {
+    std::string group;
+    std::string member;  ///< the name of the member whose directory was backed up
+    std::vector<std::string> members = {};  ///< the names of the group's members at that time
+    std::uint32_t size = 0;  ///< the group's size, which a restored member must be started with
+    std::int64_t taken_at_ms = 0;  ///< when the backup began, in milliseconds since 1970
+    std::uint64_t last_index = 0;  ///< the index of the last log entry that the backup covers
+    std::uint64_t last_term = 0;   ///< the term of that entry
+    std::uint64_t bytes = 0;       ///< the file's size
+    /// True if the member was running, but did not confirm that it had written all applied entries,
+    /// because it was older than version 0.4.0 or still starting. The latest may then be missing.
+    bool may_lag = false;
+    /// The status of the application's state machines. back_up_data() leaves it empty.
+    std::vector<MachineStatus> machines = {};
+};
+
+/// Writes a backup of the data directory `path` to the new file `file`. The backup has every entry
+/// that the member had applied when the call began. A running member is never blocked, but the call
+/// waits until it has written those entries: up to about a second normally, and 10 s at most. Fails
+/// if `file` exists, or if the directory is damaged or belongs to a witness, an observer or a
+/// former member. The file appears only when it is complete and synced.
+Result<BackupInfo> back_up_data(const std::string& path, const std::string& file);
+
+/// Verifies the whole backup `file`, and returns its description. Fails if it is damaged or
+/// truncated.
+Result<BackupInfo> inspect_backup(const std::string& file);
+
+/// Creates the data directory `path` from the backup `file`, as recover_data() would from the
+/// original directory, and returns the backup's description. If `group` is not empty, the directory
+/// belongs to the group of that name (TYPE.INSTANCE), which can run beside the original. Fails, and
+/// replaces nothing, if the backup is damaged or `path` already holds a member's files. Returns
+/// bad_argument for an invalid `group`.
+Result<BackupInfo> restore_data(const std::string& file, const std::string& path,
+                                const std::string& group = {});
 
 }  // namespace quorate

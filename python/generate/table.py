@@ -64,11 +64,14 @@ WAITING = {
     "Inspector::registry",
     "Inspector::status",
     "MetricsServer::start",
+    "back_up_data",
     "examine",
     "find_groups",
+    "inspect_backup",
     "inspect_data",
     "recover_data",
     "repair_data",
+    "restore_data",
     "undo_repair",
 }
 

@@ -1,4 +1,5 @@
-// Implements the offline operations on a data directory: inspect, repair, recover and undo.
+// Implements the offline operations on a data directory: inspect, repair, recover, undo and
+// restore.
 #include <sys/random.h>
 
 #include <algorithm>
@@ -9,6 +10,8 @@
 #include "codec/snapshot_image.h"
 #include "consensus/machine_status.h"
 #include "quorate/data_directory.h"
+#include "quorate/spec.h"
+#include "storage/backup_file.h"
 #include "storage/log_writer.h"
 #include "storage/metadata_file.h"
 #include "storage/real_folder.h"
@@ -69,6 +72,65 @@ Result<std::unique_ptr<RealFolder>> lock_existing(const std::string& path) {
     return RealFolder::lock_for_member(path);
 }
 
+Result<std::uint64_t> seed_for_ids(const std::string& path) {
+    std::uint64_t seed = 0;
+    if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
+    return unusable_directory(path, "getrandom() failed, so recovery cannot generate new ids");
+}
+
+bool is_group_name(const std::string& group) {
+    const std::size_t dot = group.find('.');
+    return dot != group.npos && !find_problem_in_name(group.substr(0, dot)) &&
+           !find_problem_in_name(group.substr(dot + 1));
+}
+
+/// Returns an error if a restore into `folder` would displace a member's files. The marker of a
+/// repair and the incomplete staged files of an interrupted restore do not count.
+Result<> check_vacant(storage::Folder& folder, const std::string& path) {
+    if (auto checked = storage::check_no_undo_pending(folder, path); !checked) return checked;
+    const auto names = folder.names();
+    if (!names) return names.error();
+    for (const char* staging : {storage::beginning_name, storage::placing_name}) {
+        std::error_code unknown;
+        const auto metadata = std::filesystem::path(path) / staging / storage::metadata_name;
+        if (storage::is_among(storage::metadata_name, *names) ||
+            !std::filesystem::exists(metadata, unknown))
+            continue;
+        return unusable_directory(
+            path,
+            "a restore or recovery was interrupted: run `quorate recover --yes` to finish it");
+    }
+    for (const std::string& name : *names) {
+        if (name == storage::only_joins || !storage::is_member_file(name)) continue;
+        return unusable_directory(path,
+                                  "it already holds a member's files: restore into another "
+                                  "directory, or first set them aside with `quorate repair`");
+    }
+    return Done{};
+}
+
+Result<> write_restored(const std::string& path, const Metadata& metadata, base::Random& random,
+                        const io::LogStore::Write& beginning) {
+    auto folder = RealFolder::lock_for_member(path);
+    if (!folder) return folder.error();
+    if (auto vacant = check_vacant(**folder, path); !vacant) return vacant;
+    const auto placed = storage::replace(**folder, path, [&](const std::string& beside) {
+        return write_beginning(beside, metadata, random, beginning);
+    });
+    if (!placed) return placed.error();
+    return Done{};
+}
+
+/// Removes the directory `path` unless a process uses it, or it holds more than its lock file.
+void remove_if_unused(const std::string& path) {
+    const auto folder = lock_existing(path);
+    if (!folder) return;
+    if (const auto names = (*folder)->names(); !names || !names->empty()) return;
+    (void)(*folder)->remove(storage::lock_name);
+    std::error_code ignored;
+    std::filesystem::remove(path, ignored);
+}
+
 }  // namespace
 
 Result<KeptData> inspect_data(const std::string& path) {
@@ -117,11 +179,9 @@ Result<std::string> recover_data(const std::string& path) {
     if (*finished) return **finished;
     const auto metadata_file = storage::find_metadata(**folder, path);
     if (!metadata_file) return (*folder)->obstacle().value_or(metadata_file.error());
-    std::uint64_t seed = 0;
-    if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
-        return unusable_directory(path, "getrandom() failed, so recovery cannot generate new ids");
-    }
-    base::Random random(seed);
+    const auto seed = seed_for_ids(path);
+    if (!seed) return seed.error();
+    base::Random random(*seed);
     const storage::Survey found = survey(**folder, metadata_file->metadata.owner);
     if (const auto& obstacle = (*folder)->obstacle()) return *obstacle;
     const auto beginning = storage::plan_recovery(
@@ -137,6 +197,33 @@ Result<std::string> undo_repair(const std::string& path) {
     auto folder = lock_existing(path);
     if (!folder) return folder.error();
     return storage::bring_back(**folder, path);
+}
+
+Result<BackupInfo> restore_data(const std::string& file, const std::string& path,
+                                const std::string& group) {
+    if (!group.empty() && !is_group_name(group)) {
+        return Error{ErrorCode::bad_argument,
+                     "invalid group name \"" + group +
+                         "\": expected TYPE.INSTANCE, each of 1 to 64 letters, digits, '_' or '-'"};
+    }
+    const auto backup = storage::read_backup(file);
+    if (!backup) return backup.error();
+    const auto seed = seed_for_ids(path);
+    if (!seed) return seed.error();
+    base::Random random(*seed);
+    const auto beginning =
+        storage::plan_incarnation(backup->machine, backup->source, path,
+                                  std::chrono::system_clock::now().time_since_epoch(), random);
+    if (!beginning) return beginning.error();
+
+    std::error_code unknown;
+    const bool is_new = !std::filesystem::exists(std::filesystem::symlink_status(path, unknown));
+    const Metadata metadata{group.empty() ? backup->info.group : group, random.id<MemberId>()};
+    if (auto written = write_restored(path, metadata, random, *beginning); !written) {
+        if (is_new) remove_if_unused(path);
+        return written.error();
+    }
+    return backup->info;
 }
 
 }  // namespace quorate

@@ -18,6 +18,27 @@ std::shared_ptr<raft::Snapshot> place_of(const SavedState& state) {
 }  // namespace
 
 Result<> LogReading::read(const raft::MakeStateReader& read) {
+    if (auto log = read_to_end(); !log) return log;
+    return put_together(read);
+}
+
+Result<std::vector<LogReading::Discard>> LogReading::outline() {
+    is_outline_ = true;
+    if (auto log = read_to_end(); !log) return log.error();
+    return discards_;
+}
+
+/// Updates the outline after take() has accepted `block`.
+void LogReading::note_outline(const Block& block) {
+    replay_->forget_entries();
+    const bool replaces_log = block.kind == Block::Kind::base && word_at(block.content, 3) != 0;
+    if (!replaces_log && block.kind != Block::Kind::truncation) return;
+    const raft::Index last_kept = replaces_log ? 0 : replay_->last_index();
+    std::erase_if(discards_, [&](const Discard& each) { return each.last_kept >= last_kept; });
+    discards_.push_back({block.number, last_kept});
+}
+
+Result<> LogReading::read_to_end() {
     // Read the manifest before the log, because inspect_data() may read a directory while a member
     // writes to it. In the opposite order, the member could append and sync blocks between the two
     // reads. The manifest would then record blocks that this reader never saw, so the log would
@@ -37,7 +58,7 @@ Result<> LogReading::read(const raft::MakeStateReader& read) {
     }
     discard_torn_identity(manifest->last_block);
     log_state.manifest = std::move(*manifest);
-    return put_together(read);
+    return Done{};
 }
 
 std::size_t LogReading::read_from(std::size_t place, const raft::MakeStateReader& read,
@@ -187,6 +208,7 @@ Result<> LogReading::read_file(BlockReader& file, std::uint64_t number, std::uin
         if (!take(*block, file.memory())) {
             return damage_at(number, at, "the block is inconsistent with the preceding log");
         }
+        if (is_outline_) note_outline(*block);
         log_state.last_block = block->number;
     }
     log_state.files.back().last = log_state.end.last;

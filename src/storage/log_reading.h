@@ -25,6 +25,16 @@ public:
     /// damaged.
     Result<> read(const raft::MakeStateReader& read);
 
+    /// A block that discards all earlier entries with an index above `last_kept`.
+    struct Discard {
+        std::uint64_t block = 0;
+        raft::Index last_kept = 0;
+    };
+    /// Checks the log like read(), but reads no snapshot and keeps no entries, so that memory use
+    /// does not depend on the log's length. Sets only `found().log_state`. Returns the blocks that
+    /// discard entries, in ascending order of both fields.
+    Result<std::vector<Discard>> outline();
+
     /// Lists the files in the directory. Returns an error if the listing fails, or if the directory
     /// has snapshots or spare segments but no log segment. To salvage a damaged log, call this
     /// once, then call read_from() on a copy of this object for each fragment (a run of readable
@@ -46,6 +56,8 @@ public:
     std::tuple<bool, raft::Term, raft::Index> extent() const;
 
 private:
+    Result<> read_to_end();
+    void note_outline(const Block& block);
     std::optional<raft::Index> find_covered();
     void skip_covered();
     void skip_files_before(std::size_t first, BlockReader::Beginning next);
@@ -72,6 +84,8 @@ private:
     std::size_t reached_ = 0;        ///< position in logs_ of the last segment attempted
     /// True if entries are kept even when a local snapshot covers them.
     bool keeps_covered_ = false;
+    bool is_outline_ = false;
+    std::vector<Discard> discards_;  ///< the result of outline()
     std::vector<std::uint64_t> states_;
     std::optional<Replay> replay_;
     Recovered found_;

@@ -75,15 +75,23 @@ Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string
         return unusable_directory(
             path, "it has no readable snapshot: recover from another member's directory");
     }
-    auto founding = refound(*machine, found.stored.self, path, realtime, random);
+    const Predecessor from{found.stored.self, found.log_state.end.last,
+                           std::max(found.stored.hard_state.term, found.stored.base->term)};
+    return plan_incarnation(*machine, from, path, realtime, random);
+}
+
+Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& machine,
+                                             const Predecessor& from, const std::string& path,
+                                             base::Nanos realtime, base::Random& random) {
+    auto founding = refound(machine, from.self, path, realtime, random);
     if (!founding) return founding.error();
 
-    const raft::Index last = found.log_state.end.last;
-    const raft::Term term = std::max(found.stored.hard_state.term, found.stored.base->term) + 1;
+    const raft::Index last = from.last;
+    const raft::Term term = from.term + 1;
     const MemberId self = founding->roster[0].id;
     consensus::StateMachine beginning(std::move(*founding));
-    beginning.take_registry(consensus::data_without_members(*machine, last));
-    beginning.take_user_machines(machine->user_machines().carried_over(last));
+    beginning.take_registry(consensus::data_without_members(machine, last));
+    beginning.take_user_machines(machine.user_machines().carried_over(last));
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = last;
     snapshot->term = last == 0 ? 0 : term - 1;  // Peers reject a nonzero term at index 0.

@@ -1,4 +1,5 @@
-// Builds a new incarnation of a group from one member's data, for `quorate recover`.
+// Builds a new incarnation of a group from one member's data, for `quorate recover` and
+// `quorate restore`.
 #pragma once
 
 #include "base/random.h"
@@ -11,6 +12,17 @@ namespace quorate::storage {
 /// is no snapshot. Possibly uncommitted entries are applied too, because a member that was killed
 /// does not know which of its last entries were committed.
 std::optional<consensus::StateMachine> apply_all(const io::LogStore::Stored& stored);
+
+/// The member and log position from which a new incarnation continues.
+struct Predecessor {
+    MemberId self;
+    raft::Index last = 0;
+    raft::Term term = 0;  ///< the highest term that the member knew
+};
+/// Works like plan_recovery(), for a `machine` that has applied the whole log.
+Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& machine,
+                                             const Predecessor& from, const std::string& path,
+                                             base::Nanos realtime, base::Random& random);
 
 /// Returns the log write that initializes the recovered data directory. Fails if `found` is
 /// unreadable, or belongs to a witness, an observer or a former member. `realtime` is used to

@@ -29,6 +29,12 @@ public:
     /// previous records.
     bool take(Record record);
 
+    /// Releases the entries, and keeps only the last index. is_whole() may become false.
+    void forget_entries() {
+        before_ = last_index();
+        entries_.clear();
+    }
+
     const std::shared_ptr<const raft::Snapshot>& base() const { return base_; }
     const raft::HardState& hard_state() const { return hard_state_; }
     /// Returns the applied index, clamped to the range from the snapshot to the last entry.
