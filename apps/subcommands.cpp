@@ -45,13 +45,17 @@ constexpr Subcommand subcommand_table[] = {
      keygen_manual},
     {preparing_heading, "bench", "run a benchmark and compare it with a baseline", bench_command,
      bench_manual},
-    {maintaining_heading, "inspect", "show what a data directory contains, and check it for damage",
+    {maintaining_heading, "inspect", "describe a data directory or backup, and check it for damage",
      inspect_command, inspect_manual},
     {maintaining_heading, "repair", "reset a damaged member so that it can rejoin its group",
      repair_command, repair_manual},
     {maintaining_heading, "recover",
      "start a new group from one member's data after losing a majority", recover_command,
      recover_manual},
+    {maintaining_heading, "backup", "write a running or stopped member's data to one file",
+     backup_command, backup_manual},
+    {maintaining_heading, "restore", "create a data directory from a backup file", restore_command,
+     restore_manual},
 };
 
 }  // namespace

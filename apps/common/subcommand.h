@@ -41,8 +41,8 @@ inline constexpr ExitStatus exit_statuses[] = {
      "internal error, a failed system call, a limit of fewer than 64 file descriptors, or a "
      "benchmark that cannot run"},
     {exit_data_dir,
-     "the data directory is unusable (for example, it is in use or damaged), or its disk has "
-     "failed"},
+     "the data directory or backup file is unusable (for example, it is in use or damaged), or its "
+     "disk has failed"},
     {exit_output, "cannot write to standard output (this does not stop a running member)"},
     {exit_refused,
      "the group rejected this member, or the peers of quorate serve formed a separate ensemble"},
@@ -75,6 +75,8 @@ int doctor_command(const Arguments& arguments);
 int inspect_command(const Arguments& arguments);
 int repair_command(const Arguments& arguments);
 int recover_command(const Arguments& arguments);
+int backup_command(const Arguments& arguments);
+int restore_command(const Arguments& arguments);
 
 /// What there is to say of each (manual.h).
 struct Manual;
@@ -99,6 +101,8 @@ Manual doctor_manual();
 Manual inspect_manual();
 Manual repair_manual();
 Manual recover_manual();
+Manual backup_manual();
+Manual restore_manual();
 
 /// Writes "quorate WHO: SENTENCE" to standard error; one of the library's in the command line's
 /// words.

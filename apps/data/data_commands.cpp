@@ -2,6 +2,7 @@
 // data directory. repair and recover require the member to be stopped.
 #include <unistd.h>
 
+#include <filesystem>
 #include <iostream>
 
 #include "apps/common/command_line.h"
@@ -9,6 +10,7 @@
 #include "apps/common/machine_output.h"
 #include "apps/common/manual.h"
 #include "apps/common/subcommand.h"
+#include "apps/data/backup_commands.h"
 #include "apps/query/query_output.h"
 #include "quorate/quorate.h"
 
@@ -23,19 +25,28 @@ struct DataOptions {
     bool json = false;
     bool yes = false;
     bool undo = false;
+    std::string input = {};
 };
 
-/// Returns the options --help and --data-dir, plus --json, --yes and --undo if requested.
-OptionGroups data_options(bool json, bool yes, bool undo = false) {
+/// The option that only one subcommand accepts.
+enum class ExtraOption : std::uint8_t { none, undo, input };
+
+/// Returns the options --help and --data-dir, plus --json, --yes and `extra` if requested.
+OptionGroups data_options(bool json, bool yes, ExtraOption extra = ExtraOption::none) {
     OptionGroups all;
     po::options_description& options = all.add("Options");
     options.add_options()("help,h", "print this help and exit");
     options.add_options()("data-dir", po::value<std::string>(),
-                          "the member's data directory (required)");
+                          extra == ExtraOption::input ? "the member's data directory"
+                                                      : "the member's data directory (required)");
+    if (extra == ExtraOption::input) {
+        options.add_options()("input", po::value<std::string>()->value_name("FILE"),
+                              "a backup file, instead of --data-dir");
+    }
     if (json)
         options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
     if (yes) options.add_options()("yes", po::bool_switch(), "do not ask for confirmation");
-    if (undo) {
+    if (extra == ExtraOption::undo) {
         options.add_options()(
             "undo", po::bool_switch(),
             "bring the newest set-aside files back, and set the present ones aside");
@@ -43,10 +54,17 @@ OptionGroups data_options(bool json, bool yes, bool undo = false) {
     return all;
 }
 
-std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments, bool undo) {
+std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments,
+                                                      ExtraOption extra) {
     return parse_options<DataOptions>(
-        arguments, data_options(true, true, undo).together(),
+        arguments, data_options(true, true, extra).together(),
         [](const po::variables_map& map) -> std::variant<DataOptions, HelpWanted, BadUsage> {
+            if (map.count("input") > 0) {
+                const auto& input = map["input"].as<std::string>();
+                if (input.empty() || map.count("data-dir") > 0)
+                    return BadUsage{"--input needs the path of a backup file, and no --data-dir"};
+                return DataOptions{.directory = {}, .json = map["json"].as<bool>(), .input = input};
+            }
             if (map.count("data-dir") == 0 || map["data-dir"].as<std::string>().empty()) {
                 return BadUsage{
                     "--data-dir is required: give the path of the member's data directory"};
@@ -66,8 +84,8 @@ int fail(const char* command, const Error& error) {
 /// errors itself.
 template <class Run>
 int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run,
-                 bool accepts_undo = false) {
-    const auto parsed = parse(arguments, accepts_undo);
+                 ExtraOption extra = ExtraOption::none) {
+    const auto parsed = parse(arguments, extra);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
         complain(command, bad->sentence);
         return exit_usage;
@@ -199,13 +217,15 @@ constexpr const char* create_example_directory =
 }  // namespace
 
 Manual inspect_manual() {
-    return {.usage = {"inspect --data-dir DIR [--json]"},
+    return {.usage = {"inspect --data-dir DIR [--json]", "inspect --input FILE [--json]"},
             .about =
                 "Prints what a durable member's data directory contains: the member's identity,\n"
                 "term, vote, snapshot and log. It changes nothing, and also works while the\n"
                 "member is running. If the directory is damaged, it reports the damage and exits\n"
-                "with 73.\n",
-            .options = data_options(true, false),
+                "with 73.\n"
+                "\n"
+                "With --input, it verifies and describes a file of `quorate backup` instead.\n",
+            .options = data_options(true, false, ExtraOption::input),
             .chapters = {{"Examples", std::string(create_example_directory) +
                                           "  # Inspect it:\n"
                                           "  quorate inspect --data-dir example-data\n"}},
@@ -223,7 +243,7 @@ Manual repair_manual() {
                 "With --undo, it brings back the files that repair, recover or --auto-repair set\n"
                 "aside last. It sets the present files aside, so a second --undo reverses the\n"
                 "first. Files that were damaged or refused are still damaged or refused.\n",
-            .options = data_options(false, false, true),
+            .options = data_options(false, false, ExtraOption::undo),
             .chapters = {{"Examples", std::string(create_example_directory) +
                                           "  # Move its files aside:\n"
                                           "  quorate repair --data-dir example-data\n"
@@ -252,17 +272,20 @@ Manual recover_manual() {
 }
 
 int inspect_command(const Arguments& arguments) {
-    return with_options("inspect", inspect_manual, arguments,
-                        [](const DataOptions& options) -> int {
-                            const auto kept = inspect_data(options.directory);
-                            if (!kept) return fail("inspect", kept.error());
-                            if (options.json) {
-                                std::cout << json_line(describe(*kept));
-                            } else {
-                                print(*kept);
-                            }
-                            return kept->damage ? fail("inspect", *kept->damage) : exit_ok;
-                        });
+    const auto inspect = [](const DataOptions& options) -> int {
+        if (!options.input.empty()) return inspect_backup_file(options.input, options.json);
+        if (std::error_code unknown; std::filesystem::is_regular_file(options.directory, unknown))
+            return inspect_backup_file(options.directory, options.json);
+        const auto kept = inspect_data(options.directory);
+        if (!kept) return fail("inspect", kept.error());
+        if (options.json) {
+            std::cout << json_line(describe(*kept));
+        } else {
+            print(*kept);
+        }
+        return kept->damage ? fail("inspect", *kept->damage) : exit_ok;
+    };
+    return with_options("inspect", inspect_manual, arguments, inspect, ExtraOption::input);
 }
 
 int repair_command(const Arguments& arguments) {
@@ -277,7 +300,7 @@ int repair_command(const Arguments& arguments) {
                "`quorate repair --undo`\nbrings this member's back.\n";
         return exit_ok;
     };
-    return with_options("repair", repair_manual, arguments, repair, /*accepts_undo=*/true);
+    return with_options("repair", repair_manual, arguments, repair, ExtraOption::undo);
 }
 
 int recover_command(const Arguments& arguments) {

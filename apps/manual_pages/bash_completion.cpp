@@ -36,21 +36,28 @@ constexpr const char* script_end = R"(            esac
 complete -F _quorate quorate
 )";
 
+std::string complete_path(const std::string& compgen_option) {
+    return "compopt -o filenames 2>/dev/null\n"
+           "            mapfile -t COMPREPLY < <(compgen " +
+           compgen_option + " -- \"$word\")\n            return";
+}
+
 /// Returns the shell code that completes the value of `option`. The code suggests paths, the
 /// option's fixed choices, or nothing if the value is free-form.
 std::string completion_of(const std::string& option) {
     static const std::map<std::string, std::string> paths = {
         {"authorized-keys", "-d"}, {"config", "-f"}, {"data-dir", "-d"},
         {"from-auth-file", "-f"},  {"key", "-f"},    {"to-auth-file", "-f"},
-        {"token-file", "-f"}};
+        {"token-file", "-f"},      {"input", "-f"}};
     const auto path = paths.find(option);
-    if (path != paths.end()) {
-        return "compopt -o filenames 2>/dev/null\n"
-               "            mapfile -t COMPREPLY < <(compgen " +
-               path->second + " -- \"$word\")\n            return";
-    }
+    if (path != paths.end()) return complete_path(path->second);
     std::string words;
     for (const std::string& word : choices_of(option)) words += (words.empty() ? "" : " ") + word;
+    // --output names a file for `backup`, and a format elsewhere.
+    if (option == "output") {
+        return "if [[ ${COMP_WORDS[1]} == backup ]]; then\n            " + complete_path("-f") +
+               "\n            fi\n            words=\"" + words + '"';
+    }
     // Free-form values get no suggestions.
     return words.empty() ? "return" : "words=\"" + words + '"';
 }

@@ -50,6 +50,7 @@ std::string begin_page(const std::string& title, std::string_view summary) {
 /// flag.
 std::string value_of(const po::option_description& option) {
     if (option.semantic()->max_tokens() == 0) return "";
+    if (option.format_parameter() == "FILE") return "FILE";
     std::string choices;
     for (const std::string& word : choices_of(option.long_name())) {
         choices += (choices.empty() ? "" : "|") + word;

@@ -17,6 +17,7 @@ add_dependencies(blackbox quorate_cli quorate_bench_cli)
 quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
 target_compile_definitions(reference PRIVATE COMMAND_LINE_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/command_line.md"
                                              CONFIGURATION_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/configuration.md"
+                                             SAMPLE_BACKUP="${PROJECT_SOURCE_DIR}/tests/formats/backup-1"
                                              CHANGELOG="${PROJECT_SOURCE_DIR}/CHANGELOG.md"
                                              PROJECT_VERSION="${PROJECT_VERSION}")
 add_dependencies(reference quorate_cli)

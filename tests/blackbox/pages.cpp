@@ -35,7 +35,9 @@ std::set<std::string> offered(const Arguments& words) {
 using Offered = std::set<std::string>;
 
 TEST(Completion, offers_subcommands_options_and_values) {
-    EXPECT_EQ(offered({"re"}), (Offered{"recover", "registry", "repair"}));
+    EXPECT_EQ(offered({"re"}), (Offered{"recover", "registry", "repair", "restore"}));
+    EXPECT_EQ(offered({"backup", "--output", "/et"}), (Offered{"/etc"}));
+    EXPECT_EQ(offered({"registry", "--output", ""}), (Offered{"json", "table"}));
     EXPECT_EQ(offered({"member", "--beacon-"}), (Offered{"--beacon-hops", "--beacon-interface"}));
     EXPECT_EQ(offered({"member", "--role", ""}), (Offered{"member", "observer", "witness"}));
     EXPECT_EQ(offered({"member", "--role", "="}), (Offered{"member", "observer", "witness"}));

@@ -303,6 +303,12 @@ TEST(Reference, documents_every_output_field_of_quorate_inspect) {
     EXPECT_EQ(fields_below("File fields of inspect"), of_a_file);
 }
 
+TEST(Reference, documents_every_output_field_for_a_backup) {
+    const Ended ended = run({"inspect", "--input", SAMPLE_BACKUP, "--json"});
+    ASSERT_EQ(ended.status, 0) << ended.errors;
+    EXPECT_EQ(fields_below("Fields of a backup"), fields_of(Json::parse(ended.output)));
+}
+
 TEST(Reference, documents_every_error_code) {
     Words all;
     for (int code = 0; code <= static_cast<int>(ErrorCode::unusable_data); ++code) {

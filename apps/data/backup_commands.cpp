@@ -1,0 +1,219 @@
+// quorate backup and restore, and quorate inspect for a backup file.
+#include "apps/data/backup_commands.h"
+
+#include <csignal>
+#include <ctime>
+#include <iostream>
+
+#include "apps/common/command_line.h"
+#include "apps/common/machine_output.h"
+#include "apps/common/manual.h"
+#include "apps/common/option_values.h"
+#include "apps/query/query_output.h"
+#include "quorate/data_directory.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+struct BackupOptions {
+    std::string directory;
+    std::string file;
+    std::string group;
+    bool json = false;
+};
+
+/// Returns the value of `option`, which must be present and not empty.
+std::string required_text(const Values& values, const std::string& option,
+                          const std::string& what) {
+    if (!values.has(option) || values.text(option).empty())
+        refuse(option, "is required: give " + what);
+    return values.text(option);
+}
+
+/// Parses the options of `backup` or `restore`, and returns the exit status of `run(options)`.
+/// `file_option` is the option that names the backup file.
+int with_backup_options(const char* command, const Manual& manual, const std::string& file_option,
+                        const Arguments& arguments, int (*run)(const BackupOptions&)) {
+    const auto parsed = parse_options<BackupOptions>(
+        arguments, manual.options.together(), [&](const po::variables_map& map) {
+            const Values values{map};
+            if (values.has("group") && values.text("group").empty())
+                refuse("group", "must be a name of the form TYPE.INSTANCE");
+            BackupOptions options;
+            options.directory = required_text(values, "data-dir", "the path of the data directory");
+            options.file = required_text(values, file_option, "the path of the backup file");
+            if (values.has("group")) options.group = values.text("group");
+            options.json = map["json"].as<bool>();
+            return options;
+        });
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain(command, bad->sentence);
+        return exit_usage;
+    }
+    if (const auto* options = std::get_if<BackupOptions>(&parsed)) {
+        // Exceeding `ulimit -f` must fail the write, so that the command can clean up and report
+        // it.
+        (void)std::signal(SIGXFSZ, SIG_IGN);
+        return run(*options);
+    }
+    std::cout << help_text(manual);
+    return exit_ok;
+}
+
+int report_backup_error(const char* command, const Error& error) {
+    complain(command, error.message);
+    return exit_code_of(error);
+}
+
+Json backup_as_json(const BackupInfo& backup) {
+    return {{"group", backup.group},
+            {"size", backup.size},
+            {"members", backup.members},
+            {"member", backup.member},
+            {"taken_at_ms", backup.taken_at_ms},
+            {"last_index", backup.last_index},
+            {"last_term", backup.last_term},
+            {"bytes", backup.bytes},
+            {"may_lag", backup.may_lag},
+            {"machines", describe_machines(backup.machines)}};
+}
+
+std::string time_of_backup(const BackupInfo& backup) {
+    const auto seconds = static_cast<std::time_t>(backup.taken_at_ms / 1000);
+    std::tm utc{};
+    gmtime_r(&seconds, &utc);
+    char text[40];
+    return {text, std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S UTC", &utc)};
+}
+
+constexpr const char* lag_warning =
+    "the running member was older than 0.4.0 or still starting, so the backup may lack the last "
+    "entries that it had applied";
+
+int run_backup(const BackupOptions& options) {
+    const auto backup = back_up_data(options.directory, options.file);
+    if (!backup) return report_backup_error("backup", backup.error());
+    if (backup->may_lag) complain("backup", std::string("warning: ") + lag_warning);
+    if (options.json) {
+        Json line = backup_as_json(*backup);
+        line.erase("machines");
+        std::cout << json_line(line);
+    } else {
+        std::cout << "Wrote " << options.file << ": " << backup->group << " up to entry "
+                  << backup->last_index << ", " << backup->bytes << " bytes.\n";
+    }
+    return exit_ok;
+}
+
+int run_restore(const BackupOptions& options) {
+    const auto backup = restore_data(options.file, options.directory, options.group);
+    if (!backup) return report_backup_error("restore", backup.error());
+    if (options.json) {
+        std::cout << json_line(backup_as_json(*backup));
+        return exit_ok;
+    }
+    const std::string& group = options.group.empty() ? backup->group : options.group;
+    std::cout
+        << "Restored the backup of " << time_of_backup(*backup) << ", up to entry "
+        << backup->last_index << ", into " << options.directory << ".\n"
+        << "Start one member there, with --group " << group << " --size " << backup->size
+        << ". It leads alone until others join.\n"
+        << (group == backup->group
+                ? "First stop all members of the old group, and run `quorate repair` on their "
+                  "directories.\nDo not restore on them too. For a drill beside the running "
+                  "group, restore with --group instead.\n"
+                : "Give it its own ports and seeds. It can then run beside " + backup->group +
+                      ".\n");
+    return exit_ok;
+}
+
+constexpr const char* create_example_backup =
+    "  # Run a durable member for three seconds, and back it up:\n"
+    "  sleep 3 | quorate member --group plant.C --size 1 --data-dir example-data\n"
+    "  quorate backup --data-dir example-data --output example-backup\n";
+
+}  // namespace
+
+Manual backup_manual() {
+    OptionGroups all;
+    po::options_description& options = all.add("Options");
+    options.add_options()("help,h", "print this help and exit");
+    options.add_options()("data-dir", po::value<std::string>(),
+                          "the member's data directory (required)");
+    options.add_options()("output", po::value<std::string>()->value_name("FILE"),
+                          "the backup file, which must not exist (required)");
+    options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
+    return {.usage = {"backup --data-dir DIR --output FILE [--json]"},
+            .about =
+                "Writes the data of a running or stopped member to one checksummed file. The file\n"
+                "has everything that the member had applied when the command began, and appears\n"
+                "only when it is complete. The member is never blocked. One backup of a full\n"
+                "member is enough to restore its group.\n",
+            .options = std::move(all),
+            .chapters = {{"Examples", std::string(create_example_backup) +
+                                          "  # Verify the file:\n"
+                                          "  quorate inspect --input example-backup\n"}},
+            .ends_with = {exit_ok, exit_usage, exit_data_dir, exit_output}};
+}
+
+Manual restore_manual() {
+    OptionGroups all;
+    po::options_description& options = all.add("Options");
+    options.add_options()("help,h", "print this help and exit");
+    options.add_options()("input", po::value<std::string>()->value_name("FILE"),
+                          "the backup file (required)");
+    options.add_options()("data-dir", po::value<std::string>(),
+                          "the data directory to create (required)");
+    options.add_options()("group", po::value<std::string>(),
+                          "another name for the restored group, as TYPE.INSTANCE");
+    options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
+    return {
+        .usage = {"restore --input FILE --data-dir DIR [--group TYPE.INSTANCE] [--json]"},
+        .about =
+            "Creates a data directory from a file of `quorate backup`. Its member starts a new\n"
+            "group, as after `quorate recover`, and the other members join it without data.\n"
+            "It refuses a damaged backup, and a directory that holds a member's files.\n"
+            "\n"
+            "Stop the old group first. For a drill, give the copy another name with --group,\n"
+            "so that it can run beside the original.\n",
+        .options = std::move(all),
+        .chapters = {{"Examples",
+                      std::string(create_example_backup) +
+                          "  # Restore it under another name:\n"
+                          "  quorate restore --input example-backup --data-dir drill --group "
+                          "plant.drill\n"}},
+        .ends_with = {exit_ok, exit_usage, exit_data_dir, exit_output}};
+}
+
+int backup_command(const Arguments& arguments) {
+    return with_backup_options("backup", backup_manual(), "output", arguments, run_backup);
+}
+
+int restore_command(const Arguments& arguments) {
+    return with_backup_options("restore", restore_manual(), "input", arguments, run_restore);
+}
+
+int inspect_backup_file(const std::string& file, bool json) {
+    const auto backup = inspect_backup(file);
+    if (!backup) return report_backup_error("inspect", backup.error());
+    if (json) {
+        std::cout << json_line(backup_as_json(*backup));
+        return exit_ok;
+    }
+    std::cout << "backup    intact, " << backup->bytes << " bytes\n"
+              << "taken     " << time_of_backup(*backup) << ", from " << backup->member << '\n'
+              << "group     " << backup->group << ", size " << backup->size << '\n'
+              << "members  ";
+    for (const std::string& name : backup->members) std::cout << ' ' << name;
+    for (const MachineStatus& machine : backup->machines)
+        std::cout << "\nmachine   " << readable_machine(machine);
+    std::cout << "\nlog       up to entry " << backup->last_index << ", last term "
+              << backup->last_term << '\n';
+    if (backup->may_lag) std::cout << "warning   " << lag_warning << '\n';
+    return exit_ok;
+}
+
+}  // namespace quorate::apps
