@@ -65,6 +65,8 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
 void SendWindow::clear() {
     pieces_.clear();
     in_flight_ = 0;
+    delivered_bytes_ = 0;
+    began_at_ = used_at_;
 }
 
 double SendWindow::bytes_per_second(Nanos now) const {

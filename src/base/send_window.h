@@ -23,7 +23,7 @@ namespace quorate::base {
 /// Returns the queueing delay that a transfer may cause in a group with this election_min. A lease
 /// survives a round trip of about two thirds of election_min.
 constexpr Nanos transfer_delay(Nanos election_min) {
-    return election_min / 4;
+    return election_min / 5;
 }
 
 /// Returns how long a sender waits for progress before it repeats data whose loss it cannot detect
@@ -48,7 +48,7 @@ public:
     void sent(Nanos now, std::uint64_t position, std::size_t bytes);
     /// Records that all pieces up to `position` have arrived, and resizes the window.
     void acknowledge(Nanos now, std::uint64_t position, const Limits& limits);
-    /// Forgets the pieces in flight, but keeps the window's size.
+    /// Forgets the pieces in flight and restarts the statistics, but keeps the window's size.
     void clear();
 
     /// Returns when the oldest piece in flight was sent, or `never` if there is none.

@@ -512,8 +512,8 @@ private:
         /// Limits the snapshot, by byte offsets, and the entries while it is behind, by indexes. It
         /// uses Moment::elapsed, like the times that replies echo.
         base::SendWindow window;
-        Index delivered =
-            0;  ///< the last entry that has arrived; at least `match` while replicating
+        /// The last entry that has arrived. It is at least `match` while replicating.
+        Index delivered = 0;
         Index commit_told = 0;
         std::uint32_t rank = 0;
         std::uint8_t priority = 0;

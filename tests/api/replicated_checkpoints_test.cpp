@@ -45,6 +45,32 @@ TEST_F(LargeTable, PeriodicCheckpointsCompareWithoutUploading) {
     EXPECT_EQ(stored().command_bytes, 4 * 48U);
 }
 
+TEST_F(LargeTable, KeepsAShortIntervalBetweenComparisons) {
+    start({.snapshot_interval = 100ms});
+    int snapshots = 0;
+    plant[1].table.before_snapshot = [&] { ++snapshots; };
+    for (int i = 0; i < 5; ++i) submit_and_wait(200ms);
+    EXPECT_EQ(snapshots, 5);
+}
+
+TEST(LoneLargeTable, ReplaysAfterEachTransientException) {
+    TableGroup plant(1);
+    plant.start_all();
+    SumTable& table = plant.add_replica(0).table;
+    table.padding = 100'000;
+    ASSERT_TRUE(plant.await_agreement());
+    for (int round = 1; round <= 2; ++round) {
+        table.before_apply = [&table, is_first = true](std::string_view) mutable {
+            if (std::exchange(is_first, false)) throw std::runtime_error("transient");
+        };
+        EXPECT_FALSE(plant.submit(0, "a 1").ok());
+        plant.cluster.run_for(20s);
+        ASSERT_TRUE(plant.submit(0, "b 1").ok());
+        plant.cluster.run_for(20s);
+        EXPECT_EQ(table.sum("a"), round);
+    }
+}
+
 TEST_F(LargeTable, UploadsOnceTheCommandsAmountToHalfOfTheSnapshot) {
     start();
     plant.submit_many(0, "a 1" + std::string(1000, ' '), 40);

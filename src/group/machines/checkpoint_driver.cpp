@@ -149,7 +149,9 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
         progress.stage_since = progress.proposed_at = context_.now();
     }
     progress.pin.update(context_, group_, peers_, replica.snapshot, *machine);
-    auto step = next_step(replica, *machine, context_.now() - progress.stage_since);
+    if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen)
+        progress.compared_at = checkpoint.offset;
+    auto step = next_step(replica, *machine, progress);
     if (step == Step::upload && progress.pin.is_active()) step = Step::abandon;
     if (step == Step::upload) return upload(replica, *machine, progress);
     if (!step || !should_propose(*step, checkpoint.id, progress)) return;
@@ -198,10 +200,10 @@ bool CheckpointDriver::must_abstain(const io::LocalSnapshot& own,
            must_defer_to_members(control, context_.self, own.report, !is_urgent(machine));
 }
 
-/// `waited` is the time since the checkpoint last advanced.
 std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::LocalReplica& replica,
                                                                   const UserMachine& machine,
-                                                                  Nanos waited) const {
+                                                                  const Progress& progress) const {
+    const Nanos waited = context_.now() - progress.stage_since;
     const Checkpoint& checkpoint = machine.control->checkpoint;
     const bool has_snapshot = replica.snapshot.checkpoint == checkpoint.id;
     const Nanos election_max = context_.timing().election_max;
@@ -249,9 +251,11 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 has_snapshot && own.report.checksum == checkpoint.chosen->checksum &&
                 own.state.size() == checkpoint.chosen->state_bytes &&
                 own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
-            const bool is_wanted = machine.upload.size() > 0 ||
-                                   is_worth_uploading(replica, machine) ||
-                                   is_daily_upload_due(replica, machine);
+            // A replica that opens a checkpoint without new commands, as one of version 0.3.0 does,
+            // would otherwise keep doing so.
+            const bool is_wanted =
+                machine.upload.size() > 0 || progress.compared_at == checkpoint.offset ||
+                is_worth_uploading(replica, machine) || is_daily_upload_due(replica, machine);
             return has_bytes && is_wanted && may_upload(own, machine) ? Step::upload
                                                                       : Step::abandon;
         }
@@ -296,8 +300,13 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     //
     // Skip the wait after this replica's first retry of commands that threw (`replayed_after`). If
     // the fault was transient, the next checkpoint can succeed.
+    //
+    // A checkpoint that had nothing to upload has not failed.
+    const bool needs_upload =
+        checkpoint.phase == Checkpoint::Phase::abandoned &&
+        (is_worth_uploading(replica, machine) || is_daily_upload_due(replica, machine));
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
-        checkpoint.id != replica.replayed_after &&
+        (needs_upload || replica.wants_checkpoint) && checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
         return false;
     }
@@ -319,8 +328,7 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     const Nanos period = checkpoint_period(replica, machine);
     if (machine.commands.size() == 0 || period == Nanos::zero() || waited < period) return false;
     // Without new commands, comparing the replicas again would show nothing new.
-    return machine.commands.end() > checkpoint.offset || is_worth_uploading(replica, machine) ||
-           is_daily_upload_due(replica, machine);
+    return machine.commands.end() > checkpoint.offset || needs_upload;
 }
 
 bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,

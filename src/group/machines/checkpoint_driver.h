@@ -87,6 +87,8 @@ private:
         std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
         Nanos proposed_at{};
         Upload upload;
+        /// The offset of the last checkpoint that chose a snapshot but uploaded none.
+        std::optional<std::uint64_t> compared_at;
         /// These two fields keep a replica from recreating a machine that was removed. `replica`
         /// identifies the last local replica that ran while the machine existed. `created_at`
         /// distinguishes that machine from a later one of the same name.
@@ -107,7 +109,8 @@ private:
     void detach_removed(std::span<const io::LocalReplica> replicas);
     void drive(const io::LocalReplica& replica, Progress& progress);
     std::optional<Step> next_step(const io::LocalReplica& replica,
-                                  const consensus::UserMachine& machine, Nanos waited) const;
+                                  const consensus::UserMachine& machine,
+                                  const Progress& progress) const;
     /// Returns the submitter of a command for which this replica's apply() threw, if that submitter
     /// may have reported the command as successful. Returns an empty id if there is none. Ignores
     /// an observer that is newer than all full members.

@@ -85,7 +85,7 @@ void MachineReplica::reject(Error error) {
 void MachineReplica::stop() {
     machine_ = nullptr;
     // The task may use the machine, which its owner is about to destroy.
-    if (const auto task = std::exchange(task_, nullptr)) task->run();
+    if (const auto task = std::exchange(task_, nullptr)) task->cancel();
     pending_from_ = nothing_pending;
     on_current = nullptr;
     on_error = nullptr;
@@ -208,7 +208,7 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     taking_.reset();
     cursor_ = awaited_snapshot_ = replayed_through_ = last_snapshot_at_ = 0;
     retry_at_ = base::long_ago;
-    awaits_verdict_ = has_replayed_ = differed_late_ = false;
+    awaits_verdict_ = has_replayed_ = differed_late_ = has_skipped_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
     digests_ = ReplyDigests(view.member);
     has_submitted_ = false;
@@ -408,7 +408,7 @@ void MachineReplica::update_status(const UserMachine& stored) {
         stored.control->snapshot_id == 0 && snapshots_taken_ < max_first_snapshots &&
         stored.control->checkpoint.phase == Checkpoint::Phase::abandoned;
     const bool wants_checkpoint = status_.valid && !awaits_verdict_ && !taking_ &&
-                                  (!failed_.empty() || differed_late_ || dispute_ ||
+                                  (!failed_.empty() || differed_late_ || has_skipped_ || dispute_ ||
                                    difference_ != Difference::none || lacks_first_snapshot);
     status_changed_ |=
         std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;

@@ -204,6 +204,11 @@ private:
     bool is_late_ = false;
     /// True if the last snapshot was too late to be reported, and differed from the chosen one.
     bool differed_late_ = false;
+    /// True if the replica has passed a checkpoint since its last snapshot, because it was busy.
+    bool has_skipped_ = false;
+    /// The choice of the last snapshot's checkpoint, if that ended without an upload while the
+    /// snapshot was being taken. The next checkpoint may have replaced it in the view.
+    std::optional<consensus::SnapshotReport> missed_choice_;
     /// The commands for which apply() threw, until a checkpoint verifies the resulting state.
     std::vector<io::FailedCommand> failed_;
     ReplyDigests digests_;

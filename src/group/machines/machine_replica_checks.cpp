@@ -64,6 +64,8 @@ io::RoundTrip classify_round_trip(std::string_view source, std::string_view stat
 void MachineReplica::pass_checkpoints(const UserMachine& stored) {
     const UserMachine::Control& control = *stored.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
+    if (taking_ && taking_->snapshot.checkpoint == checkpoint.id && !checkpoint.is_running())
+        missed_choice_ = checkpoint.chosen;
     if (status_.snapshot.checkpoint != 0) check_verdict(stored);
     if (!has_common_origin_ && control.snapshot_id != 0) adopt_first_snapshot(stored);
     if (status_.valid && reached() < control.snapshot_id && cursor_ == stored.commands.begin()) {
@@ -157,7 +159,9 @@ void MachineReplica::report_doubtful_restore() {
 
 void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     const ReplyDigests::Sums& reply_digests = digests_.mark(checkpoint);
-    if (task_) return pass_without_snapshot(checkpoint);  // The previous one is not finished.
+    has_skipped_ = task_ != nullptr;
+    if (has_skipped_) return pass_without_snapshot(checkpoint);
+    missed_choice_.reset();
     const base::Nanos began = backend_.monotonic();
     const consensus::Checkpoint& latest = stored().control->checkpoint;
     is_late_ = latest.id == checkpoint && latest.phase == consensus::Checkpoint::Phase::abandoned;
@@ -277,6 +281,8 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
         if (is_abandoned && checkpoint.chosen &&
             (is_late_ || !checkpoint.has_report_of(status_.member))) {
             compare_late(*checkpoint.chosen);
+        } else if (!is_latest && control.snapshot_id < id && missed_choice_) {
+            compare_late(*missed_choice_);
         } else {
             differed_late_ = false;
         }
@@ -372,7 +378,15 @@ void MachineReplica::handle_abandoned(const UserMachine& stored) {
     } else if (differs && difference_ == Difference::recurred && !problem_) {
         report(ErrorCode::diverged, "this replica's state" + describe_difference(*chosen));
     }
-    if (failed_.empty() && !differs && !is_alone && !is_disputed_) return;
+    if (failed_.empty() && !differs && !is_alone && !is_disputed_) {
+        // The last fault is over, so the next one needs a replay of its own.
+        if (chosen && checkpoint.id > replayed_through_) {
+            has_replayed_ = false;
+            replay_at_ = base::long_ago;
+            replay_pause_ = {};
+        }
+        return;
+    }
     const bool is_new = !failed_.empty() && failed_.back().index > replayed_through_;
     if (!is_new && backend_.monotonic() < replay_at_) return;
     replay_pause_ = std::clamp(2 * replay_pause_, min_replay_pause, max_replay_pause);

@@ -23,8 +23,14 @@ std::optional<std::string> exception_of(const std::function<void()>& call) {
     }
 }
 
-void SnapshotTask::run() {
+void SnapshotTask::cancel() {
     if (fork_.in_child()) return;
+    const std::lock_guard lock(mutex_);
+    input_ = {};
+    is_done_ = true;
+}
+
+void SnapshotTask::run() {
     const std::lock_guard lock(mutex_);
     if (is_done_) return;
     auto bytes = std::make_unique<std::string>();

@@ -36,9 +36,11 @@ public:
 
     explicit SnapshotTask(Input input) : input_(std::move(input)) {}
 
-    /// Runs the task, unless it has already run. Blocks while another thread runs it. Afterwards,
-    /// Input::serialize has been destroyed. Does nothing in a forked child.
+    /// Runs the task, unless it is done. Afterwards, Input::serialize has been destroyed.
     void run();
+    /// Makes the task done without a result, or blocks while another thread runs it. Does nothing
+    /// in a forked child, which lacks that thread.
+    void cancel();
     bool is_done() const { return is_done_.load(); }
     /// Returns the result, once. Requires is_done().
     Output take() { return std::move(output_); }

@@ -162,7 +162,8 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
     std::size_t bytes = 0;
     page.more = registry::read_page(
         view.tree,
-        {question.path, question.levels, question.after, wire::RegistryPage::most_nodes, max_bytes},
+        {question.path, question.levels, question.after,
+         std::min(max_bytes / 128, wire::RegistryPage::most_nodes), max_bytes},
         [&](const std::string& path, const registry::Node& node) {
             // The client has no registry identity, so it gets only the data that anyone may read.
             const bool open = registry::permits(node.access, registry::may_read, {});
@@ -178,7 +179,7 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
         // Keep this version of the tree for the read's later pages. Keep it briefly after the last
         // page too, in case that response is lost and the client retries.
         view.used_at = context_.now() - (page.more ? Nanos{0} : longest_silence / 2);
-        view.window.sent(context_.now(), 0, bytes);
+        view.window.sent(context_.now(), 0, std::max(bytes, max_bytes));
         views_[{asker, question.view}] = std::move(view);
     }
     return page;
