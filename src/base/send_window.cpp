@@ -47,7 +47,7 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
     // allowed time, but by at most a factor of two, because one sample may be an outlier.
     // If even the fastest piece was slow, less of the lease's time is left for a queue.
     const Nanos allowed = std::min(least_delivery_time_ + limits.delay,
-                                   std::max(2 * limits.delay, least_delivery_time_ * 5 / 4));
+                                   std::max(limits.delay * 3 / 2, least_delivery_time_ * 5 / 4));
     const double factor = std::min(
         2.0, static_cast<double>(allowed.count()) / static_cast<double>(delivery_time_.count()));
     const std::size_t fitting =
