@@ -197,6 +197,7 @@ struct ControlMachine {
   claimSnapshot @13 :UInt64;   # the id of the snapshot at which `claim` starts
   forgetsAbsent @14 :Bool;     # limits UserMachine.absentVersions to `maxAbsent` entries, and clears `unseen`
   maxAbsent @15 :UInt16;
+  forgetsObservers @16 :Bool;  # clears UserMachine.lostObservers
 }
 
 # A digest of the replies that a member has received for its commands since the stored snapshot.
@@ -223,6 +224,7 @@ struct ReplicaNote {
   unverified @8 :Bool;         # the replica could not reproduce the snapshot that it restored
   observer @9 :Bool;           # the replica's member is an observer
   awaitsAbsent @10 :Bool;      # the replica's common version includes absent replicas
+  unconfirmedVersion @11 :UInt32;  # if nonzero, the real version; `version` is that of a rollback
 }
 
 # Describes one replica's snapshot of a user state machine. A snapshot holds the user's state,
@@ -515,6 +517,7 @@ struct UserMachine {
   # Members of level 5 drop the following fields:
   absentVersions @20 :List(UInt32);  # of the replicas that are expected to return; ascending
   unseen @21 :UInt32;             # the full members that may still announce their first replica
+  lostObservers @22 :List(UInt32);  # the versions of evicted observers; ascending; dropped by 0.3.0
 }
 
 struct Retiming {

@@ -567,6 +567,9 @@ typedef struct quorate_machine {
     /// commands or change the snapshot format.
     uint32_t version;
     uint32_t flags;                 ///< a bitwise or of quorate_machine_flag values
+    /// The oldest `version` to which this machine may fall back until quorate_replica_confirm_update(),
+    /// or 0 for none. The group then keeps data that this older version can use.
+    uint64_t rollback_version;
 } quorate_machine;
 
 enum quorate_machine_flag {
@@ -609,6 +612,8 @@ int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void
 int quorate_replica_is_current(const quorate_replica* replica, bool* current);
 /// Gets the lowest quorate_machine.version among the group's replicas, or 0 if it is unknown. Any thread; lock-free.
 int quorate_replica_common_version(const quorate_replica* replica, uint32_t* version);
+/// Ends the effect of this replica's quorate_machine.rollback_version. Any thread; lock-free.
+int quorate_replica_confirm_update(quorate_replica* replica);
 
 #ifdef __GNUC__
 #pragma GCC visibility pop

@@ -112,13 +112,19 @@ struct ReplicatedOptions {
     /// whose replica is not current transfers leadership to a member that can hold the lease. The
     /// rule applies only once the replica exists, so create the replica before you use the lease.
     bool required_for_lease = false;
+    /// The oldest `version` to which this machine may fall back, or 0 for none. Until
+    /// Replicated::confirm_update(), the group acts as if a replica of that version were only absent:
+    /// common_version() stays there, and the group keeps the snapshot that it can read. It has no effect if
+    /// the stored data already needs a newer version. At most `version`.
+    std::uint32_t rollback_version = 0;
 };
 
 /// This member's replica of a named state machine. Members that create a Replicated with the same
 /// name share one state. Not every member needs a replica. The machine works even if the leader has
 /// none.
 ///
-/// Any thread may call submit(), retry(), sync(), remove(), is_current() and common_version(). All other
+/// Any thread may call submit(), retry(), sync(), remove(), is_current(), common_version() and confirm_update().
+/// All other
 /// functions must be called on the component's thread. None of them blocks.
 class Replicated {
 public:
@@ -182,6 +188,9 @@ public:
     /// Use this during a rolling upgrade: if version 2 adds a command, submit that command only
     /// once the result is at least 2, so that every replica can apply it.
     std::uint32_t common_version() const;
+    /// Ends the effect of this replica's ReplicatedOptions::rollback_version. Call it once the update can no
+    /// longer be rolled back, and after each later start with that option.
+    void confirm_update();
     /// Returns the last error passed to the handler of on_error(), unless it concerns another replica or
     /// this one has since recovered.
     std::optional<Error> problem() const;

@@ -86,6 +86,7 @@ THREAD_SAFE = {
     "Mirror::publish",
     "Mirror::read",
     "Replicated::common_version",
+    "Replicated::confirm_update",
     "Replicated::is_current",
 }
 

@@ -1,4 +1,6 @@
 // Implements the C functions of Replicated.
+#include <cstddef>
+#include <cstring>
 #include <stdexcept>
 
 #include "c/boundary.h"
@@ -59,6 +61,15 @@ private:
 
 namespace {
 
+/// Returns a copy of `given`, which may end before the fields that version 0.4.0 has added.
+quorate_machine complete_machine(const quorate_machine& given) {
+    constexpr std::size_t first_size = offsetof(quorate_machine, rollback_version);
+    if (given.struct_size != first_size) return sized(given);
+    quorate_machine complete{};
+    std::memcpy(&complete, &given, first_size);
+    return complete;
+}
+
 ReplicatedOptions replicated_options(const quorate_machine& given) {
     ReplicatedOptions options;
     if (given.snapshot_after_bytes != 0) {
@@ -68,6 +79,8 @@ ReplicatedOptions replicated_options(const quorate_machine& given) {
         options.snapshot_interval = Duration(interval == -1 ? 0 : interval);
     }
     options.version = given.version;
+    options.rollback_version =
+        static_cast<uint32_t>(std::min<uint64_t>(given.rollback_version, UINT32_MAX));
     in_range("flags", given.flags, QUORATE_REQUIRED_FOR_LEASE | QUORATE_DO_NOT_COMPARE_SNAPSHOTS);
     options.required_for_lease = (given.flags & QUORATE_REQUIRED_FOR_LEASE) != 0;
     options.compare_snapshots = (given.flags & QUORATE_DO_NOT_COMPARE_SNAPSHOTS) == 0;
@@ -105,7 +118,8 @@ int quorate_replica_create(quorate_group* group, const char* name, const quorate
     return guarded(__func__, [&]() -> int {
         output(replica);
         auto created = std::make_unique<quorate_replica>(
-            cpp(group), required(name, "name"), sized(*required(machine, "machine")), context);
+            cpp(group), required(name, "name"), complete_machine(*required(machine, "machine")),
+            context);
         if (const auto problem = created->replicated.problem()) return fail(*problem);
         *replica = created.release();
         return QUORATE_OK;
@@ -146,6 +160,10 @@ int quorate_replica_remove(quorate_replica* replica, quorate_callback done, void
 int quorate_replica_is_current(const quorate_replica* replica, bool* current) {
     return query(__func__, current,
                  [&] { return required(replica, "replica")->replicated.is_current(); });
+}
+
+int quorate_replica_confirm_update(quorate_replica* replica) {
+    return guarded(__func__, [&] { required(replica, "replica")->replicated.confirm_update(); });
 }
 
 int quorate_replica_common_version(const quorate_replica* replica, uint32_t* version) {

@@ -2,6 +2,7 @@
 // group stores a machine's commands. schema/log.capnp specifies the formats.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -117,6 +118,10 @@ struct ReplicaNote {
     /// True if Replicated::common_version() on this replica also counts stopped replicas
     /// (UserMachine::Control::absent). Only releases before 0.3.0 send false.
     bool awaits_absent = false;
+    /// If nonzero, the replica's real version. `version` is then the one to which it may fall back.
+    std::uint32_t unconfirmed_version = 0;
+
+    std::uint32_t running_version() const { return std::max(version, unconfirmed_version); }
     bool operator==(const ReplicaNote&) const = default;
 };
 
@@ -172,6 +177,7 @@ struct ControlMachine {
     /// do not block an upgrade. If set, UserMachine::Control::absent keeps only its `max_absent`
     /// lowest versions, and Control::unseen becomes 0.
     std::optional<std::uint16_t> max_absent = {};
+    bool forgets_observers = false;  ///< true to clear UserMachine::Control::lost_observers
 
     bool is_annotation() const { return step == Step::abandon && checkpoint == 0; }
     /// Returns whether this entry creates the machine if it is missing. From protocol level 5 on,

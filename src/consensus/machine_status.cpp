@@ -22,7 +22,7 @@ void describe_machines(const StateMachine& state, std::vector<MachineStatus>& ma
             ReplicaStatus& replica = status->replicas[count++];
             replica.id = note.replica;
             replica.name = member->name;
-            replica.version = note.version;
+            replica.version = note.running_version();
             replica.current = note.current && is_connected(note.replica);
             replica.lag_bytes = end - std::min(end, note.cursor.value_or(end));
             // A new replica reports cursor 0. It will restore the snapshot and then apply only the

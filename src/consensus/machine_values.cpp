@@ -45,7 +45,7 @@ bool read_report(schema_log::SnapshotReport::Reader reader, SnapshotReport& repo
 }
 
 std::size_t words_of_note(const ReplicaNote& note) {
-    return 5 + words_for(note.problem.size() + 1);
+    return 6 + words_for(note.problem.size() + 1);
 }
 
 void write_note(schema_log::ReplicaNote::Builder builder, const ReplicaNote& note) {
@@ -59,6 +59,7 @@ void write_note(schema_log::ReplicaNote::Builder builder, const ReplicaNote& not
     builder.setUnverified(note.unverified);
     builder.setObserver(note.observer);
     builder.setAwaitsAbsent(note.awaits_absent);
+    builder.setUnconfirmedVersion(note.unconfirmed_version);
 }
 
 bool read_note(schema_log::ReplicaNote::Reader reader, ReplicaNote& note) {
@@ -73,7 +74,8 @@ bool read_note(schema_log::ReplicaNote::Reader reader, ReplicaNote& note) {
             std::string(problem),
             reader.getUnverified(),
             reader.getObserver(),
-            reader.getAwaitsAbsent()};
+            reader.getAwaitsAbsent(),
+            reader.getUnconfirmedVersion()};
     if (reader.getLags()) note.cursor = reader.getCursor();
     return true;
 }
@@ -115,6 +117,9 @@ void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& 
     builder.setCreatedAt(control.created_at);
     builder.setAbsentVersions(kj::arrayPtr(control.absent.data(), control.absent.size()));
     builder.setUnseen(control.unseen);
+    if (!control.lost_observers.empty())
+        builder.setLostObservers(
+            kj::arrayPtr(control.lost_observers.data(), control.lost_observers.size()));
     builder.setSubmitterVersionBefore(control.before_checkpoint.submitter);
     builder.setCommonVersionBefore(control.before_checkpoint.common);
     builder.setSubmitterVersionAfter(control.after_checkpoint.submitter);
@@ -126,6 +131,7 @@ bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Ex
     Checkpoint& checkpoint = control.checkpoint;
     if (reader.getReplicas().size() > StateMachine::max_roster ||
         reader.getAbsentVersions().size() > StateMachine::max_roster ||
+        reader.getLostObservers().size() > StateMachine::max_roster ||
         reader.getClaims().size() > UserMachines::max_claims ||
         reader.getNotes().size() > StateMachine::max_roster ||
         reader.getReports().size() > StateMachine::max_roster) {
@@ -152,6 +158,9 @@ bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Ex
     for (const std::uint32_t version : reader.getAbsentVersions())
         control.absent.push_back(version);
     std::ranges::sort(control.absent);
+    for (const std::uint32_t version : reader.getLostObservers())
+        control.lost_observers.push_back(version);
+    std::ranges::sort(control.lost_observers);
     control.unseen = reader.getUnseen();
     control.before_checkpoint = {reader.getSubmitterVersionBefore(),
                                  reader.getCommonVersionBefore()};
@@ -185,6 +194,7 @@ void write_control(schema_log::ControlMachine::Builder builder, const ControlMac
     builder.setWaivedFrom(command.waived_from);
     builder.setForgetsAbsent(command.max_absent.has_value());
     builder.setMaxAbsent(command.max_absent.value_or(0));
+    builder.setForgetsObservers(command.forgets_observers);
     builder.setClaim(command.claim);
     builder.setClaimSnapshot(command.claim_snapshot);
 }
@@ -201,6 +211,7 @@ bool read_control(schema_log::ControlMachine::Reader reader, const Payload& byte
     command.closed = reader.getClosed();
     command.waived_from = reader.getWaivedFrom();
     if (reader.getForgetsAbsent()) command.max_absent = reader.getMaxAbsent();
+    command.forgets_observers = reader.getForgetsObservers();
     command.claim = reader.getClaim();
     command.claim_snapshot = reader.getClaimSnapshot();
     if (reader.hasNote() && (!read_note(reader.getNote(), command.note.emplace()) ||
@@ -237,7 +248,8 @@ std::size_t words_of(const ControlMachine& command) {
 std::size_t words_of(const UserMachines& machines) {
     std::size_t words = 4;
     for (const UserMachine& machine : machines.all()) {
-        words += words_per_machine + 2 + words_for(4 * machine.control->absent.size()) +
+        words += words_per_machine + 3 + words_for(4 * machine.control->absent.size()) +
+                 words_for(4 * machine.control->lost_observers.size()) +
                  2 * machine.control->replicas.size() +
                  words_per_report * machine.control->checkpoint.reports.size() +
                  machine.control->waived.size() + 3 * machine.control->claims.size();

@@ -125,7 +125,7 @@ void StateMachine::begin_session(MemberId member) {
 /// the locks, so they remain until the leader's EndLocks command. Checkpoints of user state
 /// machines stop waiting for the member.
 void StateMachine::end_session(std::uint64_t index, MemberId member, Departure reason) {
-    user_machines_.remove_replica(index, member);
+    user_machines_.remove_replica(index, member, reason);
     const auto ended = sessions_.extract(member);
     if (ended.empty()) return;
     const std::uint64_t session = ended.mapped();

@@ -63,6 +63,8 @@ void finish_if_uploaded(UserMachine& machine) {
     // group tracks them to keep its snapshot readable for them, which is no longer possible.
     std::erase_if(control.absent,
                   [&](auto version) { return version < control.snapshot_report.version; });
+    std::erase_if(control.lost_observers,
+                  [&](auto version) { return version < control.snapshot_report.version; });
     if (control.snapshot_report.version > 0) control.unseen = 0;
     control.claims.clear();
     std::erase_if(control.waived, [&](std::uint64_t index) { return index < control.snapshot_id; });
@@ -130,6 +132,14 @@ void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     }
 }
 
+/// Like record_arrival(), for an observer. An older observer cannot be a newer one that returns.
+void record_observer_arrival(UserMachine::Control& control, std::uint32_t version) {
+    std::vector<std::uint32_t>& lost = control.lost_observers;
+    auto found = std::ranges::find(lost, version);
+    if (found == lost.end()) found = lost.begin();
+    if (found != lost.end() && *found <= version) lost.erase(found);
+}
+
 void set_note(UserMachine& machine, const ReplicaNote& note) {
     UserMachine::Control& control = edit(machine);
     const bool is_first = control.note_of(note.replica) == nullptr;
@@ -139,6 +149,7 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
             versions->submitter = std::min(versions->submitter, note.version);
     }
     if (is_first && !note.observer) record_arrival(control, note.version);
+    if (is_first && note.observer) record_observer_arrival(control, note.version);
     erase_note(control, note.replica);
     control.notes.insert(
         std::ranges::lower_bound(control.notes, note.replica, {}, &ReplicaNote::replica), note);
@@ -187,27 +198,27 @@ void add_waivers(UserMachine& machine, const std::vector<std::uint64_t>& indexes
 }
 
 /// Deletes the ReplicaNote of `member`, if it has one. A full member's replica may return, so its
-/// version is added to Control::absent.
+/// version is added to Control::absent. So may an observer's that was lost.
 ///
 /// The members need not be able to apply the commands of an observer that is newer than all of
 /// them. Only the note identifies those commands, so they are waived before it is deleted.
-void record_departure(UserMachine& machine, MemberId member) {
+void record_departure(UserMachine& machine, MemberId member, Departure reason) {
     const auto before = machine.control;
     const ReplicaNote* const note = before->note_of(member);
     if (note == nullptr) return;
-    if (note->version > before->members_version())
+    if (note->running_version() > before->members_version())
         add_waivers(machine, commands_of(machine, member, 0));
     UserMachine::Control& control = edit(machine);
-    if (!note->observer && control.absent.size() < GroupSpec::max_size) {
-        control.absent.insert(std::ranges::lower_bound(control.absent, note->version),
-                              note->version);
-    }
+    std::vector<std::uint32_t>& versions = note->observer ? control.lost_observers : control.absent;
+    if ((!note->observer || reason == Departure::lost) && versions.size() < GroupSpec::max_size)
+        versions.insert(std::ranges::lower_bound(versions, note->version), note->version);
     erase_note(control, member);
 }
 
 void annotate(UserMachine& machine, const ControlMachine& command) {
     if (command.note) set_note(machine, *command.note);
-    if (command.closed) record_departure(machine, command.from);
+    if (command.closed) record_departure(machine, command.from, Departure::left);
+    if (command.forgets_observers) edit(machine).lost_observers.clear();
     if (command.max_absent) {
         UserMachine::Control& control = edit(machine);
         control.absent.resize(std::min<std::size_t>(control.absent.size(), *command.max_absent));
@@ -297,8 +308,11 @@ const ReplicaNote* UserMachine::Control::note_of(MemberId id) const {
 
 std::uint32_t UserMachine::Control::oldest_absent() const {
     if (unseen > 0 && required_version() == 0) return 0;
-    const auto oldest = std::ranges::lower_bound(absent, required_version());
-    return oldest != absent.end() ? *oldest : UINT32_MAX;
+    const auto oldest_in = [this](const std::vector<std::uint32_t>& versions) {
+        const auto oldest = std::ranges::lower_bound(versions, required_version());
+        return oldest != versions.end() ? *oldest : UINT32_MAX;
+    };
+    return std::min(oldest_in(absent), oldest_in(lost_observers));
 }
 
 std::uint32_t UserMachine::Control::common_version() const {
@@ -317,7 +331,7 @@ std::uint32_t UserMachine::Control::members_version() const {
     for (const ReplicaNote& note : notes) {
         if (note.observer) continue;
         has_member = true;
-        highest = std::max(highest, note.version);
+        highest = std::max(highest, note.running_version());
     }
     return has_member ? highest : UINT32_MAX;
 }
@@ -438,11 +452,11 @@ void UserMachines::remove(std::uint64_t index, std::string_view name) {
     changed_at_ = control_changed_at_ = index;
 }
 
-void UserMachines::remove_replica(std::uint64_t index, MemberId member) {
+void UserMachines::remove_replica(std::uint64_t index, MemberId member, Departure reason) {
     for (UserMachine& machine : machines_) {
         const bool is_attached = machine.control->has_replica(member);
         if (!is_attached && machine.control->note_of(member) == nullptr) continue;
-        record_departure(machine, member);
+        record_departure(machine, member, reason);
         if (is_attached) detach_replica(machine, member);
         changed_at_ = control_changed_at_ = index;
     }
@@ -455,7 +469,7 @@ UserMachines UserMachines::carried_over(std::uint64_t last) const {
     next.index_base_ = index_base_ + last;
     for (UserMachine& machine : next.machines_) {
         while (!machine.control->notes.empty())
-            record_departure(machine, machine.control->notes.back().replica);
+            record_departure(machine, machine.control->notes.back().replica, Departure::lost);
         UserMachine::Control& control = edit(machine);
         control.replicas.clear();
         control.stored_at = 0;

@@ -92,6 +92,9 @@ struct UserMachine {
         /// The number of full members (neither witnesses nor observers) that are expected to run a
         /// replica, but have not announced one since the machine was created.
         std::uint32_t unseen = 0;
+        /// Like `absent`, for the observers that were evicted. Each observer's replica that starts
+        /// removes one element, and the members clear the list after a while.
+        std::vector<std::uint32_t> lost_observers = {};
 
         bool has_replica(MemberId id) const;
         /// Returns the note of member `id`, or null if that member has announced no replica.
@@ -150,7 +153,7 @@ public:
     /// Deletes the machine if it exists.
     void remove(std::uint64_t index, std::string_view name);
     /// Stops waiting for a member that has left or restarted.
-    void remove_replica(std::uint64_t index, MemberId member);
+    void remove_replica(std::uint64_t index, MemberId member, Departure reason = Departure::left);
 
     /// Returns the machines with which the next incarnation starts. `last` is the last log index.
     UserMachines carried_over(std::uint64_t last) const;

@@ -120,6 +120,8 @@ struct ReplicaSignals {
     /// True once the worker or the replica has seen that the state machine was removed from the
     /// group (Replicated::remove()).
     std::atomic<bool> removed{false};
+    /// ReplicatedOptions::rollback_version, or 0 once the update is confirmed.
+    std::atomic<std::uint32_t> rollback_version{0};
 };
 
 struct LocalReplica {
@@ -167,6 +169,14 @@ struct LocalReplica {
     RoundTrip round_trip = RoundTrip::exact;
 
     bool is_unverified() const { return round_trip != RoundTrip::exact; }
+    /// Returns the version as which the replica counts: that of a possible rollback, if such a
+    /// replica could still use the stored data.
+    std::uint32_t counted_version(const consensus::UserMachine::Control& control) const {
+        const std::uint32_t rollback = signals->rollback_version;
+        const bool may_return = rollback != 0 && rollback >= control.required_version() &&
+                                rollback >= control.snapshot_report.version;
+        return may_return ? rollback : version;
+    }
 };
 
 // The worker cannot put the reply into the outcome of a submitted command. It tags the outcome with

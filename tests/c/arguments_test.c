@@ -91,6 +91,7 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(1, quorate_replica_sync(P(0, replica), NULL, NULL));
     EACH_NULL(1, quorate_replica_remove(P(0, replica), NULL, NULL));
     EACH_NULL(2, quorate_replica_is_current(P(0, replica), P(1, out)));
+    EACH_NULL(1, quorate_replica_confirm_update(P(0, replica)));
     EACH_NULL(2, quorate_replica_common_version(P(0, replica), P(1, out)));
     EACH_NULL(2, quorate_event_member(P(0, &members[0].seen[0].event), 0, P(1, out)));
     REJECTS(quorate_buffer_append(NULL, bytes, 1), "quorate_buffer_append: buffer is NULL");
@@ -127,7 +128,13 @@ static void rejects_invalid_enumerators_and_sizes(void) {
     invalid = machine;
     invalid.restore = NULL;
     REJECTS(quorate_replica_create(group, "r", &invalid, NULL, &replica), "restore is NULL");
+    invalid = machine;
+    invalid.rollback_version = 9;
+    REJECTS(quorate_replica_create(group, "r", &invalid, NULL, &replica), "rollback_version 9");
     CHECK(mirror == NULL && replica == NULL);
+    invalid.struct_size = offsetof(quorate_machine, rollback_version);  // as in version 0.3.0
+    OK(quorate_replica_create(group, "r", &invalid, NULL, &replica));
+    quorate_replica_destroy(replica);
 }
 
 static void accepts_a_struct_from_a_newer_header_unless_an_unknown_field_is_set(void) {

@@ -116,6 +116,7 @@ static void state_machine_replica_created_late_catches_up(void) {
     CHECK(next(&done)->event.error == QUORATE_OK && first.value == '5' && late.value == '5');
     uint32_t version;
     UNTIL((quorate_replica_common_version(late.replica, &version), version == 7));
+    OK(quorate_replica_confirm_update(late.replica));
 
     OK(quorate_replica_remove(first.replica, NULL, NULL));
     UNTIL(late.error == QUORATE_LOST);

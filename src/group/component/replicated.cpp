@@ -126,6 +126,11 @@ std::uint32_t Replicated::common_version() const {
     return impl_ ? impl_->replica().common_version() : 0;
 }
 
+void Replicated::confirm_update() {
+    // The worker reads the value within a heartbeat.
+    if (impl_) impl_->replica().signals().rollback_version = 0;
+}
+
 bool Replicated::is_current() const {
     return impl_ && impl_->is_current();
 }

@@ -49,6 +49,8 @@ struct CompactionLimits {
     /// its replies were never compared with those of the other replicas, whose snapshots might then
     /// lack the effect of an acknowledged command (machines/compaction_pin.h).
     base::Nanos unconfirmed_commands_for = std::chrono::minutes(10);
+    /// How long the replica of an evicted observer counts as absent.
+    base::Nanos lost_observers_for = std::chrono::minutes(10);
 };
 
 /// Returns compaction limits derived from kept_entries and kept_bytes. The log may grow to about

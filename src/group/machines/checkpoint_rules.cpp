@@ -27,7 +27,7 @@ bool is_overruled(const io::LocalSnapshot& own, MemberId other,
     return agreed != nullptr && agreed->checksum == own.report.checksum;
 }
 
-/// Returns whether to withhold this replica's snapshot `own`, because a stopped replica may return
+/// Returns whether to withhold this replica's snapshot `own`, because a replica may return
 /// with a state machine version that is too old to restore it.
 ///
 /// Returns false if a running replica has diverged (same version as `own`, but another checksum).
@@ -37,8 +37,14 @@ bool excludes_absent_replica(const io::LocalSnapshot& own,
     const auto has_diverged = [&](const consensus::SnapshotReport& other) {
         return other.version == own.report.version && other.checksum != own.report.checksum;
     };
-    return own.report.version >
-               std::max(control.oldest_absent(), control.snapshot_report.version) &&
+    std::uint32_t oldest = control.oldest_absent();
+    for (const consensus::ReplicaNote& note : control.notes) {
+        // A replica that may be rolled back announces a lower version than it reports.
+        const consensus::SnapshotReport* const report = control.checkpoint.report_of(note.replica);
+        if (report != nullptr && report->version > note.version)
+            oldest = std::min(oldest, note.version);
+    }
+    return own.report.version > std::max(oldest, control.snapshot_report.version) &&
            std::ranges::none_of(control.checkpoint.reports, has_diverged);
 }
 

@@ -32,6 +32,7 @@ MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
     status_.version = options.version;
     status_.required_for_lease = options.required_for_lease;
     status_.signals = std::make_shared<io::ReplicaSignals>();
+    signals().rollback_version = options.rollback_version;
 }
 
 io::LocalReplica MachineReplica::closed_status() const {
@@ -144,10 +145,11 @@ void MachineReplica::inspect_view() {
     const bool restoring = !status_.valid && !status_.retries_restore && may_restore(machine);
     status_changed_ |= std::exchange(status_.restoring, restoring) != restoring;
     if (status_.version != 0) {
-        common_version_ = view.synced != 0
-                              ? std::min({status_.version, machine.control->common_version(),
-                                          machine.control->oldest_absent()})
-                              : 0;
+        common_version_ =
+            view.synced != 0
+                ? std::min({status_.counted_version(*machine.control),
+                            machine.control->common_version(), machine.control->oldest_absent()})
+                : 0;
     }
 }
 

@@ -11,14 +11,14 @@ bool is_observer(const consensus::UserMachine::Control& control, MemberId replic
 
 bool is_newer_observer(const consensus::UserMachine::Control& control, MemberId replica) {
     const consensus::ReplicaNote* const note = control.note_of(replica);
-    return note != nullptr && note->observer && note->version > control.members_version();
+    return note != nullptr && note->observer && note->running_version() > control.members_version();
 }
 
 const consensus::SnapshotReport* find_agreement(const consensus::UserMachine::Control& control) {
     const std::uint32_t version = control.members_version();
     const auto counts = [&](MemberId id) {
         const consensus::ReplicaNote* const note = control.note_of(id);
-        return note != nullptr && !note->observer && note->version == version;
+        return note != nullptr && !note->observer && note->running_version() == version;
     };
     const auto is_member_offer = [&](const consensus::SnapshotReport& report) {
         return report.has_snapshot && report.failures == 0 && report.state_bytes > 0 &&

@@ -63,6 +63,7 @@ void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
         }
         update_note(replica, *machine, tracked);
         limit_absent(*machine, tracked);
+        expire_lost_observers(*machine, tracked);
         const consensus::ReplicaNote* const known = machine->control->note_of(context_.self);
         if ((known != nullptr && *known == tracked.note) || !take_attempt(tracked.note_due))
             continue;
@@ -132,8 +133,11 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     if (std::exchange(note.unverified, replica.is_unverified()) != replica.is_unverified())
         tracked.note_due = base::long_ago;
     note.current = follows && replica.ready && !note.cursor;
-    note.version =
-        replica.version != 0 && supports_machine_versions(group_, peers_) ? replica.version : 0;
+    const bool has_version = replica.version != 0 && supports_machine_versions(group_, peers_);
+    // Version 0.3.0 derives the commands' required version from `version` alone, also when it
+    // replays this log after a rollback.
+    note.version = has_version ? replica.counted_version(*machine.control) : 0;
+    note.unconfirmed_version = has_version && note.version < replica.version ? replica.version : 0;
 
     std::string_view problem = replica.problem;
     if (problem.empty() && note.cursor) {
@@ -217,6 +221,19 @@ void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracke
         return;
     consensus::ControlMachine command = annotation(machine.name());
     command.max_absent = static_cast<std::uint16_t>(missing);
+    propose_(std::move(command));
+}
+
+/// Proposes to forget the lost observers once none has been added for `lost_observers_for`.
+void ReplicaReporter::expire_lost_observers(const consensus::UserMachine& machine,
+                                            Tracked& tracked) {
+    const std::size_t count = machine.control->lost_observers.size();
+    if (count > std::exchange(tracked.lost_observers, count))
+        tracked.forget_observers_at =
+            context_.now() + context_.options.compaction.lost_observers_for;
+    if (count == 0 || !take_attempt(tracked.forget_observers_at)) return;
+    consensus::ControlMachine command = annotation(machine.name());
+    command.forgets_observers = true;
     propose_(std::move(command));
 }
 

@@ -65,6 +65,8 @@ private:
         /// For example, it is 2 if three such replicas have stopped and one member is missing from
         /// the roster. limit_absent() restarts its timer when this value grows.
         std::int64_t surplus = 0;
+        std::size_t lost_observers = 0;  ///< the size of Control::lost_observers at the last check
+        Nanos forget_observers_at = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;
         Nanos diverged_until = base::long_ago;
@@ -79,6 +81,7 @@ private:
     void propose_claim(const io::LocalReplica& replica,
                        const consensus::UserMachine::Control& control, Tracked& tracked);
     void limit_absent(const consensus::UserMachine& machine, Tracked& tracked);
+    void expire_lost_observers(const consensus::UserMachine& machine, Tracked& tracked);
     void withdraw_notes(std::span<const io::LocalReplica> replicas);
     consensus::ControlMachine annotation(std::string_view machine) const;
     /// Rate-limits retries. If the time `due` has come, advances `due` to the next retry and

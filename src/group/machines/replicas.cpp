@@ -22,6 +22,11 @@ std::optional<Error> check_replicated_options(const ReplicatedOptions& options) 
                                                   base::in_milliseconds(options.snapshot_interval) +
                                                   " ms: expected 0 to 24 h"};
     }
+    if (options.rollback_version > options.version) {
+        return Error{ErrorCode::bad_argument,
+                     "invalid rollback_version " + std::to_string(options.rollback_version) +
+                         ": expected at most the version, " + std::to_string(options.version)};
+    }
     return std::nullopt;
 }
 

@@ -60,7 +60,8 @@ inline constexpr std::size_t first_disk_fault = static_cast<std::size_t>(Fault::
 struct Profile {
     GroupSpec spec;
     MemberOptions member;  ///< seeds, listen and beacon are filled in for each process
-    group::CompactionLimits compaction = {.unconfirmed_commands_for = std::chrono::seconds(2)};
+    group::CompactionLimits compaction = {.unconfirmed_commands_for = std::chrono::seconds(2),
+                                          .lost_observers_for = std::chrono::seconds(2)};
     std::size_t crowd = group::LoopOptions{}.crowd;
     std::size_t busy_rate = group::LoopOptions{}.busy_rate;
     std::size_t applied_a_turn = group::LoopOptions{}.applied_a_turn;
