@@ -46,8 +46,9 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
     // The link has delivered `newest.in_flight` bytes within `delivery_time_`. Scale that to the
     // allowed time, but by at most a factor of two, because one sample may be an outlier.
     // If even the fastest piece was slow, less of the lease's time is left for a queue.
-    const Nanos allowed = std::min(least_delivery_time_ + limits.delay,
-                                   std::max(limits.delay * 3 / 2, least_delivery_time_ * 5 / 4));
+    const Nanos allowed =
+        std::clamp(limits.delay * 3 / 2, least_delivery_time_ + limits.delay * 2 / 3,
+                   least_delivery_time_ + limits.delay);
     const double factor = std::min(
         2.0, static_cast<double>(allowed.count()) / static_cast<double>(delivery_time_.count()));
     const std::size_t fitting =

@@ -132,14 +132,6 @@ void record_arrival(UserMachine::Control& control, std::uint32_t version) {
     }
 }
 
-/// Like record_arrival(), for an observer. An older observer cannot be a newer one that returns.
-void record_observer_arrival(UserMachine::Control& control, std::uint32_t version) {
-    std::vector<std::uint32_t>& lost = control.lost_observers;
-    auto found = std::ranges::find(lost, version);
-    if (found == lost.end()) found = lost.begin();
-    if (found != lost.end() && *found <= version) lost.erase(found);
-}
-
 void set_note(UserMachine& machine, const ReplicaNote& note) {
     UserMachine::Control& control = edit(machine);
     const bool is_first = control.note_of(note.replica) == nullptr;
@@ -149,7 +141,6 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
             versions->submitter = std::min(versions->submitter, note.version);
     }
     if (is_first && !note.observer) record_arrival(control, note.version);
-    if (is_first && note.observer) record_observer_arrival(control, note.version);
     erase_note(control, note.replica);
     control.notes.insert(
         std::ranges::lower_bound(control.notes, note.replica, {}, &ReplicaNote::replica), note);
@@ -198,7 +189,7 @@ void add_waivers(UserMachine& machine, const std::vector<std::uint64_t>& indexes
 }
 
 /// Deletes the ReplicaNote of `member`, if it has one. A full member's replica may return, so its
-/// version is added to Control::absent. So may an observer's that was lost.
+/// version is added to Control::absent. So may an observer's, if it was lost or may fall back.
 ///
 /// The members need not be able to apply the commands of an observer that is newer than all of
 /// them. Only the note identifies those commands, so they are waived before it is deleted.
@@ -210,7 +201,9 @@ void record_departure(UserMachine& machine, MemberId member, Departure reason) {
         add_waivers(machine, commands_of(machine, member, 0));
     UserMachine::Control& control = edit(machine);
     std::vector<std::uint32_t>& versions = note->observer ? control.lost_observers : control.absent;
-    if ((!note->observer || reason == Departure::lost) && versions.size() < GroupSpec::max_size)
+    const bool may_return =
+        !note->observer || reason == Departure::lost || note->unconfirmed_version != 0;
+    if (may_return && versions.size() < GroupSpec::max_size)
         versions.insert(std::ranges::lower_bound(versions, note->version), note->version);
     erase_note(control, member);
 }

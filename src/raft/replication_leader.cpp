@@ -352,10 +352,15 @@ void Raft::on_accepted(Moment now, Progress& progress, const AppendReply& reply)
     progress.next = std::max(progress.next, progress.match + 1);
     if (progress.next > commit_index_) progress.states = 0;
     progress.delivered = std::max(progress.delivered, progress.match);
+    // A follower with a slow disk replies before it has stored the entries. Otherwise `match` is
+    // more exact than the echoed time, because Appends share that and heartbeats may overtake them.
+    const auto answered =
+        std::ranges::find(progress.in_flight, reply.sent, &Progress::InFlight::sent_at);
+    const bool is_ahead_of_disk =
+        reply.write_time > Nanos{} || reply.disk_stalled ||
+        (answered != progress.in_flight.end() && answered->last > reply.match);
     std::erase_if(progress.in_flight, [&](const Progress::InFlight& append) {
-        // A follower with a slow disk replies before it has stored the entries. The echoed time is
-        // less exact than `match`, because Appends share it and heartbeats may overtake them.
-        if ((reply.write_time > Nanos{} || reply.disk_stalled) && append.sent_at <= reply.sent)
+        if (is_ahead_of_disk && append.sent_at <= reply.sent)
             progress.delivered = std::max(progress.delivered, append.last);
         const bool arrived = append.last <= progress.match;
         if (arrived) progress.in_flight_bytes -= append.bytes;

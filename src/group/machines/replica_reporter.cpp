@@ -36,8 +36,11 @@ std::string printable_problem(std::string_view text) {
 
 void ReplicaReporter::on_turn(std::span<const io::LocalReplica> replicas) {
     if (!context_.joined || !group_.leader()) {
-        // Reset limit_absent()'s timer, because replicas need a leader to announce themselves.
-        for (auto& [name, tracked] : tracked_) tracked.expects_too_many_since = base::never;
+        // Restart the timers, because replicas need a leader to announce themselves.
+        for (auto& [name, tracked] : tracked_) {
+            tracked.expects_too_many_since = base::never;
+            tracked.lost_observers = 0;
+        }
         return;
     }
     for (const io::LocalReplica& replica : replicas) {
@@ -137,6 +140,11 @@ void ReplicaReporter::update_note(const io::LocalReplica& replica,
     // Version 0.3.0 derives the commands' required version from `version` alone, also when it
     // replays this log after a rollback.
     note.version = has_version ? replica.counted_version(*machine.control) : 0;
+    if (note.unconfirmed_version != 0 && note.version == replica.version &&
+        replica.signals->rollback_version != 0) {
+        warn("state machine \"" + replica.name + "\": the stored data now needs version " +
+             std::to_string(replica.version) + ", so the unconfirmed update cannot be rolled back");
+    }
     note.unconfirmed_version = has_version && note.version < replica.version ? replica.version : 0;
 
     std::string_view problem = replica.problem;
@@ -227,7 +235,11 @@ void ReplicaReporter::limit_absent(const consensus::UserMachine& machine, Tracke
 /// Proposes to forget the lost observers once none has been added for `lost_observers_for`.
 void ReplicaReporter::expire_lost_observers(const consensus::UserMachine& machine,
                                             Tracked& tracked) {
-    const std::size_t count = machine.control->lost_observers.size();
+    // While older observers delay an update, the outages of updated ones must not prolong that.
+    const std::vector<std::uint32_t>& lost = machine.control->lost_observers;
+    const auto older = static_cast<std::size_t>(
+        std::ranges::lower_bound(lost, tracked.note.running_version()) - lost.begin());
+    const std::size_t count = older > 0 ? GroupSpec::max_size + older : lost.size();
     if (count > std::exchange(tracked.lost_observers, count))
         tracked.forget_observers_at =
             context_.now() + context_.options.compaction.lost_observers_for;

@@ -306,7 +306,7 @@ void LargeState::play() {
     world_.run_for(warm_up);
     const double load = static_cast<double>(ordered_bytes_ - before) / as_seconds(warm_up);
     // An upload during the warm-up must not count as load.
-    expect_transfer(begin_transfer(), std::min(load, 5000.0 * world_.machines()));
+    expect_transfer(begin_transfer(), std::min(load, 8000.0 * world_.machines()));
 }
 
 }  // namespace quorate::sim

@@ -10,7 +10,7 @@
 namespace quorate::apps {
 namespace {
 
-class ZooConfigInput : public testing::Test {
+class ZooConfigInput : public ::testing::Test {
 protected:
     void SetUp() override { ASSERT_NE(mkdtemp(folder_.data()), nullptr); }
     void TearDown() override { std::filesystem::remove_all(folder_); }
@@ -22,11 +22,11 @@ protected:
     Result<ZooConfig> read(const std::string& lines) const {
         return read_zoo_config(write("zoo.cfg", "dataDir=" + folder_ + '\n' + lines));
     }
-    static testing::AssertionResult fails_with(const Result<ZooConfig>& config,
-                                               const std::string& cause) {
-        if (config) return testing::AssertionFailure() << "the file was accepted";
+    static ::testing::AssertionResult fails_with(const Result<ZooConfig>& config,
+                                                 const std::string& cause) {
+        if (config) return ::testing::AssertionFailure() << "the file was accepted";
         const std::string& message = config.error().message;
-        return testing::AssertionResult(message.find(cause) != std::string::npos) << message;
+        return ::testing::AssertionResult(message.find(cause) != std::string::npos) << message;
     }
     static std::string in_utf16(const std::string& ascii) {
         std::string bytes = "\xFF\xFE";
