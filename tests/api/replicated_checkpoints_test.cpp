@@ -1,6 +1,7 @@
 // Tests what periodic checkpoints upload, and snapshots that are taken in the background.
 #include <stdexcept>
 
+#include "quorate/metrics_server.h"
 #include "table_group.h"
 
 namespace quorate::testing {
