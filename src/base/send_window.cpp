@@ -5,8 +5,8 @@
 namespace quorate::base {
 
 namespace {
-/// Below this size, the headers would take a third of the link.
-constexpr std::size_t min_piece_bytes = 1024;
+/// Below this size, headers and acknowledgements would take a third of the link.
+constexpr std::size_t min_piece_bytes = 2048;
 /// Scaling alone keeps the ratio of two windows that share a link. Adding this amount evens it out.
 constexpr std::size_t fair_share_bytes = 256;
 constexpr Nanos transfer_idle_time = std::chrono::seconds(1);
@@ -15,12 +15,15 @@ constexpr Nanos transfer_idle_time = std::chrono::seconds(1);
 std::size_t SendWindow::next_piece(Nanos now, const Limits& limits) {
     if (pieces_.empty() && used_at_ + transfer_idle_time < now) {
         *this = {};
-        size_ = 2 * min_piece_bytes;
+        size_ = min_piece_bytes;
         began_at_ = now;
     }
-    // With two pieces in flight, the link carries one while the other is acknowledged.
+    // With two pieces in flight, the link carries one while the other is acknowledged. A window
+    // that is too small for two is sent as one piece, because only bytes in flight can make it
+    // grow.
     const std::size_t size = std::min(size_, limits.max_bytes);
-    const std::size_t piece = std::min(std::max(size / 2, min_piece_bytes), limits.max_piece_bytes);
+    const std::size_t piece =
+        std::min(size < 2 * min_piece_bytes ? size : size / 2, limits.max_piece_bytes);
     return pieces_.empty() || in_flight_ + piece <= size ? piece : 0;
 }
 
@@ -55,7 +58,8 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
         static_cast<std::size_t>(factor * static_cast<double>(newest.in_flight)) + fair_share_bytes;
     if (delivery_time_ <= allowed) {
         proven_ = std::max(proven_, newest.in_flight);
-        size_ = std::max(size_, fitting);
+        // A reply that waited for a disk covers several pieces and overstates the rate.
+        size_ = std::max(size_, (size_ + fitting) / 2);
     } else {
         size_ = std::max(
             {std::min(fitting, size_ + fair_share_bytes), size_ / 2, proven_ / 8, min_piece_bytes});

@@ -18,7 +18,11 @@ base::SendWindow::Limits Raft::catch_up_limits(const Progress& progress) const {
 
 Nanos Raft::log_transfer_delay() const {
     Nanos delay = base::transfer_delay(options_.election_min);
-    if (role_ != Role::leader) return delay + allowance_for(write_time_);
+    // An entry may wait for the previous write to end. Followers report only slow writes, so this
+    // member's disk stands in for theirs. Allowing for the whole write would endanger the lease.
+    const Nanos for_disk = std::min(last_write_took_, slow_write()) * 3 / 4;
+    if (role_ != Role::leader) return delay + std::max(for_disk, allowance_for(write_time_));
+    delay += for_disk;
     for (const auto& [id, progress] : leading_.progress)
         delay = std::max(delay, catch_up_limits(progress).delay);
     return delay;

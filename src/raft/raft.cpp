@@ -170,6 +170,7 @@ void Raft::persisted(Moment now, Index last_persisting, Term term) {
     if (done == persisting_.end()) return;
     if (done->idle_outputs == 0) {
         const Nanos took = now.monotonic - done->since;
+        last_write_took_ = took;
         write_time_ = took < slow_write() ? Nanos{} : std::min(took, max_write_time);
     }
     // Outputs reach the disk in their order, so the earlier ones are there too.

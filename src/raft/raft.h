@@ -661,7 +661,8 @@ private:
     std::vector<Outgoing> replies_;  ///< wait for the disk
     Index persisted_ = 0;
     std::deque<Persisting> persisting_;
-    Nanos write_time_{};  ///< of the last write, or 0 if that took less than slow_write()
+    Nanos write_time_{};       ///< of the last write, or 0 if that took less than slow_write()
+    Nanos last_write_took_{};  ///< the same, even if it was fast
     bool disk_stalled_ = false;
 };
 

@@ -77,7 +77,7 @@ TEST(SendWindow, BeginsSmallAgainAfterAPause) {
     link.run_for(1s);
     link.window.acknowledge(link.now, link.offset, link.limits);
     EXPECT_EQ(link.window.next_piece(link.now + 900ms, link.limits), 64U << 10);
-    EXPECT_EQ(link.window.next_piece(link.now + 1100ms, link.limits), 1024U);
+    EXPECT_EQ(link.window.next_piece(link.now + 1100ms, link.limits), 2048U);
 }
 
 }  // namespace
