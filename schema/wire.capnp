@@ -532,6 +532,7 @@ struct Inspect {
   view @6 :UInt64;
   parts @7 :List(Log.RegistryPart);  # for `change`: the transaction to apply
   polls @8 :Bool;               # for `status`: return poll records instead; an older member returns its status
+  paced @9 :Bool;               # for `registry`: the member may shorten pages to suit the link
 
   enum Subject { status @0; elections @1; registry @2; change @3; }
 }

@@ -141,7 +141,11 @@ Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint
                            .reply_to = {},
                            .path = path,
                            .levels = levels,
-                           .view = observe::random_number()};
+                           .view = observe::random_number(),
+                           .paced = true};
+    // `enough_bytes` ends the read where a full-sized page would end, whatever the link's rate.
+    std::size_t page_nodes = 0;
+    std::size_t page_bytes = 0;
     for (bool more = true; more;) {
         auto answer = impl_->ask(question);
         if (!answer) return answer.error();
@@ -151,12 +155,19 @@ Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint
         if (page == nullptr) return wrong_answer();
         if (all.nodes.empty()) all.changed_at = page->changed_at;
         for (const wire::RegistryNode& node : page->nodes) {
+            if (page_nodes == wire::RegistryPage::most_nodes ||
+                (page_nodes > 0 && page_bytes + node.data.size() > wire::RegistryPage::max_bytes)) {
+                if (enough_bytes && bytes >= *enough_bytes) return all;
+                page_nodes = page_bytes = 0;
+            }
+            ++page_nodes;
+            page_bytes += node.data.size();
             bytes += node.path.size() + node.data.size();
             all.nodes.push_back({node.path, std::string(node.data.view()), node.version,
                                  node.ephemeral, node.created_at, node.changed_at, node.created_ms,
                                  node.changed_ms, node.children, node.withheld, node.children_at});
         }
-        more = page->more && !page->nodes.empty() && (!enough_bytes || bytes < *enough_bytes);
+        more = page->more && !page->nodes.empty();
         if (more) question.after = page->nodes.back().path;
     }
     return all;

@@ -496,6 +496,7 @@ struct Writer {
         to.setLevels(m.levels);
         to.setAfter(as_text(m.after));
         to.setView(m.view);
+        to.setPaced(m.paced);
         if (m.parts.empty()) return;  // a null list takes no room
         consensus::write_parts(to.initParts(count_of(m.parts.size())), m.parts);
     }

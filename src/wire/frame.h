@@ -380,6 +380,7 @@ struct Inspect {
     std::uint32_t levels = 0;  ///< how many below it
     std::string after = {};    ///< the last that was read; empty: from the beginning
     std::uint64_t view = 0;    ///< what is asked for with one number is answered from one moment
+    bool paced = false;        ///< the member may shorten pages to suit the link
     // change
     std::vector<registry::Part> parts = {};
 };
@@ -399,6 +400,7 @@ struct RegistryNode {
 /// In the order of their paths, part by part: each behind its parent.
 struct RegistryPage {
     static constexpr std::size_t most_nodes = 1024;
+    static constexpr std::size_t max_bytes = std::size_t{256} << 10;  ///< one node may exceed it
     std::vector<RegistryNode> nodes;
     bool more = false;
     std::uint64_t changed_at = 0;  ///< grows with each change of the whole registry

@@ -31,6 +31,7 @@ Inspect FrameReader::inspect(capn::Inspect::Reader source) const {
             "registry path too long");
     read.levels = source.getLevels();
     read.view = source.getView();
+    read.paced = source.getPaced();
     return read;
 }
 

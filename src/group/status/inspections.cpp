@@ -27,7 +27,7 @@ constexpr std::size_t most_question_bytes = std::size_t{32} << 20;
 /// number of paginated reads for which a version of the tree is kept.
 constexpr std::size_t max_askers = 64;
 /// The limit on the node data in one response.
-constexpr std::size_t page_bytes = std::size_t{256} << 10;
+constexpr std::size_t page_bytes = wire::RegistryPage::max_bytes;
 /// The state kept for a client (a paginated read or a change result) is discarded after this long
 /// without a request. A read that has reached its last page is discarded after half as long.
 constexpr Nanos longest_silence = std::chrono::seconds(10);
@@ -157,8 +157,9 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
     view.window.clear();
     // Only one page is in flight, so it takes both pieces of the window. A read without a view uses
     // as few pages as possible, because the tree may change between them.
-    const std::size_t max_bytes =
-        has_view ? 2 * view.window.next_piece(context_.now(), limits) : page_bytes;
+    const std::size_t max_bytes = has_view && question.paced
+                                      ? 2 * view.window.next_piece(context_.now(), limits)
+                                      : page_bytes;
     std::size_t bytes = 0;
     page.more = registry::read_page(
         view.tree,

@@ -112,6 +112,16 @@ TEST(Inspections, ReadAllRegistryPagesFromOneSnapshot) {
     EXPECT_EQ(first.nodes.size() + rest.nodes.size(), 1501u) << "what came meanwhile isn't in it";
 }
 
+TEST(Inspections, BeginWithASmallPageIfTheClientAllowsIt) {
+    Asked here;
+    for (int i = 0; i < 1500; ++i) here.make("/" + std::to_string(10000 + i));
+    const wire::Inspect question{
+        .subject = Subject::registry, .reply_to = {}, .path = "/", .levels = 1, .paced = true};
+    const auto first = std::get<wire::RegistryPage>(here.ask(question).at(0).body.answer);
+    EXPECT_TRUE(first.more);
+    EXPECT_LT(first.nodes.size(), 50U);
+}
+
 TEST(Inspections, WithholdDataThatIsNotWorldReadable) {
     Asked here;
     here.make("/a", {{"name:ann", registry::may_do_all}});
