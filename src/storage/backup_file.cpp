@@ -96,10 +96,9 @@ public:
             return refusal("it has extra data after byte " + std::to_string(offset_));
 
         info.size = machine->coming_size();
-        for (const consensus::MemberRecord& member : machine->roster()) {
+        for (const consensus::MemberRecord& member : machine->roster())
             info.members.push_back(member.name);
-            if (member.id == source.self) info.member = member.name;
-        }
+        if (const auto* self = machine->find_last_join(source.self)) info.member = self->name;
         if (depth_ == Depth::all)
             describe_machines(*machine, info.machines, [](MemberId) { return false; });
         return Backup{std::move(info), source, std::move(*machine)};
@@ -303,7 +302,7 @@ Result<BackupInfo> BackupWriter::finish() {
     if (failure_) return *failure_;
     auto backup = BackupReader(file_, path_, end_, BackupReader::Depth::roster).read();
     if (!backup) return backup.error();
-    const consensus::MemberRecord* self = backup->machine.find_member(backup->source.self);
+    const consensus::MemberRecord* self = backup->machine.find_last_join(backup->source.self);
     if (self == nullptr || self->role != Role::member) {
         return Error{ErrorCode::unusable_data,
                      std::string("cannot back up the data directory of ") +

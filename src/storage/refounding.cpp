@@ -10,7 +10,7 @@ namespace {
 
 /// Returns the founding record of a new incarnation that continues with `machine`'s data. Its only
 /// member is `self`, under a new id, because a member id is valid in only one incarnation. Fails
-/// unless `self` is a full member in the roster.
+/// unless `self` is or was a full member.
 Result<consensus::Founding> refound(const consensus::StateMachine& machine, MemberId self,
                                     const std::string& path, base::Nanos realtime,
                                     base::Random& random) {
@@ -19,13 +19,8 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
             path,
             "no readable file contains the member's id: recover from another member's directory");
     }
-    const consensus::MemberRecord* record = machine.find_member(self);
-    if (record == nullptr) {
-        return unusable_directory(path,
-                                  "it belongs to a member that left the group or was evicted: "
-                                  "recover from another member's directory");
-    }
-    if (record->role != Role::member) {
+    const consensus::MemberRecord* record = machine.find_last_join(self);
+    if (record == nullptr || record->role != Role::member) {
         return unusable_directory(
             path,
             "it belongs to a witness or an observer: recover from the directory of a full member");
@@ -74,6 +69,12 @@ Result<io::LogStore::Write> plan_recovery(const Survey& found, const std::string
     if (!machine) {
         return unusable_directory(
             path, "it has no readable snapshot: recover from another member's directory");
+    }
+    // The group went on without such a member. Only a backup is expected to lack later writes.
+    if (found.stored.self && machine->find_member(found.stored.self) == nullptr) {
+        return unusable_directory(path,
+                                  "it belongs to a member that left the group or was evicted: "
+                                  "recover from another member's directory");
     }
     const Predecessor from{found.stored.self, found.log_state.end.last,
                            std::max(found.stored.hard_state.term, found.stored.base->term)};

@@ -1,6 +1,6 @@
 // quorate backup, restore and inspect with running members.
 #include <atomic>
-#include <future>
+#include <thread>
 
 #include "durable_members.h"
 
@@ -66,10 +66,9 @@ TEST_F(BackupCommands, ContainEveryAcknowledgedWriteWhileTheMemberCompacts) {
     Member& member = start(0, {"--kept-entries", "1000", "--kept-bytes", "1048576"});
     put(member, "/load");
     std::atomic<std::uint64_t> acknowledged = say(member, "first");
-    std::atomic<bool> ends = false;
-    auto load = std::async(std::launch::async, [&] {
+    const std::jthread load([&](const std::stop_token& stop) {
         const std::string set = "set /load " + std::string(60'000, 'x');
-        while (!ends) {
+        while (!stop.stop_requested()) {
             for (int i = 0; i < 4; ++i) member.write_command(set);
             acknowledged = say(member, "written");
         }
@@ -80,8 +79,6 @@ TEST_F(BackupCommands, ContainEveryAcknowledgedWriteWhileTheMemberCompacts) {
         EXPECT_GE(back_up(0)["last_index"], before);
         EXPECT_EQ(run({"inspect", "--input", file_}).status, 0);
     }
-    ends = true;
-    load.get();
 }
 
 TEST_F(BackupCommands, ReportBadArgumentsAndLeaveNothingBehind) {

@@ -88,6 +88,7 @@ public:
         : writer_(folder, owner, 1, {}, {.file_bytes = file_bytes}) {
         consensus::Founding founding = consensus::founded_by(3);
         founding.roster[0].role = role;
+        founding.roster[0].token = 1;
         group_.machine = consensus::StateMachine(founding);
         EXPECT_TRUE(write_metadata(folder, {"plant.A", owner}));
         EXPECT_TRUE(writer_.begin());
@@ -128,6 +129,11 @@ public:
             write({.entries = {{term_, last(), raft::EntryKind::application,
                                 consensus::encode(message), nullptr}}});
         }
+    }
+    void leave() {
+        const consensus::Leave leave{consensus::member(1), Departure::lost};
+        write({.entries = {{term_, ++group_.index, raft::EntryKind::command,
+                            consensus::encode(leave), nullptr}}});
     }
     void compact() {
         writer_.compact(snapshot());
@@ -344,6 +350,17 @@ TEST_F(Backups, RefuseAWitnessAnObserverAndADamagedLog) {
     std::fstream(newest("log-"), std::ios::in | std::ios::out).seekp(300).write("damage", 6);
     expect_refusal(back_up_data(path_, file_), "is damaged at byte");
     EXPECT_EQ(std::distance(std::filesystem::directory_iterator(root_), {}), 1);
+}
+
+TEST_F(Backups, AcceptALogThatEndsWithTheMembersDeparture) {
+    sim::CutFolder folder;
+    NumberedLog log(folder);
+    log.append(3);
+    log.leave();
+    const auto written = back_up(folder);
+    ASSERT_TRUE(written) << written.error().message;
+    const auto restored = restore_data(file_, restored_);
+    EXPECT_TRUE(restored) << restored.error().message;
 }
 
 TEST_F(Backups, NeverReplaceAFile) {
