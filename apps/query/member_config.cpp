@@ -20,8 +20,9 @@ std::string own_address(const Values& file) {
     const std::string host = listen.substr(0, colon);
     const std::string port = listen.substr(colon);
     if (port == ":0" || port == ":*") return "";
-    if (host == "tcp://*" || host == "tcp://0.0.0.0") return "tcp://127.0.0.1" + port;
-    return host == "tcp://[::]" ? "tcp://[::1]" + port : listen;
+    // A member that listens on [::] also accepts IPv4, and not every host has ::1.
+    const bool is_wildcard = host == "tcp://*" || host == "tcp://0.0.0.0" || host == "tcp://[::]";
+    return is_wildcard ? "tcp://127.0.0.1" + port : listen;
 }
 
 }  // namespace
