@@ -124,8 +124,7 @@ struct ReplicatedOptions {
 /// none.
 ///
 /// Any thread may call submit(), retry(), sync(), remove(), is_current(), common_version() and confirm_update().
-/// All other
-/// functions must be called on the component's thread. None of them blocks.
+/// All other functions must be called on the component's thread. None of them blocks.
 class Replicated {
 public:
     /// Starts the replica in the next dispatch. `machine` must be in its initial state, and must

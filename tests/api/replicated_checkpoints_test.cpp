@@ -1,7 +1,6 @@
 // Tests what periodic checkpoints upload, and snapshots that are taken in the background.
 #include <stdexcept>
 
-#include "quorate/metrics_server.h"
 #include "table_group.h"
 
 namespace quorate::testing {
@@ -137,9 +136,6 @@ TEST(TransferMetrics, ShowAnUploadAndANewcomersSnapshot) {
                 EXPECT_LT(each.done_bytes, each.total_bytes);
                 EXPECT_NEAR(static_cast<double>(each.total_bytes), 2e6, 1e4);
                 EXPECT_GT(each.bytes_per_second, 0);
-                EXPECT_NE(prometheus_text("plant.A", plant.group(i).metrics())
-                              .find("quorate_transfer_done_bytes{"),
-                          std::string::npos);
                 return true;
             }
         }

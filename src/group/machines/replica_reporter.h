@@ -65,7 +65,7 @@ private:
         /// For example, it is 2 if three such replicas have stopped and one member is missing from
         /// the roster. limit_absent() restarts its timer when this value grows.
         std::int64_t surplus = 0;
-        std::size_t lost_observers = 0;  ///< the size of Control::lost_observers at the last check
+        std::size_t lost_observers = 0;  ///< grows with Control::lost_observers
         Nanos forget_observers_at = base::never;
         std::uint64_t logged_errors = 0;
         Nanos log_due = base::long_ago;

@@ -52,6 +52,14 @@ TEST(PrometheusText, HasOneLineASeries) {
     }
 }
 
+TEST(PrometheusText, ShowsARunningTransfer) {
+    GroupMetrics metrics = sample();
+    metrics.transfers.push_back({TransferKind::upload, {}, "table", 30, 100, 10});
+    EXPECT_TRUE(holds_line(
+        prometheus_text("a.A", metrics),
+        R"(quorate_transfer_done_bytes{group="a.A",kind="upload",name="table",id=""} 30)"));
+}
+
 TEST(PrometheusText, NamesTheOldestReleaseOnlyIfItIsKnown) {
     GroupMetrics metrics = sample();
     EXPECT_EQ(prometheus_text("a.A", metrics).find("release=\""), std::string::npos);
