@@ -174,7 +174,8 @@ static void restores_a_state_machine_from_the_data_directory_after_a_restart(voi
         quorate_options* options = options_for(1);
         OK(quorate_options_set_int(options, "durable", 1));
         // The second run must find the first one's data, so both options name the same directory.
-        OK(quorate_options_set_string(options, "coordinator_data_dir", run == 1 ? "data" : "unused"));
+        OK(quorate_options_set_string(options, "coordinator_data_dir",
+                                      run == 1 ? "data" : "unused"));
         if (run == 2) {
             char directory[32];
             snprintf(directory, sizeof directory, "data/c.%d", (int)getpid());  // see join_member()
