@@ -47,7 +47,8 @@ TEST(SendWindow, FillsALinkOfAnyRateWithinTheAllowedDelay) {
             WindowedLink link{.rate = rate, .round_trip = round_trip};
             link.run_for(10s);
             EXPECT_GT(link.utilization, 0.93) << rate;
-            EXPECT_LT(link.longest, 55ms + round_trip) << rate;
+            const Nanos fastest_piece = round_trip + Nanos(2048s) / rate;
+            EXPECT_LT(link.longest, fastest_piece + link.limits.delay * 9 / 8) << rate;
         }
     }
 }

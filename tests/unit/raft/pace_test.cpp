@@ -206,7 +206,8 @@ TEST_F(Paced, WhereTheOthersStopItIsGivenAllWithinATenthOfAHeartbeat) {
 
 TEST_F(Paced, WhoIsToLeadIsWaitedFor) {
     EXPECT_TRUE(solo.raft.transfer_leadership(solo.now, member(3)));
-    EXPECT_EQ(given_by([&] { solo.turn(); }), 6u) << "a piece with each turn";
+    EXPECT_EQ(given_by([&] { solo.turn(); }), 3u);
+    EXPECT_EQ(given_by([&] { solo.acknowledge(3); }), 3u) << "without waiting for a commit";
 }
 
 TEST_F(Paced, TheLogIsToBeKeptForWhoIsBehindAndAnswers) {
@@ -271,7 +272,10 @@ TEST_F(PacedState, ComesInChunksWithTheCommits) {
     const std::size_t before = chunks();
     solo.turn();
     EXPECT_EQ(chunks(), before);
-    for (int i = 0; i < 20; ++i) commit_one();
+    for (int i = 0; i < 20; ++i) {
+        commit_one();
+        take_chunk();
+    }
     const std::size_t bytes = 20 * (counted_bytes(Entry{}) + 1);
     EXPECT_NEAR(static_cast<double>(chunks() - before), bytes * 1.5 / 300, 1.0);
     EXPECT_EQ(solo.raft.needed_after(solo.now), solo.raft.log().snapshot()->index)

@@ -45,7 +45,7 @@ TEST(Snapshot, WithinTheKeptEntriesTheLogIsEnough) {
     EXPECT_EQ(cluster.node(away).restored_at, 0u);
 }
 
-TEST(Snapshot, IsSentToWhoHasNoStateAtAllAtMostOnceInElectionMin) {
+TEST(Snapshot, IsRepeatedToAMemberWithoutStateOnlyAfterItReportsALoss) {
     Solo solo;
     solo.win_election();
     AppendReply outside;  // knows no term of this incarnation
@@ -59,9 +59,15 @@ TEST(Snapshot, IsSentToWhoHasNoStateAtAllAtMostOnceInElectionMin) {
     outside.sent = solo.last<Append>(2)->sent;
     solo.hear(2, outside);
     EXPECT_EQ(solo.count<InstallSnapshot>(2), 1u);
-    solo.wait(100ms);
-    solo.hear(2, outside);
-    EXPECT_EQ(solo.count<InstallSnapshot>(2), 2u);
+    solo.wait(101ms);
+    solo.raft.tick(solo.now);
+    solo.turn();
+    ASSERT_EQ(solo.count<InstallSnapshot>(2), 2u);
+    const InstallSnapshot probe = *solo.last<InstallSnapshot>(2);
+    EXPECT_FALSE(probe.done);
+    solo.hear(2, SnapshotReply{probe.term, probe.snapshot->index, 0, probe.sent});
+    ASSERT_EQ(solo.count<InstallSnapshot>(2), 3u);
+    EXPECT_TRUE(solo.last<InstallSnapshot>(2)->done);
     AppendReply installed;
     installed.term = solo.raft.term();
     installed.accepted = installed.promise = true;
