@@ -69,7 +69,10 @@ void StateMachine::take(std::uint64_t index, const Join& command, Effects& effec
     });
     if (known != roster_.end()) {
         const bool started_again = known->run < member.run;
-        if (known->endpoint == member.endpoint && !started_again) return;
+        // Release 0.2.0 drops start tokens, so the leader supplies them later.
+        const bool adds_token = known->run == member.run && known->token == 0 && member.token != 0;
+        if (known->endpoint == member.endpoint && !started_again && !adds_token) return;
+        if (adds_token) known->token = member.token;
         if (started_again) {
             // Its own word: whatever the former process held, nobody holds now.
             end_session(index, member.id, Departure::left);

@@ -1,6 +1,7 @@
 #include "group/membership/admission.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "consensus/seats.h"
 #include "group/membership/discovery_rules.h"
@@ -10,7 +11,12 @@ namespace quorate::group {
 
 namespace {
 constexpr std::size_t max_newcomers = 1024;
+
+/// Returns 0 if the simulator runs this member as a release without start tokens.
+std::uint32_t token_of(const Context& context, base::Start start) {
+    return context.options.level >= consensus::level_of_start_tokens ? start.token : 0;
 }
+}  // namespace
 
 std::string outdated_level_message(const std::string& group) {
     return "the group " + group +
@@ -173,7 +179,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
                               {},
                               start.run,
                               request.self.level,
-                              start.token}});
+                              token_of(context_, start)}});
 }
 
 bool Admission::all_heard_since(Nanos moment, const std::function<bool(Role)>& counts) const {
@@ -190,6 +196,8 @@ void Admission::on_heartbeat() {
         return entry.second.last_asked + timeout < context_.now();
     });
     context_.clear_seat_check();
+    const bool all_keep_tokens = group_.machine->level_of_all() >= consensus::level_of_start_tokens;
+    tokens_were_dropped_ |= !all_keep_tokens;
     if (!group_.leads() || !group_.raft->established() || group_.raft->handing_on()) return;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
@@ -208,20 +216,27 @@ void Admission::on_heartbeat() {
                           (silent ? ": peer timeout expired" : ": declared dead"));
         propose_(consensus::Leave{member.id, Departure::lost});
     }
-    for (const MemberRecord& member : group_.roster()) note_move(member);
+    // An older member's snapshot may lack tokens that this leader has, so repeat all of them once.
+    const bool repeats_tokens = all_keep_tokens && std::exchange(tokens_were_dropped_, false);
+    for (const MemberRecord& member : group_.roster()) update_record(member, repeats_tokens);
     keep_seats();
     raise_level();
     if (!group_.machine->growing()) return;
     if (const auto finish = sizes_.finish(may_seat_all())) propose_(*finish);
 }
 
-/// Proposes a Join that updates the roster if `member` has a new endpoint. Does nothing while a
-/// Join or Leave for the member is pending: a second Join would be redundant, and a Join after a
-/// Leave would readmit the member.
-void Admission::note_move(const MemberRecord& member) {
+/// Proposes a Join that updates the roster if `member` has a new endpoint, or a start token that
+/// the roster lacks or that the caller wants to repeat. Does nothing while a Join or Leave for the
+/// member is pending: a second Join would be redundant, and a Join after a Leave would readmit the
+/// member.
+void Admission::update_record(const MemberRecord& member, bool repeats_token) {
     const std::string& endpoint =
         member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member);
-    if (endpoint == member.endpoint) return;
+    const base::Start running =
+        member.id == context_.self ? context_.start() : peers_.start_of(member.id);
+    const bool adds_token = member.token == 0 && running.run == member.run;
+    const std::uint32_t token = adds_token ? token_of(context_, running) : member.token;
+    if (endpoint == member.endpoint && (token == 0 || !(adds_token || repeats_token))) return;
     // Skip a member that has restarted, because its own JoinRequest will update the endpoint.
     if (member.id == context_.self ? member.run < context_.run
                                    : sender_.has_started_since(member)) {
@@ -235,14 +250,8 @@ void Admission::note_move(const MemberRecord& member) {
             (join && join->member.id == member.id) || (leave && leave->member == member.id);
     });
     if (under_way) return;
-    propose_(consensus::Join{{member.id,
-                              member.name,
-                              endpoint,
-                              member.role,
-                              {},
-                              member.run,
-                              member.level,
-                              member.token}});
+    propose_(consensus::Join{
+        {member.id, member.name, endpoint, member.role, {}, member.run, member.level, token}});
 }
 
 /// Proposes a higher protocol level once the roster has reached the group's size and every member

@@ -50,7 +50,7 @@ private:
                   wire::JoinReply& reply);
     std::optional<std::string> find_difference_in(const GroupSpec& theirs) const;
     bool all_heard_since(Nanos moment, const std::function<bool(Role)>& counts) const;
-    void note_move(const MemberRecord& member);
+    void update_record(const MemberRecord& member, bool repeats_token);
     void keep_seats();
     bool may_seat_all() const;
     std::uint32_t max_seats(const std::function<bool(MemberId)>& is_alive);
@@ -72,6 +72,9 @@ private:
     ResizeTracker& sizes_;
     Propose propose_;
     Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
+    /// True if the roster has had a member without support for start tokens since this member last
+    /// repeated them.
+    bool tokens_were_dropped_ = false;
     std::map<MemberId, Newcomer> newcomers_;
     /// For each member being evicted, the earliest time to propose its Leave again.
     std::map<MemberId, Nanos> evicting_;

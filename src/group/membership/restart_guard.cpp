@@ -36,7 +36,8 @@ base::Start RestartGuard::logged_start(MemberId id) const {
     base::Start start = group_.machine->last_start(id);
     group_.for_each_unapplied([&](const consensus::Command& command) {
         const auto* join = std::get_if<consensus::Join>(&command);
-        if (join != nullptr && join->member.id == id && join->member.run > start.run)
+        if (join == nullptr || join->member.id != id) return;
+        if (join->member.run > start.run || (join->member.run == start.run && start.token == 0))
             start = join->member.start();
     });
     return start;

@@ -56,6 +56,21 @@ TEST(Roster, FollowsAMemberThatMoved) {
     EXPECT_EQ(group.machine.find_member(member(2))->role, Role::member);
 }
 
+TEST(Roster, AcceptsAMissingStartTokenOnlyForTheRecordedRun) {
+    GroupStory group(3);
+    const auto join = [&](base::Start start) {
+        MemberRecord restarted = record(2);
+        restarted.run = start.run;
+        restarted.token = start.token;
+        group.apply(Join{restarted});
+        return group.machine.last_start(member(2));
+    };
+    EXPECT_EQ(join({2, 0}), (base::Start{2, 0}));
+    EXPECT_EQ(join({1, 7}), (base::Start{2, 0}));
+    EXPECT_EQ(join({2, 8}), (base::Start{2, 8}));
+    EXPECT_EQ(join({2, 9}), (base::Start{2, 8}));
+}
+
 TEST(Roster, HasPlacesForTheDeploymentAndForObserversBesides) {
     GroupStory group(2, {.size = 3});
     EXPECT_NE(only<RosterJoined>(group.join(3, Role::witness)), nullptr);
