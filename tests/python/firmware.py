@@ -1,0 +1,80 @@
+"""An appliance's program with a replicated set, for appliances.py. It also runs with the packages of earlier releases.
+
+Its argument is a JSON object of options. It replies to each line of its input with one line."""
+
+import json
+import select
+import sys
+
+import quorate
+
+options = json.loads(sys.argv[1])
+version = options["replicated"]["version"]
+
+
+class Items(quorate.StateMachine):
+    """Version 2 has another snapshot format, which version 1 cannot read."""
+
+    items = frozenset()
+
+    def apply(self, command, info):
+        self.items |= {command.decode()}
+        return ""
+
+    def snapshot(self):
+        return json.dumps(sorted(self.items) if version == 1 else {"items": sorted(self.items)})
+
+    def restore(self, snapshot):
+        stored = json.loads(snapshot)
+        if isinstance(stored, dict) and version == 1:
+            raise ValueError("the snapshot is of version 2")
+        self.items = frozenset(stored["items"] if isinstance(stored, dict) else stored)
+
+
+def add(item):
+    """Stores `item` in the state machine and in the registry."""
+    group.wait(replica.submit(item))
+    try:
+        group.wait(group.registry().create("/" + item))
+    except quorate.Error as error:
+        if error.code != quorate.ErrorCode.node_exists:
+            raise
+    return True
+
+
+def state():
+    return {"current": replica.is_current(), "leads": group.am_leader(), "may_fail": group.status().may_fail,
+            "items": sorted(machine.items), "nodes": sorted(node.name() for node in group.registry().find("/").children())}
+
+
+def confirm():
+    replica.confirm_update()
+    return True
+
+
+def on_refused(event):
+    print("refused", event.reason, flush=True)
+
+
+coordinator = quorate.Coordinator(**options["coordinator"])
+group = coordinator.join_group(
+    "plant", options["instance"], **options["group"], durable=True, timing=quorate.Timing(0.05, 0.5, 1.0, 5.0),
+    security=quorate.Security(quorate.load_secret_key(options["key"]), options["authorized_keys"]))
+group.on_refused(on_refused)
+machine = Items()
+replica = quorate.Replicated(group, "items", machine, **options["replicated"])
+replica.on_error(lambda error: print("replica error:", error, flush=True))
+while True:
+    coordinator.dispatch(0.02)
+    if not select.select([sys.stdin], [], [], 0)[0]:
+        continue
+    request, *arguments = sys.stdin.readline().split() or ["stop"]
+    if request == "stop":
+        break
+    try:
+        reply = {"add": add, "state": state, "confirm": confirm}[request](*arguments)
+    except quorate.Error as error:
+        print(request, "failed:", error, flush=True)
+        reply = False
+    print("reply", json.dumps(reply), flush=True)
+coordinator.close()
