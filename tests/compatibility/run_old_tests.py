@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the API, kit, C and Python tests and the examples of release 0.2.0 against the working tree's library.
+"""Runs the API, kit, C and Python tests and the examples of release 0.3.0 against the working tree's library.
 
 Exits with 1 if a test fails that corrected.txt does not list, or if a listed test does not fail."""
 
@@ -9,14 +9,12 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
-RELEASE = "0599c711"
+RELEASE = "e5af564d"
 ROOT = Path(__file__).resolve().parents[2]
 TREE = ROOT / "build/compatibility"
 # The tests also compile the code in the manual.
 FROM_RELEASE = ["tests", "examples", "docs", "README.md"]
 SUITES = ["api", "kit", "c", "examples", "python"]
-# Later commits that remove a race from one of the release's tests, and change no expectation.
-TEST_FIXES = ["4ce7c7fd"]
 
 
 def assemble_tree() -> None:
@@ -28,9 +26,6 @@ def assemble_tree() -> None:
     for name in FROM_RELEASE:
         shutil.rmtree(TREE / name, ignore_errors=True)
     subprocess.run(["tar", "-x", "-C", TREE], input=archive.stdout, check=True)
-    for commit in TEST_FIXES:
-        fix = subprocess.check_output(["git", "-C", ROOT, "diff-tree", "-p", commit, "--", "tests"])
-        subprocess.run(["patch", "-p1", "-d", TREE], input=fix, check=True)
     for entry in ROOT.iterdir():
         if entry.name not in (*FROM_RELEASE, "build", ".git") and not (TREE / entry.name).is_symlink():
             (TREE / entry.name).symlink_to(entry)

@@ -1,0 +1,70 @@
+"""Updates groups of real processes from earlier releases, and rolls them back. run_rollback_tests.py builds those releases."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from appliances import CURRENT, Site
+from members import until
+
+RELEASES = Path(__file__).parents[2] / "build/releases"
+PREVIOUS = RELEASES / "0.3.0/build/python"
+WITHOUT_START_TOKENS = RELEASES / "0.2.0/build/python"
+
+
+def boot_in_turn(site, package, end):
+    for machine in site.machines:
+        getattr(machine, end)()
+        machine.boot(package)
+        site.check()
+
+
+@pytest.mark.parametrize("size", [1, 2, 3, 12])
+@pytest.mark.parametrize("end", ["stop", "kill"])
+@pytest.mark.parametrize("founder", [PREVIOUS, CURRENT], ids=["updated", "founded_by_this_release"])
+def test_a_group_returns_to_the_previous_release(tmp_path, size, end, founder):
+    with Site(tmp_path, size) as site:
+        for machine in site.machines:
+            machine.boot(founder)
+        site.check()
+        boot_in_turn(site, CURRENT, "stop")
+        boot_in_turn(site, PREVIOUS, end)
+
+        boot_in_turn(site, CURRENT, "stop")
+        site.write(site.machines[0])
+        if end == "kill":
+            site.cut_power()
+        else:
+            for machine in site.machines:
+                machine.stop()
+        for machine in site.machines:
+            machine.boot(PREVIOUS)
+        site.check()
+
+
+def test_a_directory_from_before_the_update_from_0_2_0_is_refused(tmp_path):
+    with Site(tmp_path, 3) as site:
+        for machine in site.machines:
+            machine.boot(WITHOUT_START_TOKENS)
+        site.check()
+        # The leader is updated last, so it admits the others without their tokens.
+        restored, lagging, leader = sorted(site.machines, key=lambda machine: machine.ask("state")["leads"])
+        copy = tmp_path / "copy"
+        for machine in (restored, lagging, leader):
+            machine.stop()
+            if machine is restored:
+                shutil.copytree(restored.data_dir, copy)
+            machine.boot()
+            site.check()
+
+        lagging.kill()
+        site.write(leader)
+        leader.kill()
+        restored.kill()
+        shutil.rmtree(restored.data_dir)
+        copy.rename(restored.data_dir)
+        restored.boot()
+        lagging.boot()
+        until(lambda: restored.program.all("refused (.*outdated copy.*)"))
+        leader.boot()
+        site.await_writes(lagging)
