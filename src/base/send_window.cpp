@@ -20,11 +20,11 @@ std::size_t SendWindow::next_piece(Nanos now, const Limits& limits) {
     }
     // With two pieces in flight, the link carries one while the other is acknowledged. A window
     // that is too small for two is sent as one piece, because only bytes in flight can make it
-    // grow.
+    // grow. Another piece may follow if the caller has used at most half of that window.
     const std::size_t size = std::min(size_, limits.max_bytes);
     const std::size_t piece =
         std::min(size < 2 * min_piece_bytes ? size : size / 2, limits.max_piece_bytes);
-    return pieces_.empty() || in_flight_ + piece <= size ? piece : 0;
+    return in_flight_ + std::min(piece, size / 2) <= size ? piece : 0;
 }
 
 void SendWindow::sent(Nanos now, std::uint64_t position, std::size_t bytes) {

@@ -206,8 +206,7 @@ TEST_F(Paced, WhereTheOthersStopItIsGivenAllWithinATenthOfAHeartbeat) {
 
 TEST_F(Paced, WhoIsToLeadIsWaitedFor) {
     EXPECT_TRUE(solo.raft.transfer_leadership(solo.now, member(3)));
-    EXPECT_EQ(given_by([&] { solo.turn(); }), 3u);
-    EXPECT_EQ(given_by([&] { solo.acknowledge(3); }), 3u) << "without waiting for a commit";
+    EXPECT_EQ(given_by([&] { solo.turn(); }), 6u) << "a piece with each turn";
 }
 
 TEST_F(Paced, TheLogIsToBeKeptForWhoIsBehindAndAnswers) {
