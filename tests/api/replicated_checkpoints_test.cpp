@@ -147,7 +147,8 @@ TEST(TransferMetrics, ShowAnUploadAndANewcomersSnapshot) {
     plant.stop(2);
     plant.start(2);
     EXPECT_TRUE(plant.await([&] { return shows(TransferKind::snapshot, "host-2"); }));
-    EXPECT_NE(plant.group(2).status().waiting_for.find("bytes have arrived"), std::string::npos);
+    EXPECT_TRUE(plant.await(
+        [&] { return plant.group(2).status().waiting_for.ends_with("bytes have arrived"); }));
 }
 
 TEST_F(LargeTable, ABackgroundSnapshotHasTheStateOfItsCheckpoint) {

@@ -8,6 +8,9 @@ namespace quorate::group {
 
 namespace {
 
+/// A snapshot of this size costs less than the entries that compare it.
+constexpr std::uint64_t negligible_bytes = 256;
+
 bool contradicts(const io::LocalSnapshot& own, const consensus::SnapshotReport& other) {
     if (!other.has_snapshot || other.checksum == own.report.checksum ||
         other.version < own.report.version || other.failures != own.report.failures) {
@@ -210,7 +213,7 @@ bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMa
     const consensus::SnapshotReport& chosen = *checkpoint.chosen;
     // The upload may cost up to twice the commands that it replaces, or reach their threshold.
     const std::uint64_t command_bytes = checkpoint.offset - machine.commands.begin();
-    if (2 * command_bytes >= chosen.total_bytes ||
+    if (std::max(2 * command_bytes, negligible_bytes) >= chosen.total_bytes ||
         command_bytes >= std::max(replica.snapshot_after_bytes, control.snapshot.size() / 2))
         return true;
     // This includes stored commands that are newer than the stored snapshot, because only a replica
