@@ -118,13 +118,16 @@ void erase_note(UserMachine::Control& control, MemberId member) {
     std::erase_if(control.notes, [member](const auto& note) { return note.replica == member; });
 }
 
-/// Records that a replica with `version` has started. A restart can change a member's id, so this
+/// Records that the replica of `note` has started. A restart can change a member's id, so this
 /// function guesses which of the expected replicas it is, in this order:
-/// - a stopped replica (Control::absent) with the same version;
+/// - a stopped replica (Control::absent) with the version that it runs, because a replica that has
+///   confirmed its update is unconfirmed again after a restart;
+/// - a stopped replica with the version to which it may fall back;
 /// - the stopped replica with the lowest version, which was presumably upgraded;
 /// - a replica that has never run before (Control::unseen).
-void record_arrival(UserMachine::Control& control, std::uint32_t version) {
-    const auto same = std::ranges::find(control.absent, version);
+void record_arrival(UserMachine::Control& control, const ReplicaNote& note) {
+    auto same = std::ranges::find(control.absent, note.running_version());
+    if (same == control.absent.end()) same = std::ranges::find(control.absent, note.version);
     if (!control.absent.empty()) {
         control.absent.erase(same != control.absent.end() ? same : control.absent.begin());
     } else if (control.unseen > 0) {
@@ -140,7 +143,7 @@ void set_note(UserMachine& machine, const ReplicaNote& note) {
         for (CommandVersions* versions : {&control.before_checkpoint, &control.after_checkpoint})
             versions->submitter = std::min(versions->submitter, note.version);
     }
-    if (is_first && !note.observer) record_arrival(control, note.version);
+    if (is_first && !note.observer) record_arrival(control, note);
     erase_note(control, note.replica);
     control.notes.insert(
         std::ranges::lower_bound(control.notes, note.replica, {}, &ReplicaNote::replica), note);

@@ -92,8 +92,8 @@ struct UserMachine {
         /// The number of full members (neither witnesses nor observers) that are expected to run a
         /// replica, but have not announced one since the machine was created.
         std::uint32_t unseen = 0;
-        /// Like `absent`, for the observers that were evicted. The members clear the list after a
-        /// while, because they cannot recognize an observer that returns.
+        /// Like `absent`, for observers that were evicted or left unconfirmed. The members clear
+        /// the list after a while, because they cannot recognize an observer that returns.
         std::vector<std::uint32_t> lost_observers = {};
 
         bool has_replica(MemberId id) const;

@@ -66,6 +66,24 @@ TEST_F(ReplicatedRollback, TheHoldEndsWithTheLastConfirmationAndDoesNotReturn) {
     EXPECT_EQ(plant[1].replicated.common_version(), 2U) << "version 1 cannot read the snapshot";
 }
 
+TEST_F(ReplicatedRollback, AConfirmedMachinesRestartKeepsTheHoldOfAnAbsentOne) {
+    update_all(1);
+    for (const std::size_t i : {0, 1}) plant[i].replicated.confirm_update();
+    plant.cluster.run_for(1s);
+    plant.stop(2);
+    plant.cluster.run_for(5s);
+    add(0, 2, 1);
+    plant.cluster.run_for(3s);
+    plant[0].replicated.confirm_update();
+    ASSERT_TRUE(plant.submit(0, "a 1").ok());
+    plant.cluster.run_for(30s);
+    EXPECT_EQ(plant[0].replicated.common_version(), 1U);
+    plant.start(2);
+    add(2, 1);
+    EXPECT_TRUE(plant.await([&] { return plant[2].replicated.is_current(); }));
+    EXPECT_EQ(plant[2].table.sum("a"), 2);
+}
+
 TEST_F(ReplicatedRollback, RejectsARollbackToANewerVersion) {
     add(0, 2, 3);
     EXPECT_EQ(plant[0].replicated.problem().value().code, ErrorCode::bad_argument);
