@@ -46,7 +46,14 @@ std::string add_member_config(po::variables_map& map) {
     if (line.has("connect")) return "";
     const bool has_seeds = line.has("seed");
     for (const char* option : {"seed", "beacon", "beacon-interface"}) copy(option);
-    const std::string own = has_seeds ? "" : own_address(Values{file});
+    // A probe must never report on another member in place of the configured one.
+    const bool is_probe = map.count("ready") > 0 && map["ready"].as<bool>();
+    const std::string own = has_seeds && !is_probe ? "" : own_address(Values{file});
+    if (own.empty() && is_probe) {
+        throw Unusable{
+            "--ready cannot find the member, because the configuration file has no `listen` with a "
+            "fixed port: add one, or use --connect"};
+    }
     if (own.empty()) return own;
     std::vector<std::string> seeds;
     if (line.has("seed")) seeds = map["seed"].as<std::vector<std::string>>();

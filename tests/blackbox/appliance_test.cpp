@@ -46,6 +46,18 @@ TEST_F(Appliance, IsReadyWithoutAQuorumInALeaderlessGroup) {
     await_readiness(Member("alone", {"--kind", "membership"}), 0);
 }
 
+TEST_F(Appliance, AProbeReachesAMemberWithAWildcardAddressOverIpv4) {
+    const Member member("alone", {"--kind", "membership"});
+    await_readiness(member, 0);
+    std::filesystem::create_directories(folder_);
+    const std::string config = folder_ / "wildcard.conf";
+    for (const char* host : {"*", "[::]"}) {
+        std::ofstream(config) << "group = test.A\nbeacon = off\nlisten = tcp://" << host
+                              << member.endpoint.substr(member.endpoint.rfind(':')) << '\n';
+        EXPECT_EQ(run({"status", "--ready", "--config", config}).status, 0) << host;
+    }
+}
+
 TEST_F(Appliance, NoOtherMemberRespondsToAProbeInPlaceOfTheConfiguredOne) {
     const Member healthy("healthy", {"--size", "1"});
     await_readiness(healthy, 0);
@@ -58,6 +70,11 @@ TEST_F(Appliance, NoOtherMemberRespondsToAProbeInPlaceOfTheConfiguredOne) {
     const Ended probe = run({"status", "--ready", "--config", config, "--timeout-ms", "300"});
     EXPECT_EQ(probe.status, 69) << probe.output;
     expect_text(probe.errors, {hung.endpoint});
+    const Arguments with_seed{"status",       "--ready", "--config", config,
+                              "--timeout-ms", "300",     "--seed",   healthy.endpoint};
+    EXPECT_EQ(run(with_seed).status, 69);
+    std::ofstream(config) << "group = test.A\nbeacon = off\n";
+    EXPECT_EQ(run(with_seed).status, 64);
 }
 
 }  // namespace
