@@ -219,6 +219,12 @@ Result<BackupInfo> restore_data(const std::string& file, const std::string& path
     std::error_code unknown;
     const bool is_new = !std::filesystem::exists(std::filesystem::symlink_status(path, unknown));
     const Metadata metadata{group.empty() ? backup->info.group : group, random.id<MemberId>()};
+    // A program with CoordinatorOptions::data_dir would ignore the data, and might start empty.
+    if (const auto inner = std::filesystem::path(path) / metadata.group;
+        std::filesystem::is_directory(inner, unknown)) {
+        return unusable_directory(
+            path, "it contains this group's data directory: restore into " + inner.string());
+    }
     if (auto written = write_restored(path, metadata, random, *beginning); !written) {
         if (is_new) remove_if_unused(path);
         return written.error();

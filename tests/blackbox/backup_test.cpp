@@ -111,6 +111,8 @@ TEST_F(BackupCommands, ReportBadArgumentsAndLeaveNothingBehind) {
     expect_failure({"restore", "--data-dir", absent, "--input", file_, "--group", "x"}, 64,
                    "TYPE.INSTANCE");
     EXPECT_FALSE(std::filesystem::exists(absent));
+    std::filesystem::create_directories(absent + "/test.A");
+    expect_failure({"restore", "--data-dir", absent, "--input", file_}, 73, absent + "/test.A");
 }
 
 }  // namespace
