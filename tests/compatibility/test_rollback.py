@@ -12,10 +12,10 @@ PREVIOUS = RELEASES / "0.3.0/build/python"
 WITHOUT_START_TOKENS = RELEASES / "0.2.0/build/python"
 
 
-def boot_in_turn(site, package, end):
+def boot_in_turn(site, package, end, **replicated):
     for machine in site.machines:
         getattr(machine, end)()
-        machine.boot(package)
+        machine.boot(package, **replicated)
         site.check()
 
 
@@ -30,8 +30,9 @@ def test_a_group_returns_to_the_previous_release(tmp_path, size, end, founder):
         boot_in_turn(site, CURRENT, "stop")
         boot_in_turn(site, PREVIOUS, end)
 
-        boot_in_turn(site, CURRENT, "stop")
-        site.write(site.machines[0])
+        boot_in_turn(site, CURRENT, "stop", version=2, rollback_version=1)
+        for _ in range(50):  # enough for a compaction
+            site.write(site.machines[0])
         if end == "kill":
             site.cut_power()
         else:

@@ -27,7 +27,7 @@ class Appliance:
 
     def boot(self, package=CURRENT, instance="A", **replicated):
         options = {
-            "coordinator": {"component": self.name, "listen": self.endpoint, "beacon": "",
+            "coordinator": {"component": self.name, "listen": self.endpoint, "beacon": "", "kept_entries": 100,
                             "seeds": [each.endpoint for each in self.site.machines if each is not self]},
             "instance": instance, "group": {"size": len(self.site.machines), "data_dir": str(self.data_dir)},
             "key": str(self.key), "authorized_keys": str(self.site.keys), "replicated": {"version": 1, **replicated}}

@@ -58,7 +58,9 @@ def test_update_fall_back_confirm_back_up_drill_and_restore(tmp_path):
 
         update(site)
         for machine in site.machines:
-            assert machine.ask("confirm")
+            assert machine.ask("state")["common_version"] < 2
+            machine.ask("confirm")
+        until(lambda: first.ask("state")["common_version"] == 2)
         site.check()
 
         follow(first, "quorate backup --data-dir /data/quorate/plant.A --output /mnt/backups/plant-monday").check_returncode()
