@@ -22,8 +22,9 @@ struct ThinLink {
 
 constexpr std::chrono::seconds transfer_timeout{60};
 
-/// Returns nullopt if the group loses its lease on these links even without a transfer.
-std::optional<Figure> measure_link(const Profile& profile, const ThinLink& link) {
+/// Throws Failed if the group loses its lease even without a transfer, or if the transfer times
+/// out.
+Figure measure_link(const Profile& profile, const ThinLink& link) {
     LanGroup group({.profile = profile.name, .real_time = true, .commit_ms = 200, .mirror_ms = 0});
     const std::size_t first = group.form();
     for (std::size_t host = 0; host < LanGroup::hosts; ++host) {
@@ -40,7 +41,7 @@ std::optional<Figure> measure_link(const Profile& profile, const ThinLink& link)
     group.start_load();
     std::this_thread::sleep_for(2s);
     group.stop_load();
-    if (!group.lease_gaps().empty()) return std::nullopt;
+    if (!group.lease_gaps().empty()) throw Failed("this profile loses its lease even while idle");
 
     group.start_load();
     const std::uint64_t received_before = group.lans().received_bytes(replaced, 0);
@@ -80,13 +81,12 @@ void measure_thin_links(const Profile& profile, const Report& report) {
     for (const auto& [mbit, bytes] :
          {std::pair(2, 2'000'000U), std::pair(10, 5'000'000U), std::pair(100, 20'000'000U)}) {
         for (const std::chrono::milliseconds queue : {20ms, 2000ms}) {
-            if (const auto figure = measure_link(profile, {mbit, bytes, queue})) {
-                report(*figure);
-            } else {
+            try {
+                report(measure_link(profile, {mbit, bytes, queue}));
+            } catch (const Failed& failure) {
                 std::fprintf(stderr,
-                             "quorate bench: skipping %d Mbit/s, at which this profile loses its "
-                             "lease without a transfer\n",
-                             mbit);
+                             "quorate bench: no transfer at %d Mbit/s with a queue of %d ms: %s\n",
+                             mbit, static_cast<int>(queue.count()), failure.what());
             }
         }
     }
