@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds earlier releases from git, and runs test_rollback.py with them and with build/release. Arguments go to pytest."""
+"""Builds earlier releases from git, and runs test_rollback.py with them and build/release. Arguments go to pytest."""
 
 import os
 import subprocess
@@ -22,7 +22,8 @@ def build_release(version: str, commit: str) -> None:
     # Without optimization, the build takes half as long, and these tests wait for timers anyway.
     subprocess.run(["cmake", "--preset", "release", "-B", "build", "-DCMAKE_CXX_FLAGS_RELEASE=-DNDEBUG",
                     "-DQUORATE_BUILD_TESTS=OFF", "-DQUORATE_WERROR=OFF"], cwd=tree, check=True)
-    subprocess.run(["cmake", "--build", "build", "-j", "2", "--target", "quorate_python", "quorate_cli"], cwd=tree, check=True)
+    subprocess.run(["cmake", "--build", "build", "-j", "2", "--target", "quorate_python", "quorate_cli"],
+                   cwd=tree, check=True)
 
 
 def main() -> int:

@@ -1,4 +1,4 @@
-"""Updates groups of real processes from earlier releases, and rolls them back. run_rollback_tests.py builds those releases."""
+"""Updates groups of real processes from earlier releases, and rolls them back. run_rollback_tests.py builds those."""
 
 import shutil
 from pathlib import Path

@@ -44,8 +44,8 @@ def add(item):
 
 def state():
     return {"current": replica.is_current(), "leads": group.am_leader(), "may_fail": group.status().may_fail,
-            "common_version": replica.common_version(),
-            "items": sorted(machine.items), "nodes": sorted(node.name() for node in group.registry().find("/").children())}
+            "common_version": replica.common_version(), "items": sorted(machine.items),
+            "nodes": sorted(node.name() for node in group.registry().find("/").children())}
 
 
 def confirm():

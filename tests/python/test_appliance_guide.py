@@ -33,9 +33,13 @@ def is_ready(machine):
     return follow(machine, "quorate status --ready --config /etc/quorate/plant.conf").returncode == 0
 
 
+def may_fail(machine):
+    return json.loads(follow(machine, "quorate status --config /etc/quorate/plant.conf", "--json").stdout)["may_fail"]
+
+
 def update(site):
     for machine in site.machines:
-        until(lambda: json.loads(follow(machine, "quorate status --config /etc/quorate/plant.conf", "--json").stdout)["may_fail"])
+        until(lambda: may_fail(machine))
         machine.stop()
         assert not is_ready(machine)
         machine.boot(version=2, rollback_version=1)
@@ -63,7 +67,8 @@ def test_update_fall_back_confirm_back_up_drill_and_restore(tmp_path):
         until(lambda: first.ask("state")["common_version"] == 2)
         site.check()
 
-        follow(first, "quorate backup --data-dir /data/quorate/plant.A --output /mnt/backups/plant-monday").check_returncode()
+        follow(first, "quorate backup --data-dir /data/quorate/plant.A "
+               "--output /mnt/backups/plant-monday").check_returncode()
         follow(first, "quorate inspect --input /mnt/backups/plant-monday").check_returncode()
         backed_up = list(site.acknowledged)
 
@@ -79,7 +84,8 @@ def test_update_fall_back_confirm_back_up_drill_and_restore(tmp_path):
         site.cut_power()
         for machine in site.machines:
             shutil.rmtree(machine.data_dir)
-        follow(first, "quorate restore --input /mnt/backups/plant-monday --data-dir /data/quorate/plant.A").check_returncode()
+        follow(first, "quorate restore --input /mnt/backups/plant-monday "
+               "--data-dir /data/quorate/plant.A").check_returncode()
         site.acknowledged = backed_up
         first.boot(version=2)
         site.await_writes(first)
