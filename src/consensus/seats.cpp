@@ -134,6 +134,9 @@ void fill_seats(const StateMachine& machine, const SeatView& view, const Seating
     for (const MemberId& holder : voters) {
         if (machine.find_member(holder) == nullptr || view.dead(holder)) lost.push_back(holder);
     }
+    // An evicted voter that still responds is about to rejoin. Replacing it before a failed voter
+    // would add nothing to the quorum.
+    std::stable_partition(lost.begin(), lost.end(), [&](MemberId id) { return !view.alive(id); });
     for (const MemberRecord& member : machine.roster()) {
         if (!may_sit(member, view)) continue;
         const MemberId candidate = member.id;

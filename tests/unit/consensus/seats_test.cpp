@@ -70,6 +70,15 @@ TEST(Newcomer, TakesOverTheSeatOfALostVoter) {
     expect_plan(plan(group, {.voters = {1, 2, 3}, .learners = {4}}), {1, 4, 3}, {});
 }
 
+TEST(Newcomer, ReplacesAFailedVoterBeforeAnEvictedOneThatResponds) {
+    GroupStory group(4, {.size = 4});
+    group.leave(2);
+    group.leave(3);
+    group.join(5);
+    expect_plan(plan(group, {.voters = {1, 2, 3, 4}, .learners = {5}, .dead = {3}}), {1, 2, 5, 4},
+                {});
+}
+
 TEST(Newcomer, TakesOverTheSeatOfADeadVoterThatIsInTheRosterStill) {
     GroupStory group(3, {.size = 4, .max_voters = 3});
     group.join(4);
