@@ -26,7 +26,7 @@ struct WindowedLink {
             acknowledgements.pop_front();
         }
         utilization = static_cast<double>(window.delivered_bytes() - before) /
-                      static_cast<double>(rate * (time / 1ms) / 1000);
+                      (static_cast<double>(rate) * std::chrono::duration<double>(time).count());
     }
 
     std::uint64_t rate = 250'000;  ///< bytes per second
