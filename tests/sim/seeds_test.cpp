@@ -273,6 +273,10 @@ TEST(Seeds, StaleHellosAndPreVotesDoNotPreventAnElection) {
     expect_packet_seeds_pass({145000747});
 }
 
+TEST(Seeds, HellosThatTriggerHellosDoNotFillASlowLink) {
+    expect_packet_seeds_pass({1798960327});
+}
+
 TEST(Seeds, RetriedVotesDoNotOutgrowASlowLink) {
     expect_packet_seeds_pass({147000469});
 }

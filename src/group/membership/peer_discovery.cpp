@@ -19,6 +19,8 @@ constexpr std::size_t contacts_in_a_frame = 64;
 /// group. Hellos are periodic, so a short list is enough for a member to learn of all peers
 /// eventually.
 constexpr std::size_t contacts_among_members = 2;
+/// The number of heartbeats between Hellos to a peer whose replies arrive too late to count.
+constexpr int late_peer_heartbeats = 4;
 
 /// Returns whether all-to-all Hellos are a significant load on a shared network.
 bool has_many_peers(const Context& context, const Peers& peers) {
@@ -407,8 +409,12 @@ void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) 
         added.needs_founders = true;
     } else if (!known->answered || known->owner != from.sender) {
         // Skip the Hello if one is already in flight. In a large group, allow longer for its reply.
-        const Nanos timeout = known->owner == from.sender ? greeting_beat(context_, peers_)
-                                                          : context_.timing().heartbeat / 4;
+        const Nanos heartbeat = context_.timing().heartbeat;
+        Nanos timeout =
+            known->owner == from.sender ? greeting_beat(context_, peers_) : heartbeat / 4;
+        // Late replies never count, so two peers could answer each other's Hellos with more Hellos
+        // for ever, and keep their link full.
+        if (is_congested(context_)) timeout = std::max(timeout, late_peer_heartbeats * heartbeat);
         if (known->sent_at + timeout < context_.now()) {
             peers_.greet_now(hello.self.endpoint, context_.now());
         }
@@ -461,7 +467,8 @@ void PeerDiscovery::back_off(MemberId id, const std::string& endpoint) {
     if (in_a_crowd(context_, peers_)) return;  // Hellos are already rare
     context_.congested_at = context_.now();
     HelloTarget& target = found->second;
-    target.next_at = std::max(target.next_at, target.sent_at + 4 * context_.timing().heartbeat);
+    target.next_at = std::max(target.next_at,
+                              target.sent_at + late_peer_heartbeats * context_.timing().heartbeat);
 }
 
 const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloReply& reply) {
