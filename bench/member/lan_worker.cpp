@@ -30,6 +30,7 @@ public:
           block_(static_cast<std::size_t>(number_at(given["mirror_bytes"], 0))),
           mirror_(group, "bench", block_.size()) {
         group.on_leader_elected([this](const LeaderElected& event) {
+            reported_term_ = event.term;
             if (event.leader == group_.id()) record("elected");
         });
         group.on_member_left([this](const MemberLeft&) { record("departed"); });
@@ -72,8 +73,11 @@ public:
         if (word == "status") {
             const auto voters = std::ranges::count_if(
                 group_.members(), [](const MemberInfo& each) { return each.voter && each.alive; });
-            WorkerLines::say((has_lease_ ? "status 1 " : "status 0 ") + std::to_string(voters) +
-                             ' ' + std::to_string(outstanding_));
+            // am_leader() can precede the election's event. A measurement that began in between
+            // would count that election as one of its own.
+            const bool leads = has_lease_ && reported_term_ == group_.status().term;
+            WorkerLines::say((leads ? "status 1 " : "status 0 ") + std::to_string(voters) + ' ' +
+                             std::to_string(outstanding_));
         } else if (word == "paths") {
             std::string line = "paths";
             for (const PathStatus& path : group_.metrics().paths) {
@@ -145,6 +149,7 @@ private:
     std::map<std::string, Samples> series_;
     std::int64_t cycle_ms_ = 0;
     std::int64_t outstanding_ = 0;
+    std::uint64_t reported_term_ = 0;  ///< the term of the last LeaderElected event
     bool has_lease_ = false;
     bool is_started_ = false;
 };

@@ -98,7 +98,10 @@ protected:
         EXPECT_FALSE(group_->times("received").empty());
         EXPECT_EQ(group_->lease_gaps().size(), 0U);
         for (const char* series : {"failed", "elected", "departed"}) {
-            EXPECT_EQ(group_->times(series).size(), 0U) << series;
+            for (const std::int64_t at : group_->times(series)) {
+                ADD_FAILURE() << series << ' ' << (at - group_->load_interval().begin) / 1000
+                              << " us after the load began";
+            }
         }
     }
 
