@@ -1,5 +1,5 @@
 // Formats a group's protocol level, and the oldest release that can open its data. `Source` is
-// GroupStatus or KeptData.
+// GroupStatus, KeptData or BackupInfo.
 #pragma once
 
 #include <string>

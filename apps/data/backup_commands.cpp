@@ -6,6 +6,7 @@
 #include <iostream>
 
 #include "apps/common/command_line.h"
+#include "apps/common/level_output.h"
 #include "apps/common/machine_output.h"
 #include "apps/common/manual.h"
 #include "apps/common/option_values.h"
@@ -69,16 +70,18 @@ int report_backup_error(const char* command, const Error& error) {
 }
 
 Json backup_as_json(const BackupInfo& backup) {
-    return {{"group", backup.group},
-            {"size", backup.size},
-            {"members", backup.members},
-            {"member", backup.member},
-            {"taken_at_ms", backup.taken_at_ms},
-            {"last_index", backup.last_index},
-            {"last_term", backup.last_term},
-            {"bytes", backup.bytes},
-            {"may_lag", backup.may_lag},
-            {"machines", describe_machines(backup.machines)}};
+    Json json = {{"group", backup.group},
+                 {"size", backup.size},
+                 {"members", backup.members},
+                 {"member", backup.member},
+                 {"taken_at_ms", backup.taken_at_ms},
+                 {"last_index", backup.last_index},
+                 {"last_term", backup.last_term},
+                 {"bytes", backup.bytes},
+                 {"may_lag", backup.may_lag},
+                 {"machines", describe_machines(backup.machines)}};
+    add_protocol_level(json, backup);
+    return json;
 }
 
 std::string time_of_backup(const BackupInfo& backup) {
@@ -211,7 +214,8 @@ int inspect_backup_file(const std::string& file, bool json) {
     for (const MachineStatus& machine : backup->machines)
         std::cout << "\nmachine   " << readable_machine(machine);
     std::cout << "\nlog       up to entry " << backup->last_index << ", last term "
-              << backup->last_term << '\n';
+              << backup->last_term << '\n'
+              << readable_protocol_level("protocol  ", *backup);
     if (backup->may_lag) std::cout << "warning   " << lag_warning << '\n';
     return exit_ok;
 }

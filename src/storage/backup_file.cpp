@@ -96,6 +96,8 @@ public:
             return refusal("it has extra data after byte " + std::to_string(offset_));
 
         info.size = machine->coming_size();
+        info.protocol_level = machine->level();
+        info.oldest_release = machine->oldest_release();
         for (const consensus::MemberRecord& member : machine->roster())
             info.members.push_back(member.name);
         if (const auto* self = machine->find_last_join(source.self)) info.member = self->name;

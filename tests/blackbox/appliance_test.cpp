@@ -16,11 +16,15 @@ TEST_F(Appliance, StatusAndInspectShowTheProtocolLevelAndTheOldestRelease) {
     expect_text(run({"status", "--connect", first.endpoint}).output, {line});
     const Ended status = run({"status", "--connect", first.endpoint, "--json"});
     stop(0);
-    for (const Json& shown : {Json::parse(status.output), inspected(0)}) {
+    const std::string backup = directory(0) + ".backup";
+    ASSERT_EQ(run({"backup", "--data-dir", directory(0), "--output", backup}).status, 0);
+    const Json backed_up = Json::parse(run({"inspect", "--input", backup, "--json"}).output);
+    for (const Json& shown : {Json::parse(status.output), inspected(0), backed_up}) {
         EXPECT_EQ(shown.at("protocol_level"), 3);
         EXPECT_EQ(shown.at("oldest_release"), "0.3.0");
     }
     expect_text(run({"inspect", "--data-dir", directory(0)}).output, {line});
+    expect_text(run({"inspect", "--input", backup}).output, {line});
 }
 
 /// Repeats `quorate status --ready` until it exits with `wanted` and has printed `message`.
