@@ -63,6 +63,23 @@ bool is_group_name(std::string_view text) {
            is_identifier(text.substr(dot + 1));
 }
 
+std::string quote_for_log(std::string_view text, std::size_t max_bytes) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string quoted = "\"";
+    for (const char each : text.substr(0, max_bytes)) {
+        const auto byte = static_cast<unsigned char>(each);
+        if (byte < 0x20 || byte >= 0x7f) {
+            quoted += {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
+        } else {
+            if (each == '"' || each == '\\') quoted += '\\';
+            quoted += each;
+        }
+    }
+    quoted += '"';
+    if (text.size() > max_bytes) quoted += "... (" + std::to_string(text.size()) + " bytes)";
+    return quoted;
+}
+
 std::string in_milliseconds(std::chrono::nanoseconds time) {
     constexpr std::int64_t per_ms = 1'000'000;
     const std::int64_t ns = time.count();

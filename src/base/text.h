@@ -22,6 +22,9 @@ bool is_name(std::string_view text);
 bool is_group_name(std::string_view text);
 /// Whether `part` is 1 to 64 of letters, digits, `_`, `-`.
 bool is_identifier(std::string_view part);
+/// Returns the first `max_bytes` of `text` in quotes, as printable ASCII, so that text from outside
+/// cannot forge a log line.
+std::string quote_for_log(std::string_view text, std::size_t max_bytes = 256);
 /// "150", "0.25": milliseconds, as the options that end in -ms are given.
 std::string in_milliseconds(std::chrono::nanoseconds time);
 

@@ -6,22 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns the start of `topic` in quotes, as printable ASCII, so that it cannot forge a log line.
 std::string escaped_topic(std::string_view topic) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string text = "\"";
-    for (const char each : topic.substr(0, kept_topic_bytes)) {
-        const auto byte = static_cast<unsigned char>(each);
-        if (byte < 0x20 || byte >= 0x7f) {
-            text += {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
-        } else {
-            if (each == '"' || each == '\\') text += '\\';
-            text += each;
-        }
-    }
-    text += '"';
-    if (topic.size() > kept_topic_bytes) text += "... (" + std::to_string(topic.size()) + " bytes)";
-    return text;
+    return base::quote_for_log(topic, kept_topic_bytes);
 }
 
 std::string member_label(const std::string& name, MemberId id) {
