@@ -205,6 +205,7 @@ void take_tls(ZooSettings& settings, ServeTls& tls) {
     if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
         settings.refuse("ssl.clientAuth", "must be need, want or none, not " + quoted(wanted));
     }
+    tls.reloads = settings.take_switch("client.certReload");
     // The store types are ignored, because the format is derived from the file name.
     settings.take("ssl.keyStore.type");
     settings.take("ssl.trustStore.type");

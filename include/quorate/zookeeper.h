@@ -38,7 +38,15 @@ struct ServeTls {
     std::string trust_password = {};  ///< the password of trust_file [ssl.trustStore.password]
     /// Whether a client certificate is required, optional or not requested. A client that presents
     /// one has the identity x509:SUBJECT in access lists [ssl.clientAuth: need, want, none].
-    enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
+    enum class Certificates : std::uint8_t {
+        needed,
+        asked,
+        none
+    } certificates = Certificates::needed;
+    /// If true, new connections use key_file and trust_file as they were at most a second ago. If
+    /// they are unusable, the server logs a warning and keeps the previous ones
+    /// [client.certReload].
+    bool reloads = false;
 };
 
 /// A server metric, with the name and unit that Apache's server uses. docs/reference/metrics.md

@@ -127,9 +127,9 @@ class Served:
     def running(self):
         return self.process is not None
 
-    def start(self):
+    def start(self, errors=None):
         self.process = subprocess.Popen([os.environ["QUORATE"], "serve", str(self.settings)],
-                                        stdout=subprocess.DEVNULL)
+                                        stdout=subprocess.DEVNULL, stderr=errors)
 
     def run(self):
         if not self.running:

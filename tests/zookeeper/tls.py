@@ -3,6 +3,7 @@ another protocol, is rejected without affecting the others.
 
 The certificates are generated with openssl."""
 
+import pathlib
 import shutil
 import socket
 import ssl
@@ -73,6 +74,43 @@ def check_clients_are_authenticated_by_certificate(folder, port):
     assert ann.call(wire.PING) is not None
 
 
+def check_certificates_are_reloaded(folder):
+    port, secure = servers.free_ports(2)
+    current, trusted = f"{folder}/current.pem", f"{folder}/trusted.pem"
+    shutil.copy(f"{folder}/server.pem", current)
+    shutil.copy(f"{folder}/plant.pem", trusted)
+    server = servers.Served(f"{folder}/{secure}", port, [
+        f"secureClientPort={secure}", f"ssl.keyStore.location={current}", f"ssl.trustStore.location={trusted}",
+        "client.certReload=true"])
+    log = pathlib.Path(f"{folder}/log")
+
+    def shown_name():
+        with tls_of(folder, "ann").wrap_socket(socket.create_connection(("127.0.0.1", secure))) as link:
+            return link.getpeercert()["subject"][-1][0][1]
+
+    with log.open("w") as errors:
+        server.start(errors)
+    try:
+        servers.await_serving(lambda: servers.serves(port), server.process)
+        earlier = wire.Connection(secure, tls=tls_of(folder, "ann"))
+        shutil.copy(f"{folder}/bob.pem", current)
+        servers.await_that(lambda: shown_name() == "bob", "the renewed certificate")
+        assert earlier.call(wire.PING) is not None
+
+        run("openssl", "x509", "-req", "-days", "-1", "-in", f"{folder}/ann.csr", "-CA", f"{folder}/plant.pem",
+            "-CAkey", f"{folder}/plant.key", "-out", f"{folder}/expired.crt")
+        for parts, warning in ((["ann.crt", "bob.key"], "cannot use"), (["expired.crt", "ann.key"], "has expired")):
+            pathlib.Path(current).write_text("".join(pathlib.Path(folder, part).read_text() for part in parts))
+            servers.await_that(lambda: shown_name() == "bob" and warning in log.read_text(), "a warning")
+            assert shown_name() == "bob"
+
+        shutil.copy(f"{folder}/server.pem", current)
+        shutil.copy(f"{folder}/bob.crt", trusted)
+        servers.await_that(lambda: not is_let_in(secure, tls_of(folder, "ann")), "the new trust store")
+    finally:
+        server.stop()
+
+
 def main():
     if shutil.which("openssl") is None:
         servers.skip("openssl isn't there: apt-get install openssl")
@@ -89,6 +127,7 @@ def main():
                 assert is_let_in(port, None), "others go on in clear"
             finally:
                 server.stop()
+        check_certificates_are_reloaded(folder)
     return 0
 
 

@@ -212,6 +212,12 @@ void Sockets::accept(const Listener& listener, base::Nanos now) {
     }
 }
 
+void Sockets::replace_tls(const std::shared_ptr<const TlsContext>& tls) {
+    for (Listener& listener : listeners_) {
+        if (listener.tls) listener.tls = tls;
+    }
+}
+
 void Sockets::receive_sealed(ConnectionId id, Connection& connection, std::string_view bytes,
                              base::Nanos now) {
     const bool was_open = connection.tls->is_open();

@@ -38,6 +38,8 @@ public:
     /// Errors: cannot_bind.
     Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                  std::shared_ptr<const TlsContext> tls = nullptr);
+    /// Uses `tls` for new connections on the TLS sockets. Open connections are unaffected.
+    void replace_tls(const std::shared_ptr<const TlsContext>& tls);
     /// Returns a descriptor that is readable when a socket or a timer needs turn(). It does not
     /// signal the store's updates.
     int descriptor() const { return epoll_.get(); }

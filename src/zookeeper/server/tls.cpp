@@ -141,6 +141,10 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     return std::shared_ptr<const TlsContext>(loaded);
 }
 
+bool TlsContext::has_expired() const {
+    return X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context_.get()))) < 0;
+}
+
 TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.context_.get())) {
     if (!stream_) return;  // out of memory; take() will return false
     SSL_set_bio(stream_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
@@ -205,6 +209,9 @@ void TlsStream::Free::operator()(ssl_st*) const {}
 Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls&) {
     return Error{ErrorCode::bad_argument,
                  "TLS is not available: Quorate was built without OpenSSL"};
+}
+bool TlsContext::has_expired() const {
+    return false;
 }
 TlsStream::TlsStream(const TlsContext&) {}
 bool TlsStream::take(std::string_view, std::string&) {

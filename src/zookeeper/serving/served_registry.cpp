@@ -99,7 +99,9 @@ zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
 
 Result<std::uint16_t> ServedRegistry::listen(const ServeOptions& options) {
     if (options.tls.port != 0) {
-        const auto context = zookeeper::TlsContext::load(options.tls);
+        if (options.tls.reloads) reloader_.emplace(options.tls);
+        const auto context =
+            reloader_ ? reloader_->load() : zookeeper::TlsContext::load(options.tls);
         if (!context) return context.error();
         const auto port = sockets_.listen(options.tls.host, options.tls.port, *context);
         if (!port || options.tls.alone) return port;
@@ -135,8 +137,21 @@ std::set<std::uint64_t> ServedRegistry::connected_servers(std::uint64_t own_id) 
     return ids;
 }
 
+/// Needs no timer, because a new connection causes a turn before it is accepted.
+void ServedRegistry::reload_tls(base::Nanos now) {
+    const auto loaded = reloader_ ? reloader_->poll(now) : std::nullopt;
+    if (!loaded) return;
+    if (!*loaded) {
+        return log(LogModule::net, LogLevel::warning,
+                   loaded->error().message + "; the previous certificates remain in use");
+    }
+    sockets_.replace_tls(**loaded);
+    log(LogModule::net, LogLevel::info, "reloaded the TLS certificates");
+}
+
 void ServedRegistry::turn() {
     const base::Nanos now = group::read_elapsed();
+    reload_tls(now);
     do {
         sockets_.turn(now);
         store_.send();

@@ -16,6 +16,7 @@
 #include "quorate/group.h"
 #include "quorate/zookeeper.h"
 #include "zookeeper/server/sockets.h"
+#include "zookeeper/server/tls_reloader.h"
 #include "zookeeper/serving/client_store.h"
 #include "zookeeper/serving/serving_mode.h"
 
@@ -39,6 +40,7 @@ private:
     std::optional<ServingMode::Mode> mode();
     std::set<std::uint64_t> connected_servers(std::uint64_t own_id) const;
     void notice_status(base::Nanos now);
+    void reload_tls(base::Nanos now);
     void add_metrics(std::vector<ServerMetric>& rows);
     void log(LogModule module, LogLevel level, const std::string& text) const;
 
@@ -59,6 +61,7 @@ private:
     ClientStore store_;
     zookeeper::Server server_;
     zookeeper::Sockets sockets_;
+    std::optional<zookeeper::TlsReloader> reloader_;  ///< Set if ServeTls::reloads is.
 };
 
 }  // namespace quorate::serving

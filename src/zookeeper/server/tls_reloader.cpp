@@ -1,0 +1,43 @@
+#include "zookeeper/server/tls_reloader.h"
+
+#include <sys/stat.h>
+
+namespace quorate::zookeeper {
+
+/// Returns a text that changes whenever one of the files is written, replaced or made readable.
+std::string TlsReloader::stat_files() const {
+    std::string text;
+    for (const std::string* file : {&settings_.key_file, &settings_.trust_file}) {
+        struct stat state {};
+        (void)stat(file->c_str(), &state);
+        text += std::to_string(state.st_ino) + ' ' + std::to_string(state.st_size) + ' ' +
+                std::to_string(state.st_ctim.tv_sec) + ' ' + std::to_string(state.st_ctim.tv_nsec) +
+                '\n';
+    }
+    return text;
+}
+
+TlsReloader::Loaded TlsReloader::load() {
+    attempted_ = stat_files();
+    Loaded loaded = TlsContext::load(settings_);
+    if (!loaded) return loaded;
+    if (current_ && (*loaded)->has_expired() && !current_->has_expired()) {
+        return Error{ErrorCode::bad_argument,
+                     "the certificate in " + settings_.key_file + " has expired"};
+    }
+    current_ = *loaded;
+    return loaded;
+}
+
+std::optional<TlsReloader::Loaded> TlsReloader::poll(base::Nanos now) {
+    if (now < check_at_) return std::nullopt;
+    check_at_ = now + std::chrono::seconds(1);
+    const bool has_changed = stat_files() != attempted_;
+    if (!has_changed && now < retry_at_) return std::nullopt;
+    Loaded loaded = load();
+    retry_at_ = loaded ? base::never : now + std::chrono::seconds(10);
+    if (!loaded && !has_changed) return std::nullopt;
+    return loaded;
+}
+
+}  // namespace quorate::zookeeper
