@@ -33,6 +33,7 @@ struct FrameArrived {
     ConnectionId connection = 0;
     base::PublicKey key = {};     ///< none: members are not authenticated
     bool same_deployment = true;  ///< the sender has proven that it knows the deployment's token
+    bool read_only = false;       ///< `key` allows only queries that change nothing
 };
 /// An incoming connection closed: a reason to look, not proof of anything (rule 7).
 struct ConnectionClosed {
@@ -61,6 +62,10 @@ struct RefusedByPeer {
 struct SecurityNotice {
     std::string sentence;
 };
+/// A key was added to the authorized keys or removed from them.
+struct KeyChanged {
+    std::string line;  ///< for the log
+};
 
 /// An endpoint by name stands for several addresses, maybe of several hosts. A link takes the first
 /// one that answers, which need not be a member, nor another one than this.
@@ -72,8 +77,9 @@ struct SeveralAddresses {
 /// A peer responds again after a silence on all paths, which may be as short as 6 ms.
 struct LinkRestored {};
 
-using TransportEvent = std::variant<FrameArrived, ConnectionClosed, ProbeAnswered, BeaconHeard,
-                                    RefusedByPeer, SecurityNotice, SeveralAddresses, LinkRestored>;
+using TransportEvent =
+    std::variant<FrameArrived, ConnectionClosed, ProbeAnswered, BeaconHeard, RefusedByPeer,
+                 SecurityNotice, SeveralAddresses, LinkRestored, KeyChanged>;
 
 /// The transport's part of a PathStatus.
 struct MeasuredPath {
@@ -131,6 +137,9 @@ public:
     virtual UnseenDrops dropped() const { return {}; }
     /// What the others are told to connect to.
     virtual const std::string& endpoint() const = 0;
+    /// Returns the numeric address of the host that opened `connection`, or an empty string if it
+    /// is unknown. It is known for every frame that is being handled when it arrives.
+    virtual std::string source_of(ConnectionId /*connection*/) const { return {}; }
 
     // ---- network paths (docs/internals/datagrams.md) ----
 
@@ -154,10 +163,19 @@ public:
 
     /// This member's public key; none where members are not authenticated.
     virtual base::PublicKey key() const { return {}; }
-    /// Whether frames of the holder of `key` are still heard.
+    /// Returns whether `key` is authorized for a member. A read-only key is not.
     virtual bool lets_in(const base::PublicKey& /*key*/) const { return true; }
     /// Who is at `endpoint`, as a member says that is let in. A hint: links try this key first.
     virtual void learn_key(const std::string& /*endpoint*/, const base::PublicKey& /*key*/) {}
+    /// Like learn_key(), for a client that awaits a response at `endpoint`. Only this function lets
+    /// a link connect to the holder of a read-only key.
+    virtual void learn_client_key(const std::string& /*endpoint*/, const base::PublicKey& /*key*/) {
+    }
+    /// Returns the file that authorizes `key`, relative to the directory of authorized keys.
+    /// Returns an empty string if there is none.
+    virtual std::string key_file(const base::PublicKey& /*key*/) const { return {}; }
+    /// Returns a hash that is equal on members with the same authorized keys, or 0 without keys.
+    virtual std::uint64_t keys_digest() const { return 0; }
     /// Sends one frame to an endpoint that a datagram named, which anybody may have forged: dials
     /// once, with that key alone, and keeps no link. False: the key is not let in, or there were
     /// too many of them lately.

@@ -88,7 +88,7 @@ void PeerChannels::apply_revocations() {
     generation_ = curve_->ring().generation();
     const auto keys = curve_->ring().keys();
     for (const auto& [id, peer] : by_id_) {
-        if (peer->peer_id() != 0 && !keys->contains(peer->peer_key())) peer->revoke();
+        if (peer->peer_id() != 0 && !is_member_key(*keys, peer->peer_key())) peer->revoke();
     }
 }
 
@@ -136,7 +136,7 @@ void PeerChannels::read_datagrams(std::size_t batches) {
 bool PeerChannels::consume(io::FrameArrived& frame) {
     const std::string_view bytes = frame.bytes.view();
     const bool is_control = is_control_frame(bytes);
-    if (!frame.same_deployment) return is_control;
+    if (!frame.same_deployment || frame.read_only) return is_control;
     const auto found = bindings_.find(frame.connection);
     const bool is_bound =
         found != bindings_.end() && found->second.peer_id == found->second.peer->peer_id();
@@ -162,7 +162,7 @@ bool PeerChannels::consume(io::FrameArrived& frame) {
 void PeerChannels::take_offer(const ChannelOffer& offer, const io::FrameArrived& frame) {
     bindings_.erase(frame.connection);
     // The peer's public key may have been revoked since the frame was received.
-    if (curve_ != nullptr && !curve_->ring().keys()->contains(frame.key)) return;
+    if (curve_ != nullptr && !is_member_key(*curve_->ring().keys(), frame.key)) return;
     if (offer.from == host_.endpoint) return;
     PeerChannel& peer = channel_for(offer.from);
     if (!peer.may_accept(frame)) return;

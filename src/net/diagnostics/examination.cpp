@@ -172,14 +172,17 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
         return false;
     }
     const Curve& curve = **opened;
-    for (std::string& problem : curve.ring().refresh()) {
+    KeyRing::News news = curve.ring().refresh({});
+    for (std::string& problem : news.problems) {
         findings.push_back({"keys", Verdict::warning, std::move(problem),
                             "The member that this file should authorize cannot connect.",
                             "Replace the file with a readable copy of that member's public key "
                             "(the FILE.pub written by `quorate keygen`)."});
     }
-    const auto others = *curve.ring().keys();
-    const std::size_t count = others.size() - others.count(curve.public_key());
+    const auto keys = curve.ring().keys();
+    const auto count = std::ranges::count_if(*keys, [&](const auto& each) {
+        return each.first != curve.public_key() && !each.second.read_only;
+    });
     const std::string own = to_text(curve.public_key());
     if (count == 0) {
         findings.push_back(

@@ -19,7 +19,7 @@ Result<std::unique_ptr<Curve>> Curve::open(const Security& security) {
         return Error{ErrorCode::bad_argument,
                      "Security::secret_key is not a valid secret key: expected the 40 characters "
                      "that quorate keygen generates"};
-    auto ring = KeyRing::open(security.authorized_keys);
+    auto ring = KeyRing::open(security.authorized_keys, *key);
     if (!ring) return ring.error();
     return std::unique_ptr<Curve>(new Curve(security, *key, std::move(*ring)));
 }

@@ -12,6 +12,7 @@
 
 #include "net/security/curve.h"
 #include "net/security/frame_cipher.h"
+#include "net/security/key_fingerprint.h"
 #include "net/transport/zmtp.h"
 
 namespace quorate::net {
@@ -114,6 +115,7 @@ public:
         : own_(own), lets_in_(std::move(lets_in)), ciphers_(ciphers) {}
 
     std::string_view name() const override { return "CURVE"; }
+    std::string filler() const override { return make_fingerprint(own_.public_key()); }
     std::string begin() override { return {}; }
     Step take(std::string_view command, std::string& answer) override;
     bool seals() const override { return true; }

@@ -123,7 +123,8 @@ Result<std::string> read_secret(const std::string& option, const std::string& fi
         return Error{ErrorCode::bad_argument,
                      option + " (" + file + ") cannot be read: " + reason(errno)};
     }
-    auto content = read_small_file(file);
+    std::error_code error;
+    auto content = read_small_file(file, error);
     if (!content) {
         return Error{ErrorCode::bad_argument,
                      option + " (" + file +
@@ -206,14 +207,20 @@ std::optional<std::string> find_value(std::string_view content, std::string_view
     return std::move(values.front().second);
 }
 
-std::optional<std::string> read_small_file(const std::string& file) {
+std::optional<std::string> read_small_file(const std::string& file, std::error_code& error) {
+    const auto fail = [&] {
+        error.assign(errno, std::generic_category());
+        return std::nullopt;
+    };
     // Without waiting: a pipe that lies there must not hold anybody up.
     const Fd fd([&] { return ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK); });
     struct stat state {};
-    if (!fd || fstat(fd.get(), &state) != 0 || !S_ISREG(state.st_mode)) return std::nullopt;
+    if (!fd || fstat(fd.get(), &state) != 0) return fail();
+    if (!S_ISREG(state.st_mode)) return std::nullopt;
     std::string content(max_file_bytes + 1, '\0');
     const ssize_t size = read(fd.get(), content.data(), content.size());
-    if (size < 0 || size > static_cast<ssize_t>(max_file_bytes)) return std::nullopt;
+    if (size < 0) return fail();
+    if (size > static_cast<ssize_t>(max_file_bytes)) return std::nullopt;
     content.resize(static_cast<std::size_t>(size));
     return base::as_text(std::move(content));
 }

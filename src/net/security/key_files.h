@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <system_error>
 
 #include "base/public_key.h"
 #include "quorate/security.h"
@@ -28,9 +29,10 @@ std::optional<PublicKey> public_key_of(const std::string& secret_key);
 
 /// The value of `NAME = VALUE` in a key file's content; nothing if it isn't there exactly once.
 std::optional<std::string> find_value(std::string_view content, std::string_view name);
-/// A small file's content, as text where it is one; nothing if it can't be read, or is no regular
-/// file of up to 4 KiB.
-std::optional<std::string> read_small_file(const std::string& file);
+/// Returns the content of `file`, converted to UTF-8 if it is text. Returns nullopt and sets
+/// `error` if a system call fails. Returns only nullopt if `file` is not a regular file of up to 4
+/// KiB.
+std::optional<std::string> read_small_file(const std::string& file, std::error_code& error);
 
 inline constexpr const char* public_key_name = "public-key";
 inline constexpr const char* secret_key_name = "secret-key";

@@ -5,10 +5,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <iterator>
 #include <system_error>
 
 #include "io/machine_refusals.h"
+#include "io/monotonic_clock.h"
 
 namespace quorate::net {
 
@@ -17,19 +19,21 @@ constexpr int read_again_after_ms = 1000;
 }  // namespace
 
 void WatchedKeys::refresh() {
-    std::vector<std::string> found = ring_->refresh();
-    if (found.empty()) return;
+    KeyRing::News found = ring_->refresh(io::read_monotonic());
+    if (found.problems.empty() && found.changes.empty()) return;
     const std::lock_guard lock(mutex_);
-    problems_.insert(problems_.end(), std::make_move_iterator(found.begin()),
-                     std::make_move_iterator(found.end()));
-    has_problems_ = true;
+    for (std::string& line : found.problems)
+        news_.emplace_back(io::SecurityNotice{std::move(line)});
+    for (std::string& line : found.changes) news_.emplace_back(io::KeyChanged{std::move(line)});
+    has_news_ = true;
 }
 
-std::vector<std::string> WatchedKeys::take_problems() {
-    if (!has_problems_.load(std::memory_order_relaxed)) return {};
+void WatchedKeys::take_news(std::vector<io::TransportEvent>& out) {
+    if (!has_news_.load(std::memory_order_relaxed)) return;
     const std::lock_guard lock(mutex_);
-    has_problems_ = false;
-    return std::exchange(problems_, {});
+    has_news_ = false;
+    std::ranges::move(news_, std::back_inserter(out));
+    news_.clear();
 }
 
 Result<std::shared_ptr<KeyWatch>> KeyWatch::open() {

@@ -3,7 +3,7 @@
 //
 //   auto watch = KeyWatch::open();
 //   std::shared_ptr<WatchedKeys> keys = (*watch)->add(ring);
-//   for (const std::string& problem : keys->take_problems()) …
+//   keys->take_news(events);
 #pragma once
 
 #include <atomic>
@@ -14,6 +14,7 @@
 
 #include "io/mutex.h"
 #include "io/thread.h"
+#include "io/transport.h"
 #include "net/addresses/address.h"
 #include "net/security/key_ring.h"
 #include "quorate/result.h"
@@ -26,17 +27,16 @@ class WatchedKeys {
 public:
     explicit WatchedKeys(std::shared_ptr<KeyRing> ring) : ring_(std::move(ring)) {}
 
-    /// Rereads the directory of authorized keys, and queues any new problems for take_problems().
+    /// Rereads the directory of authorized keys, and queues its news for take_news().
     void refresh();
-    /// Returns and clears the pending warnings for the operator, such as files that contain no key.
-    /// Takes no lock if there are none.
-    std::vector<std::string> take_problems();
+    /// Moves the pending warnings and key changes to `out`. Takes no lock if there are none.
+    void take_news(std::vector<io::TransportEvent>& out);
 
 private:
     const std::shared_ptr<KeyRing> ring_;
     io::Mutex mutex_;
-    std::vector<std::string> problems_;
-    std::atomic<bool> has_problems_{false};
+    std::vector<io::TransportEvent> news_;
+    std::atomic<bool> has_news_{false};
 };
 
 class KeyWatch {

@@ -94,6 +94,7 @@ short OutgoingStream::events() const {
 }
 
 OutgoingStream::StreamEvent OutgoingStream::give_up(StreamEvent news) {
+    if (state_ == State::opening) peer_filler_ = handshake_->peer_filler();
     hang_up();
     return news;
 }

@@ -80,6 +80,9 @@ public:
     bool is_disconnected() const { return state_ == State::disconnected; }
     bool is_open() const { return state_ == State::open; }
     bool peer_has_channels() { return is_open() && handshake_->mechanism().listener_has_channels; }
+    /// Returns the filler of the peer's greeting in the last handshake that failed. It is empty if
+    /// no greeting had arrived.
+    const std::string& peer_filler() const { return peer_filler_; }
     void hang_up();
 
     int socket() const { return socket_.get(); }
@@ -116,6 +119,7 @@ private:
     State state_ = State::disconnected;
     base::Nanos due_ = base::never;
     std::optional<zmtp::Handshake> handshake_;  ///< the handshake of the current connection
+    std::string peer_filler_;
     base::RecyclingDeque<io::OutgoingFrame> waiting_;
     std::size_t waiting_bytes_ = 0;
     /// The number of bytes already sent: of sealed_ on an encrypted connection, and otherwise of

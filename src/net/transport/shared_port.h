@@ -33,9 +33,10 @@ class SharedPort;
 /// A connection that has completed its handshake and is being passed to another group's worker.
 struct PassedConnection {
     IncomingStream stream;
-    const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
-    std::vector<Payload> frames;           ///< frames already read but not yet delivered
-    bool goes_on = true;                   ///< false if the connection ended after `frames`
+    const CurveListener* proof = nullptr;    ///< the stream's CURVE mechanism; null for plaintext
+    std::vector<Payload> frames;             ///< frames already read but not yet delivered
+    bool goes_on = true;                     ///< false if the connection ended after `frames`
+    std::optional<SocketAddress> from = {};  ///< the dialler's address
 };
 
 /// One group's handle on a shared port. Not thread-safe. The port closes when its last handle is

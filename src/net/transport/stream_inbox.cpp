@@ -91,6 +91,16 @@ bool StreamInbox::is_reached_at(const SocketAddress& own) const {
     });
 }
 
+std::string StreamInbox::source_of(io::ConnectionId connection) const {
+    for (const Connection& each : connections_) {
+        if (each.stream.id() == connection && each.from) return each.from->host();
+    }
+    for (const auto& [id, from] : closed_) {
+        if (id == connection) return from.host();
+    }
+    return {};
+}
+
 void StreamInbox::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     first_place_ = fds.size();
     fds.push_back({now >= accept_at_ ? listener() : -1, POLLIN, 0});
@@ -140,6 +150,7 @@ void StreamInbox::share_memory(base::Nanos now) {
 void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
                           std::vector<io::TransportEvent>& out) {
     has_more_ = false;
+    closed_.clear();
     // There are no poll results if add_to() has not been called since the last collect().
     if (first_place_ >= polled.size()) return;
     const auto ready = polled.subspan(first_place_ + first_connection, connections_.size());
@@ -188,7 +199,9 @@ void StreamInbox::close(const std::vector<io::ConnectionId>& over,
     if (over.empty()) return;
     for (const io::ConnectionId id : over) out.emplace_back(io::ConnectionClosed{id});
     std::erase_if(connections_, [&](const Connection& each) {
-        return std::find(over.begin(), over.end(), each.stream.id()) != over.end();
+        if (std::find(over.begin(), over.end(), each.stream.id()) == over.end()) return false;
+        if (each.from) closed_.emplace_back(each.stream.id(), *each.from);
+        return true;
     });
     held_ = 0;
     for (const Connection& each : connections_) held_ += each.stream.held();
@@ -240,8 +253,8 @@ bool StreamInbox::pass_on(Connection& connection, bool goes_on, std::size_t firs
     std::vector<Payload> frames;
     for (std::size_t i = first; i < out.size(); ++i) frames.push_back(bytes_at(i));
     out.resize(first);
-    share_->pass_on(named,
-                    {std::move(connection.stream), connection.proof, std::move(frames), goes_on});
+    share_->pass_on(named, {std::move(connection.stream), connection.proof, std::move(frames),
+                            goes_on, connection.from});
     return true;
 }
 
@@ -249,8 +262,11 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
     std::vector<io::ConnectionId> over;
     for (PassedConnection& passed : share_->take_passed()) {
         passed.stream.set_id(++last_id_);
-        Connection& connection = connections_.emplace_back(
-            Connection{.stream = std::move(passed.stream), .proof = passed.proof, .own = true});
+        Connection& connection =
+            connections_.emplace_back(Connection{.stream = std::move(passed.stream),
+                                                 .proof = passed.proof,
+                                                 .from = passed.from,
+                                                 .own = true});
         const std::size_t first = out.size();
         for (Payload& frame : passed.frames) {
             out.emplace_back(io::FrameArrived{std::move(frame), last_id_});
@@ -267,13 +283,16 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
 bool StreamInbox::authorize(Connection& connection, std::size_t first,
                             std::vector<io::TransportEvent>& out) {
     if (connection.proof != nullptr) {
-        if (!keys_->contains(connection.proof->sender())) {
+        const auto key = keys_->find(connection.proof->sender());
+        if (key == keys_->end()) {
             // The key was authorized during the handshake but has since been revoked.
             dropped_.unknown_key += out.size() - first;
             out.resize(first);
             return false;
         }
         prove(connection, first, out);
+        for (io::TransportEvent& frame : std::span(out).subspan(first))
+            std::get<io::FrameArrived>(frame).read_only = key->second.read_only;
     }
     return !take_offer(connection, first, out);
 }
@@ -411,7 +430,7 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
         mechanism = std::move(curve);
     }
     mechanism->listener_has_channels = has_channels_;
-    const auto from = proof != nullptr ? remote_address(socket.get()) : std::nullopt;
+    const auto from = remote_address(socket.get());
     connections_.push_back(
         {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back), proof,
          from});

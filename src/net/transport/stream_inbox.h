@@ -56,6 +56,8 @@ public:
     /// Returns whether another host has a connection to the local address `own` and has completed
     /// the handshake on it.
     bool is_reached_at(const SocketAddress& own) const;
+    /// Implements io::Transport::source_of(), also for connections that the last collect() closed.
+    std::string source_of(io::ConnectionId connection) const;
     const std::string& bound_endpoint() const { return bound_endpoint_; }
     const io::UnseenDrops& dropped() const { return dropped_; }
 
@@ -63,8 +65,7 @@ private:
     struct Connection {
         IncomingStream stream;
         const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
-        /// The dialler's address, for reporting a failed CURVE handshake. It is saved because
-        /// getpeername() fails after a reset.
+        /// The dialler's address. It is saved because getpeername() fails after a reset.
         std::optional<SocketAddress> from = {};
         std::optional<DeploymentProof> expected = {};
         bool waits = false;  ///< paused until there is memory for the rest of its frame
@@ -102,6 +103,8 @@ private:
     std::string bound_endpoint_;
     std::size_t frame_bytes_ = 0;
     std::vector<Connection> connections_;
+    /// The diallers' addresses of the connections that the last collect() closed.
+    std::vector<std::pair<io::ConnectionId, SocketAddress>> closed_;
     std::vector<ReverseConnection> offers_;
     std::size_t held_ = 0;  ///< bytes allocated for incomplete frames, over all connections
     /// The last time that the memory limit let incomplete frames grow: either a connection that

@@ -200,9 +200,12 @@ void StreamLinks::take_way_back(ReverseConnection offered) {
         std::none_of(link.addresses.begin(), link.addresses.end(), is_from)) {
         return;
     }
+    // The holder of a read-only key must not receive the frames for a member on its host.
+    const bool is_client = !lets_in(offered.key);
+    if (is_client && !link.search.allows(*keys_, offered.key)) return;
     link.dialled_at = io::read_monotonic();
     link.search = {};
-    link.search.hint(offered.key);
+    link.search.hint({offered.key, is_client});
     if (auto mechanism = make_mechanism(link, link.dialled_at)) {
         link.stream.take_over(std::move(offered.socket), std::move(mechanism), link.dialled_at);
         link.is_reverse = true;
@@ -337,6 +340,7 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
         }
         case StreamEvent::hung_up:
             if (curve_ == nullptr || link.only_key) return try_next_address(link, now);
+            link.search.narrow(*keys_, link.stream.peer_filler());
             link.dial_at = now;  // redial with the next candidate key
             return;
         case StreamEvent::unanswered:

@@ -123,10 +123,12 @@ public:
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);
 
     // ---- CURVE keys ----
-    /// Records an unverified hint that the peer at `endpoint` holds `key`.
-    void learn_key(const std::string& endpoint, const PublicKey& key);
-    /// Returns whether `key` is authorized. Always returns true for plaintext.
-    bool lets_in(const PublicKey& key) const { return keys_ == nullptr || keys_->contains(key); }
+    /// Records an unverified hint that the peer at `endpoint` holds a key.
+    void learn_key(const std::string& endpoint, const KeyHint& hint);
+    /// Returns whether `key` is authorized for a member. Always returns true for plaintext.
+    bool lets_in(const PublicKey& key) const {
+        return keys_ == nullptr || is_member_key(*keys_, key);
+    }
     /// Returns true if the peer at `endpoint` was found to hold none of the authorized keys.
     bool no_key_fits(const std::string& endpoint) const;
 
@@ -216,7 +218,7 @@ private:
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
     std::shared_ptr<const AuthorizedKeys> keys_;
-    std::unordered_map<std::string, PublicKey> key_hints_;  ///< hints from learn_key(), by endpoint
+    std::unordered_map<std::string, KeyHint> key_hints_;  ///< hints from learn_key(), by endpoint
     std::unordered_map<std::string, Link> links_;
     /// How long the last connection to each endpoint took to open. Entries outlive their links.
     std::unordered_map<std::string, base::Nanos> opened_in_;

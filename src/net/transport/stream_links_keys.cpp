@@ -5,12 +5,12 @@
 
 namespace quorate::net {
 
-void StreamLinks::learn_key(const std::string& endpoint, const PublicKey& key) {
-    if (curve_ == nullptr || !key) return;
+void StreamLinks::learn_key(const std::string& endpoint, const KeyHint& hint) {
+    if (curve_ == nullptr || !hint.key) return;
     if (key_hints_.size() >= limits_.links) key_hints_.clear();  // safe: the entries are only hints
-    key_hints_[endpoint] = key;
+    key_hints_[endpoint] = hint;
     const auto found = links_.find(endpoint);
-    if (found != links_.end()) found->second.search.hint(key);
+    if (found != links_.end()) found->second.search.hint(hint);
 }
 
 bool StreamLinks::no_key_fits(const std::string& endpoint) const {
@@ -36,7 +36,7 @@ void StreamLinks::disconnect_revoked(base::Nanos now) {
     keys_ = curve_->ring().keys();
     for_each([&](Link& link) {
         const auto& key = link.only_key ? link.only_key : link.search.trying();
-        if (link.stream.is_disconnected() || (key && keys_->contains(*key))) return;
+        if (link.stream.is_disconnected() || (key && link.search.allows(*keys_, *key))) return;
         link.stream.hang_up();
         link.dial_at = now;
         if (link.only_key) link.give_up_at = now;

@@ -179,11 +179,7 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
     }
     for (ReverseConnection& offered : inbox_.take_offers())
         links_.take_way_back(std::move(offered));
-    if (watched_keys_) {
-        for (std::string& problem : watched_keys_->take_problems()) {
-            out.emplace_back(io::SecurityNotice{std::move(problem)});
-        }
-    }
+    if (watched_keys_) watched_keys_->take_news(out);
     fds_.clear();
 }
 
@@ -322,7 +318,26 @@ bool TcpTransport::lets_in(const base::PublicKey& key) const {
 }
 
 void TcpTransport::learn_key(const std::string& endpoint, const base::PublicKey& key) {
-    impl_->links_.learn_key(endpoint, key);
+    impl_->links_.learn_key(endpoint, {key});
+}
+
+void TcpTransport::learn_client_key(const std::string& endpoint, const base::PublicKey& key) {
+    impl_->links_.learn_key(endpoint, {.key = key, .is_client = true});
+}
+
+std::string TcpTransport::key_file(const base::PublicKey& key) const {
+    if (!impl_->curve_) return {};
+    const auto keys = impl_->curve_->ring().keys();
+    const auto found = keys->find(key);
+    return found == keys->end() ? std::string() : found->second.file;
+}
+
+std::uint64_t TcpTransport::keys_digest() const {
+    return impl_->curve_ ? impl_->curve_->ring().digest() : 0;
+}
+
+std::string TcpTransport::source_of(io::ConnectionId connection) const {
+    return impl_->inbox_.source_of(connection);
 }
 
 bool TcpTransport::no_key_fits(const std::string& endpoint) const {

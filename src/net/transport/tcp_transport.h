@@ -87,6 +87,10 @@ public:
     base::PublicKey key() const override;
     bool lets_in(const base::PublicKey& key) const override;
     void learn_key(const std::string& endpoint, const base::PublicKey& key) override;
+    void learn_client_key(const std::string& endpoint, const base::PublicKey& key) override;
+    std::string key_file(const base::PublicKey& key) const override;
+    std::uint64_t keys_digest() const override;
+    std::string source_of(io::ConnectionId connection) const override;
     bool knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) override;
 
     /// Somebody listens at `endpoint`, to which something was sent, and has none of the keys that

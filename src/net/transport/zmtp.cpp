@@ -11,6 +11,7 @@ constexpr std::size_t first_bytes = 11;  ///< the signature and the major versio
 constexpr std::size_t longest_command = 1024;
 constexpr std::size_t mechanism_at = 12;
 constexpr std::size_t mechanism_bytes = 20;
+constexpr std::size_t filler_at = 33;
 
 constexpr std::string_view kind_of_socket = "Socket-Type";
 /// The handshake property by which a listener announces that it supports channels (ordered flows of
@@ -23,9 +24,11 @@ constexpr unsigned char command_bit = 4;
 
 using namespace std::string_literals;
 
-std::string greeting_of(std::string_view mechanism) {
+std::string greeting_of(const Mechanism& mechanism) {
     std::string greeting = "\xff\0\0\0\0\0\0\0\1\x7f\3\0"s;
-    greeting += mechanism;
+    greeting += mechanism.name();
+    greeting.resize(filler_at, '\0');
+    greeting += mechanism.filler();
     greeting.resize(greeting_bytes, '\0');
     return greeting;
 }
@@ -109,7 +112,7 @@ bool are_properties_of(std::string_view properties, bool dials) {
 }
 
 std::string Handshake::initial_bytes() const {
-    const std::string greeting = greeting_of(mechanism_->name());
+    const std::string greeting = greeting_of(*mechanism_);
     return part_ == Part::dials ? greeting.substr(0, first_bytes) : greeting;
 }
 
@@ -123,7 +126,10 @@ Handshake::State Handshake::take_greeting(std::string& answer) {
     if (heard_.size() < greeting_bytes) return State::incomplete;
     // Send the rest of the greeting even if the mechanisms differ, so that the peer can report the
     // mismatch.
-    if (part_ == Part::dials) answer += greeting_of(mechanism_->name()).substr(first_bytes);
+    if (part_ == Part::dials) {
+        answer += greeting_of(*mechanism_).substr(first_bytes);
+        peer_filler_ = heard_.substr(filler_at);
+    }
     const std::string_view field = std::string_view(heard_).substr(mechanism_at, mechanism_bytes);
     const std::string_view theirs = field.substr(0, field.find('\0'));
     if (theirs != mechanism_->name()) {

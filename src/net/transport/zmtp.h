@@ -57,6 +57,8 @@ public:
     virtual ~Mechanism() = default;
     /// Returns the mechanism's name as it appears in the greeting.
     virtual std::string_view name() const = 0;
+    /// Returns up to 31 bytes for the filler of this side's greeting. ZMTP peers ignore that field.
+    virtual std::string filler() const { return {}; }
     /// Returns this side's first command, or an empty string if the peer sends the first command.
     virtual std::string begin() = 0;
     /// Handles a command from the peer, and stores the reply, if any, in `answer`.
@@ -112,6 +114,9 @@ public:
     /// returns the state of the handshake.
     State take(std::string_view& bytes, std::string& answer);
     Mechanism& mechanism() { return *mechanism_; }
+    /// Returns the filler of the listener's greeting. It is empty on the listening side, and before
+    /// the greeting has arrived.
+    const std::string& peer_filler() const { return peer_filler_; }
 
 private:
     State take_greeting(std::string& answer);
@@ -121,6 +126,7 @@ private:
     Part part_;
     std::string heard_;        ///< the bytes received so far of the greeting or the next command
     std::size_t wanted_ = 64;  ///< the size that heard_ must reach for the next parsing step
+    std::string peer_filler_;
     bool greeted_ = false;
 };
 

@@ -304,16 +304,16 @@ TEST(KeyRing, TellsOfFilesWithoutKeysAndKeepsTheKeysWhenTheDirectoryIsGone) {
     ASSERT_TRUE(opened);
     KeyRing& ring = **opened;
     EXPECT_EQ(ring.keys()->size(), 1u);
-    EXPECT_TRUE(ring.refresh().empty());
+    EXPECT_TRUE(ring.refresh({}).problems.empty());
 
     box.folder().write("broken.pub", "public-key = short");
     const auto generation = ring.generation();
-    EXPECT_EQ(ring.refresh().size(), 1u);
-    EXPECT_EQ(ring.refresh().size(), 0u) << "told once";
+    EXPECT_EQ(ring.refresh({}).problems.size(), 1u);
+    EXPECT_EQ(ring.refresh({}).problems.size(), 0u) << "told once";
     EXPECT_EQ(ring.generation(), generation);
 
     std::filesystem::remove_all(box.folder().path());
-    EXPECT_EQ(ring.refresh().size(), 1u);
+    EXPECT_EQ(ring.refresh({}).problems.size(), 1u);
     EXPECT_EQ(ring.keys()->size(), 1u);
     EXPECT_FALSE(KeyRing::open(box.folder().path()));
 }
@@ -328,7 +328,7 @@ TEST(KeyRing, IsTheSameWhereverTheProgramGoes) {
     std::filesystem::current_path(before);
     ASSERT_TRUE(opened) << opened.error().message;
     box.let_in("bob", box.make());
-    EXPECT_EQ((*opened)->refresh(), std::vector<std::string>());
+    EXPECT_EQ((*opened)->refresh({}).problems, std::vector<std::string>());
     EXPECT_EQ((*opened)->keys()->size(), 2u);
 }
 
@@ -350,7 +350,8 @@ TEST(KeyRing, TheNumberOfKeysIsBounded) {
     const auto refused = KeyRing::open(box.folder().path());
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().message.find("4096"), std::string::npos) << refused.error().message;
-    EXPECT_EQ((*opened)->refresh().size(), 1u) << "a member that runs says so, and keeps its keys";
+    EXPECT_EQ((*opened)->refresh({}).problems.size(), 1u)
+        << "a member that runs says so, and keeps its keys";
     EXPECT_EQ((*opened)->keys()->size(), 4096u);
 }
 
