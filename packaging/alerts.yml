@@ -133,6 +133,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees a second leader of {{ $labels.group }}: quorate status names it."
 
+      - alert: QuorateKeysDiffer
+        expr: |
+          max without (exported_group) (label_replace(
+            quorate_keys_differ,
+            "group", "$1", "exported_group", "(.+)")) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} authorizes other keys than some members of {{ $labels.group }}: quorate status names them."
+
       - alert: QuorateDiskStalled
         expr: |
           max without (exported_group) (label_replace(

@@ -129,6 +129,7 @@ struct Standing {
   empty @17 :Bool;              # for a durable group: the sender has no application data
   # Set from version 0.4.0: in every reply, and in a Hello to a peer outside the sender's roster.
   seniority @18 :Seniority;
+  keysDigest @19 :UInt64;       # a hash of the sender's authorized keys; 0 without keys, and before version 0.4.0
 }
 
 # Decides which incarnation survives a split (docs/internals/protocol.md, Split).
@@ -193,9 +194,10 @@ struct Beacon {
   alsoAt @3 :List(Text);        # the sender's endpoints on further networks; at most three
 }
 
-# The response to a Hello whose sender did not prove that it knows the deployment's token.
+# The response to a Hello whose sender did not prove that it knows the deployment's token, or has a read-only key.
 struct OtherDeployment {
   nonce @0 :UInt64;
+  readOnly @1 :Bool;            # the reason is the key
 }
 
 # ---- founding and joining ----
@@ -551,6 +553,7 @@ struct Inspection {
   paths @8 :List(PathStatus);
   datagramProblem @9 :Text;
   transfers @10 :List(TransferStatus);
+  keyFile @11 :Text;            # the file that authorizes the client's key at this member
 }
 
 # See include/quorate/transfer_status.h.
@@ -675,6 +678,7 @@ struct Status {
   otherLeader @26 :Text;
   protocolLevel @27 :UInt16;    # 0 if not reported
   oldestRelease @28 :Text;
+  keysDiffer @29 :List(Text);   # names of members
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;

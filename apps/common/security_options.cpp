@@ -9,7 +9,7 @@ void add_security_options(po::options_description& described) {
     // clang-format off
     described.add_options()
         ("key", none(), "file with this member's secret key (see quorate keygen); enables encryption, and requires --authorized-keys")
-        ("authorized-keys", none(), "directory with the public keys (*.pub) of the authorized peers")
+        ("authorized-keys", none(), "directory with the public keys (*.pub) of the authorized peers; those in its subdirectory readers may only query")
         ("token-file", none(), "file whose first line is the token that the whole deployment shares; requires --key");
     // clang-format on
 }

@@ -35,6 +35,7 @@ OptionGroups member_options() {
         ("drop-stale-leader-messages", po::bool_switch(), "drop unordered messages that arrive from a leader after it has been replaced")
         ("keep-state-on-reset", po::bool_switch(), "carry the registry over to the next incarnation even if a majority has crashed; recent writes may be missing")
         ("join-only", po::bool_switch(), "join an existing group, but never found one; for spares and replacements")
+        ("registry-needs-key", po::bool_switch(), "without --key, refuse all registry queries from outside the group")
         ("component-timeout", text("0"), "give up leadership and locks after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
     all.add("Network and discovery").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
@@ -178,6 +179,7 @@ void take_leadership(const Values& values, MemberOptions& member) {
     member.drop_stale_leader_messages = values.map["drop-stale-leader-messages"].as<bool>();
     member.keep_state_on_reset = values.map["keep-state-on-reset"].as<bool>();
     member.join_only = values.map["join-only"].as<bool>();
+    member.registry_needs_key = values.map["registry-needs-key"].as<bool>();
     member.auto_repair = values.map["auto-repair"].as<bool>();
     member.component_timeout =
         std::chrono::milliseconds(number_in(values, "component-timeout", 0, 86'400'000));

@@ -143,6 +143,7 @@ void find_member_problems(const View& view, Findings& findings) {
     std::vector<std::string> full;
     std::vector<std::string> stalled;
     std::vector<std::string> wrong_clocks;
+    const InspectedStatus* odd_keys = nullptr;  // the member that differs from the most others
     std::map<std::string, std::vector<std::string>> beacons;
     std::map<std::string, std::vector<std::string>> waiting;
     std::map<std::string, std::vector<std::string>> other_leaders;
@@ -154,6 +155,8 @@ void find_member_problems(const View& view, Findings& findings) {
         if (its.disk_full) full.push_back(as_text(each->name));
         if (its.disk_stalled) stalled.push_back(as_text(each->name));
         if (is_clock_off(its)) wrong_clocks.push_back(as_text(each->name));
+        if (its.keys_differ.size() > (odd_keys ? odd_keys->status.keys_differ.size() : 0))
+            odd_keys = each;
         if (!its.join_problem.empty()) waiting[its.join_problem].push_back(as_text(each->name));
         if (!its.other_leader.empty())
             other_leaders[its.other_leader].push_back(as_text(each->name));
@@ -177,6 +180,10 @@ void find_member_problems(const View& view, Findings& findings) {
         findings.warning(
             with_verb(wrong_clocks, "has a clock that differs", "have clocks that differ") +
             " from the majority's, and may miss timed actions.");
+    }
+    if (odd_keys != nullptr) {
+        findings.warning("The authorized keys of " + as_text(odd_keys->name) +
+                         " differ from those of other members.");
     }
     for (const auto& [problem, names] : waiting) {
         findings.warning(with_verb(names, "is", "are") +

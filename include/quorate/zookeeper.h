@@ -61,13 +61,14 @@ struct ServerMetric {
     enum class Kind : std::uint8_t { gauge, counter, summary } kind = Kind::gauge;
     double value = 0;
     std::uint64_t count = 0;  ///< the number of samples in a summary
-    /// Prometheus labels. MetricsServer::show() groups adjacent metrics of the same name into one family.
+    /// Prometheus labels. MetricsServer::show() groups adjacent metrics of the same name into one
+    /// family.
     std::vector<Property> labels = {};
 };
 
 /// The current status of a server.
 struct ServeStatus {
-    bool serves = false;  ///< true if clients can open sessions and write
+    bool serves = false;   ///< true if clients can open sessions and write
     std::string sentence;  ///< the status as text, such as the server's role and the current leader
     bool operator==(const ServeStatus&) const = default;
 };
@@ -103,7 +104,8 @@ struct ServeOptions {
     /// data. The server closes the connection on a larger request [jute.maxbuffer].
     std::size_t most_request_bytes = 1'048'575;
     /// If not empty, a client is served only after it has authenticated with one of these schemes:
-    /// `digest`, `x509` or `ip` [enforce.auth.schemes].
+    /// `digest`, `x509` or `ip` [enforce.auth.schemes]. This covers only the client ports. Protect
+    /// the member's own port with MemberOptions::security, or at least `registry_needs_key`.
     std::vector<std::string> needed_schemes = {};
     bool skips_access_lists = false;  ///< if true, access lists are not checked [skipACL]
     /// If true, clients with write access to /zookeeper/config may change the server list
@@ -123,4 +125,4 @@ struct ServeOptions {
     std::function<void(std::vector<ServerMetric>)> on_metrics = {};
 };
 
-}  // namespace quorate
+}  // namespace gnu::visibility("default")]]quorate

@@ -105,6 +105,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "drop_stale_leader_messages") return set(member.drop_stale_leader_messages);
     if (name == "keep_state_on_reset") return set(member.keep_state_on_reset);
     if (name == "join_only") return set(member.join_only);
+    if (name == "registry_needs_key") return set(member.registry_needs_key);
     if (name == "auto_repair") return set(member.auto_repair);
     if (name == "replay_from") return set(member.replay_from);
     if (name == "waits_for_place") return set(member.waits_for_place);

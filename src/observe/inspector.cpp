@@ -108,7 +108,8 @@ Result<InspectedStatus> Inspector::status() {
                            std::move(answer->response.machines),
                            std::move(answer->response.paths),
                            std::move(answer->response.datagram_problem),
-                           std::move(answer->response.transfers)};
+                           std::move(answer->response.transfers),
+                           std::move(answer->response.key_file)};
 }
 
 Result<InspectedElections> Inspector::elections() {

@@ -156,6 +156,8 @@ void describe_leadership(Describer& to) {
     to.gauge("other_leader",
              "1 if another group with this name has a lease holder in reach, 0 otherwise.",
              [](const GroupMetrics& m) { return m.other_leader ? 1 : 0; });
+    to.gauge("keys_differ", "Number of members whose authorized keys differ from this member's.",
+             [](const GroupMetrics& m) { return m.keys_differ; });
     to.counter("auto_repairs_total",
                "Number of times that auto_repair has set the data directory aside.",
                [](const GroupMetrics& m) { return m.auto_repairs; });

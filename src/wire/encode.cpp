@@ -43,7 +43,7 @@ std::size_t words_of(const Introduction& self) {
     return words_of(self.name) + words_of(self.endpoint);
 }
 std::size_t words_of(const Standing& standing) {
-    return words_of(standing.leader_endpoint) + log_end_words + 1 +
+    return words_of(standing.leader_endpoint) + log_end_words + 2 +
            (standing.seniority ? seniority_words : 0);
 }
 std::size_t words_of(const base::PublicKey& key) {
@@ -165,6 +165,7 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setUptimeMs(standing.uptime_ms);
     to.setTokenEpoch(standing.token_epoch);
     to.setRecovered(standing.recovered);
+    to.setKeysDigest(standing.keys_digest);
     to.setEmpty(standing.empty);
     to.setCompany(standing.company);
     to.setOnlyJoins(standing.only_joins);
@@ -484,7 +485,11 @@ struct Writer {
         auto list = to.initAlsoAt(count_of(m.also_at.size()));
         for (unsigned i = 0; i < list.size(); ++i) list.set(i, as_text(m.also_at[i]));
     }
-    void operator()(const OtherDeployment& m) { body.initOtherDeployment().setNonce(m.nonce); }
+    void operator()(const OtherDeployment& m) {
+        auto to = body.initOtherDeployment();
+        to.setNonce(m.nonce);
+        to.setReadOnly(m.read_only);
+    }
     void operator()(const Inspect& m) {
         auto to = body.initInspect();
         to.setNonce(m.nonce);

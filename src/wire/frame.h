@@ -112,6 +112,7 @@ struct Standing {
     bool empty = false;  ///< True if the group is durable and the sender has no application data.
     /// Set from version 0.4.0: in every reply, and in a Hello to a peer outside the roster.
     std::optional<Seniority> seniority = {};
+    std::uint64_t keys_digest = 0;  ///< io::Transport::keys_digest(); also set while outside
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.
@@ -359,9 +360,11 @@ struct Beacon {
     std::vector<std::string> also_at = {};  ///< the sender's MemberOptions::also_advertise
 };
 
-/// The answer to a Hello whose sender has not proven that it knows the deployment's token.
+/// The answer to a Hello whose sender has not proven that it knows the deployment's token, or
+/// has a read-only key.
 struct OtherDeployment {
     std::uint64_t nonce = 0;  ///< the Hello's
+    bool read_only = false;   ///< true if the reason is the key
 };
 /// A question from outside the group, to whoever answers at an endpoint. Its header names no
 /// receiver and may name no group, and its sender is no member.
@@ -415,6 +418,7 @@ struct Inspection {
     std::vector<PathStatus> paths = {};          ///< accompanies a GroupStatus
     std::string datagram_problem = {};           ///< accompanies a GroupStatus
     std::vector<TransferStatus> transfers = {};  ///< accompanies a GroupStatus
+    std::string key_file = {};                   ///< accompanies a GroupStatus
 };
 
 using Body =

@@ -208,7 +208,8 @@ Body FrameReader::body(capn::Frame::Body::Reader source) const {
         case capn::Frame::Body::BEACON:
             return beacon(source.getBeacon());
         case capn::Frame::Body::OTHER_DEPLOYMENT:
-            return OtherDeployment{source.getOtherDeployment().getNonce()};
+            return OtherDeployment{source.getOtherDeployment().getNonce(),
+                                   source.getOtherDeployment().getReadOnly()};
         case capn::Frame::Body::INSPECT:
             return inspect(source.getInspect());
         case capn::Frame::Body::INSPECTION:

@@ -48,6 +48,7 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
                     "too many paths in a status response");
             for (const auto each : source.getPaths()) read.paths.push_back(path_status(each));
             read.datagram_problem = sentence(source.getDatagramProblem());
+            read.key_file = sentence(source.getKeyFile());
             require(source.getTransfers().size() <=
                         limits_.members + consensus::UserMachines::max_machines,
                     "too many transfers in a status response");
@@ -143,6 +144,9 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.other_leader = sentence(source.getOtherLeader());
     read.protocol_level = source.getProtocolLevel();
     read.oldest_release = sentence(source.getOldestRelease());
+    require(source.getKeysDiffer().size() <= limits_.members,
+            "too many names in a status response");
+    for (const auto name : source.getKeysDiffer()) read.keys_differ.push_back(required_name(name));
     require(source.getMembers().size() <= limits_.members, "too many members in a status response");
     for (const auto member : source.getMembers()) {
         read.members.push_back({some_id<MemberId>(member.getId()), required_name(member.getName()),

@@ -15,7 +15,7 @@ using consensus::to_schema;
 using consensus::write_id;
 
 // An upper bound each, the struct's own fields and its list's place included.
-constexpr std::size_t status_words = 33;
+constexpr std::size_t status_words = 34;
 constexpr std::size_t member_words = 7;
 constexpr std::size_t election_words = 20;
 constexpr std::size_t vote_words = 12;
@@ -34,6 +34,7 @@ struct MeasureAnswer {
                             words_of(status.beacon_problem) + words_of(status.join_problem) +
                             words_of(status.waiting_for) + words_of(status.other_leader) +
                             words_of(status.oldest_release);
+        for (const std::string& name : status.keys_differ) words += words_of(name);
         for (const MemberInfo& member : status.members) {
             words += member_words + words_of(member.name) + words_of(member.endpoint) +
                      consensus::words_of(member.properties);
@@ -93,6 +94,10 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
     to.setOtherLeader(as_text(status.other_leader));
     to.setProtocolLevel(status.protocol_level);
     to.setOldestRelease(as_text(status.oldest_release));
+    if (!status.keys_differ.empty()) {
+        auto names = to.initKeysDiffer(count_of(status.keys_differ.size()));
+        for (unsigned i = 0; i < names.size(); ++i) names.set(i, as_text(status.keys_differ[i]));
+    }
     auto members = to.initMembers(count_of(status.members.size()));
     for (unsigned i = 0; i < status.members.size(); ++i) {
         const MemberInfo& member = status.members[i];
@@ -231,7 +236,7 @@ void write_transfers(capn::Inspection::Builder to, const std::vector<TransferSta
 }  // namespace
 
 std::size_t inspection_words(const Inspection& inspection) {
-    std::size_t words = 5 + words_of(inspection.datagram_problem);
+    std::size_t words = 6 + words_of(inspection.datagram_problem) + words_of(inspection.key_file);
     for (const TransferStatus& transfer : inspection.transfers)
         words += transfer_words + words_of(transfer.name);
     for (const PathStatus& path : inspection.paths)
@@ -253,6 +258,7 @@ void write_inspection(capn::Inspection::Builder to, const Inspection& inspection
     if (!inspection.transfers.empty()) write_transfers(to, inspection.transfers);
     if (!inspection.datagram_problem.empty())
         to.setDatagramProblem(as_text(inspection.datagram_problem));
+    if (!inspection.key_file.empty()) to.setKeyFile(as_text(inspection.key_file));
     if (inspection.machines.empty()) return;
     auto list = to.initMachines(count_of(inspection.machines.size()));
     for (unsigned i = 0; i < list.size(); ++i)

@@ -211,6 +211,18 @@ tests:
           - exp_labels: {severity: critical, group: A, instance: anna}
             exp_annotations: {summary: "anna sees a second leader of A: quorate status names it."}
 
+  - name: Differing keys are reported, but not while a change reaches all hosts
+    interval: 1m
+    input_series:
+      - {series: 'quorate_keys_differ{group="A", instance="anna"}', values: 0 2x6}
+      - {series: 'quorate_keys_differ{group="A", instance="bert"}', values: 0x4 1x2}
+    alert_rule_test:
+      - alertname: QuorateKeysDiffer
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, instance: anna}
+            exp_annotations: {summary: "anna authorizes other keys than some members of A: quorate status names them."}
+
   - name: A hung disk is reported, but one long sync is not
     interval: 15s
     input_series:

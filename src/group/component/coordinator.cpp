@@ -118,7 +118,8 @@ MemberOptions CoordinatorOptions::member() const {
             .dscp = dscp,
             .join_only = join_only,
             .auto_repair = auto_repair,
-            .mailbox_bytes = mailbox_bytes};
+            .mailbox_bytes = mailbox_bytes,
+            .registry_needs_key = registry_needs_key};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

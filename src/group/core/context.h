@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/random.h"
+#include "group/core/audit_log.h"
 #include "group/core/copy_budget.h"
 #include "group/core/event_outbox.h"
 #include "group/core/measurements.h"
@@ -42,6 +43,7 @@ struct Context {
     EventOutbox outbox;
     DropCounters drops;
     Measurements measurements;
+    AuditLog audit{*this};
     base::Random random;
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.
@@ -76,6 +78,7 @@ struct Context {
     bool has_waited_long = false;
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
     std::string other_leader;  ///< See GroupStatus::other_leader. Rivals maintains it.
+    std::vector<std::string> keys_differ;  ///< See GroupStatus. KeyComparison maintains it.
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;

@@ -153,6 +153,16 @@ std::string FrameSender::name_of(MemberId id) const {
     return peer ? peer->intro.name : std::string{};
 }
 
+Origin FrameSender::origin_of(const io::FrameArrived& frame) const {
+    return {frame.key, transport_.key_file(frame.key), transport_.source_of(frame.connection),
+            frame.read_only};
+}
+
+Origin FrameSender::origin_of(MemberId id) const {
+    const Peer* peer = peers_.find(id);
+    return peer ? origin_of(io::FrameArrived{{}, peer->connection, peer->key}) : Origin{};
+}
+
 wire::Introduction FrameSender::introduction() const {
     return {context_.options.name, own_endpoint(), context_.options.member.role,
             context_.options.level};

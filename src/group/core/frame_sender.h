@@ -95,6 +95,9 @@ public:
     /// Returns the member's name from the roster or, failing that, from the peer table. Returns an
     /// empty string if the name is unknown.
     std::string name_of(MemberId id) const;
+    /// Returns the key and address with which `frame`, or the last frame from `id`, arrived.
+    Origin origin_of(const io::FrameArrived& frame) const;
+    Origin origin_of(MemberId id) const;
     /// Returns this member's name, endpoint, role and protocol level.
     wire::Introduction introduction() const;
     const std::string& own_endpoint() const { return transport_.endpoint(); }

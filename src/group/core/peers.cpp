@@ -28,10 +28,15 @@ const Peer& Peers::introduce(MemberId id, const wire::Introduction& intro, Nanos
     return peer;
 }
 
-Nanos Peers::heard(MemberId id, const base::PublicKey& key, Nanos now) {
+Nanos Peers::heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint64_t run) {
     Peer& peer = at(id, now);
     peer.key = key;
+    peer.key_run = run;
     return std::exchange(peer.heard_at, now);
+}
+
+void Peers::set_keys_digest(MemberId id, std::uint64_t digest) {
+    if (Peer* peer = look_up(id)) peer->keys_digest = digest;
 }
 
 const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool same_spec,
@@ -215,6 +220,7 @@ void Peers::connected(io::ConnectionId connection, MemberId id) {
         connections_.erase(connections_.begin());
     }
     connections_[connection] = id;
+    if (Peer* peer = look_up(id)) peer->connection = connection;
 }
 
 bool Peers::is_connected(MemberId id) const {

@@ -1,8 +1,11 @@
 #include "group/loop/access.h"
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <set>
+
+#include "base/text.h"
 
 namespace quorate::group {
 
@@ -65,7 +68,41 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
     }
 }
 
-bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Header& header) {
+bool Access::is_peer_endpoint(const std::string& endpoint) const {
+    const auto is_there = [&](const auto& each) { return each.second == endpoint; };
+    return peers_.greetings().contains(endpoint) ||
+           std::ranges::any_of(sender_.remembered(), is_there) ||
+           std::ranges::any_of(peers_.all(), [&](const auto& each) {
+               return each.second.intro.endpoint == endpoint;
+           });
+}
+
+void Access::refuse_reader(const io::FrameArrived& arrived, const wire::Frame& frame) {
+    ++context_.drops.forged_sender;
+    const Origin origin = sender_.origin_of(arrived);
+    post_notice("refused a process at " + origin.address + " that acts as a member: its key file " +
+                base::quote_for_log(origin.key_file) + " is read-only");
+    const auto* hello = std::get_if<wire::Hello>(&frame.body);
+    if (hello == nullptr || is_peer_endpoint(hello->self.endpoint)) return;
+    transport_.learn_client_key(hello->self.endpoint, arrived.key);
+    sender_.send(frame.header.sender, hello->self.endpoint,
+                 wire::OtherDeployment{.nonce = hello->nonce, .read_only = true});
+}
+
+void Access::take_refusal(const wire::OtherDeployment& refusal) {
+    if (!refusal.read_only) return;
+    for (const auto& [endpoint, greeting] : peers_.greetings()) {
+        if (greeting.asked_at(refusal.nonce) == base::long_ago) continue;
+        const std::string message =
+            "the member at " + endpoint +
+            " accepts this key only for queries: to join, use a key that is not in the "
+            "subdirectory `readers` of its authorized keys";
+        return greeting.hinted ? post_notice(message) : refused(message);
+    }
+}
+
+bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Frame& frame) {
+    const wire::Header& header = frame.header;
     if (!arrived.key) {
         const bool keys_disabled = !transport_.key();
         if (!keys_disabled) ++context_.drops.forged_sender;
@@ -74,12 +111,57 @@ bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Header& 
     // An authenticated frame shows that a peer has accepted this member's key.
     refused_since_ = base::never;
     const Peer* peer = peers_.find(header.sender);
-    if (peer == nullptr || !peer->key || peer->key == arrived.key) return true;
+    if (peer == nullptr || !peer->key) return true;
+    if (peer->key == arrived.key) {
+        const auto change = key_changes_.extract(header.sender);
+        if (change && change.mapped().key != arrived.key)
+            report_impersonation(header.sender, *peer, change.mapped().key);
+        return true;
+    }
     if (!transport_.lets_in(peer->key)) return true;
-    ++context_.drops.forged_sender;
-    post_notice("dropped a frame that claims to be from member " + peer->intro.name + " (" +
-                header.sender.hex() + ") but uses a different key");
+    if (peer->key_run == 0 || header.run <= peer->key_run) {
+        report_impersonation(header.sender, *peer, arrived.key);
+        return false;
+    }
+    if (may_change_key(*peer, arrived.key, frame)) return true;
+    ++context_.drops.stale;
     return false;
+}
+
+/// Returns whether the holder of the peer's bound key is known not to respond. Until then, sends it
+/// Hellos: followers normally send each other nothing, so silence alone would prove nothing.
+bool Access::may_change_key(const Peer& peer, const base::PublicKey& key,
+                            const wire::Frame& frame) {
+    const Nanos now = context_.now();
+    const Timing& timing = context_.timing();
+    std::erase_if(key_changes_, [&](const auto& each) {
+        return each.second.heard_at + context_.forgets_after() < now;
+    });
+    KeyChange& change = key_changes_[frame.header.sender];
+    // The Hellos pause with the sender's frames, so a long pause restarts the wait.
+    const bool has_paused = !change.is_allowed && change.heard_at + timing.peer_timeout < now;
+    if (change.key != key || has_paused) change = {.key = key, .since = now};
+    change.heard_at = now;
+
+    const std::string& endpoint = sender_.endpoint_of(frame.header.sender);
+    const HelloTarget* target = peers_.find_greeting(endpoint);
+    const auto* reply = std::get_if<wire::HelloReply>(&frame.body);
+    // Only one process can listen at the peer's endpoint.
+    const bool is_replaced =
+        reply != nullptr && target != nullptr && target->asked_at(reply->nonce) > peer.heard_at;
+    const bool is_silent =
+        now >= std::max(change.since, context_.stall_ended_at) + timing.peer_timeout;
+    change.is_allowed = change.is_allowed || peer.dead || is_replaced || is_silent;
+    const bool was_asked = target != nullptr && target->sent_at + timing.heartbeat > now;
+    if (!change.is_allowed && !was_asked && !endpoint.empty()) peers_.greet_now(endpoint, now);
+    return change.is_allowed;
+}
+
+void Access::report_impersonation(MemberId id, const Peer& peer, const base::PublicKey& key) {
+    ++context_.drops.forged_sender;
+    post_notice("dropped a frame that claims to be from member " + peer.intro.name + " (" +
+                id.hex() + ") but uses a different key (key file " +
+                base::quote_for_log(transport_.key_file(key)) + ')');
 }
 
 void Access::refused(const std::string& reason) {

@@ -13,13 +13,23 @@ namespace quorate::group {
 
 class Access {
 public:
-    Access(Context& context, const Peers& peers, FrameSender& sender, io::Transport& transport)
+    Access(Context& context, Peers& peers, FrameSender& sender, io::Transport& transport)
         : context_(context), peers_(peers), sender_(sender), transport_(transport) {}
 
     /// Returns whether the frame's key may be used for its sender id. An id is bound to the first
-    /// key that it used, for as long as that key is authorized. If the group uses keys, a frame
-    /// without a key is rejected.
-    bool may_speak_for(const io::FrameArrived& arrived, const wire::Header& header);
+    /// key that it used, for as long as that key is authorized. Only a later run of a durable
+    /// member may use another key, once the holder of the bound key no longer responds. If the
+    /// group uses keys, a frame without a key is rejected.
+    bool may_speak_for(const io::FrameArrived& arrived, const wire::Frame& frame);
+    /// Returns whether this member sends the group's frames to `endpoint`. The holder of a
+    /// read-only key must not have responses sent there, because it would then receive those frames
+    /// too.
+    bool is_peer_endpoint(const std::string& endpoint) const;
+    /// Drops and reports a frame that a read-only key does not allow. Answers a Hello, so that its
+    /// sender can report the reason.
+    void refuse_reader(const io::FrameArrived& arrived, const wire::Frame& frame);
+    /// Handles such an answer from a member that has this member's token.
+    void take_refusal(const wire::OtherDeployment& refusal);
     /// Drops a frame whose sender has an authorized key but a different deployment token. A Hello
     /// is answered with OtherDeployment, so that both sides can report the mismatch.
     void met_other_deployment(const io::FrameArrived& arrived, const wire::Frame& frame);
@@ -37,8 +47,20 @@ public:
     void post_notice(const std::string& message);
 
 private:
+    /// A later run's attempt to use a member's id with another key. It ends with the next frame
+    /// that has the bound key, which is the new one after a successful attempt.
+    struct KeyChange {
+        base::PublicKey key;
+        Nanos since{};
+        Nanos heard_at{};  ///< The time of the last frame with `key`.
+        bool is_allowed = false;
+    };
+
+    bool may_change_key(const Peer& peer, const base::PublicKey& key, const wire::Frame& frame);
+    void report_impersonation(MemberId id, const Peer& peer, const base::PublicKey& key);
+
     Context& context_;
-    const Peers& peers_;
+    Peers& peers_;
     FrameSender& sender_;
     io::Transport& transport_;
     /// The start of the latest series of rejections. It is base::never if there has been no
@@ -47,6 +69,7 @@ private:
     Nanos refused_at_ = base::long_ago;  ///< The time of the latest rejection.
     std::string reason_;
     std::map<std::string, Nanos> posted_at_;  ///< Recent notices and when they were posted.
+    std::map<MemberId, KeyChange> key_changes_;
 };
 
 }  // namespace quorate::group

@@ -34,6 +34,7 @@ void GroupLoop::Impl::take(const io::TransportEvent& event) {
         void operator()(const io::BeaconHeard& e) { loop.take_datagram(e.bytes); }
         void operator()(const io::RefusedByPeer& e) { loop.access_.refused(e.reason); }
         void operator()(const io::SecurityNotice& e) { loop.access_.post_notice(e.sentence); }
+        void operator()(const io::KeyChanged& e) { loop.context_.log_info(e.line); }
         void operator()(const io::SeveralAddresses& e) { loop.discovery_.found_several(e); }
         void operator()(const io::LinkRestored&) {
             if (loop.group_.raft) loop.group_.raft->network_restored(loop.context_.time);
@@ -50,10 +51,13 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
         return;
     }
     if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
+    if (arrived.read_only) return take_readers_frame(arrived, *frame);
+    if (const auto* refusal = std::get_if<wire::OtherDeployment>(&frame->body))
+        return access_.take_refusal(*refusal);
     const wire::Header& header = frame->header;
     if (header.sender == context_.self) return take_frame_with_own_id(arrived, *frame);
     // Drop the frame if it was authenticated with a key other than the one known for its sender.
-    if (!access_.may_speak_for(arrived, header)) return;
+    if (!access_.may_speak_for(arrived, *frame)) return;
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
@@ -68,8 +72,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!gate_.lets_in(header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
     // The sender of an Inspect query is an external client, so do not record it as a peer.
-    if (!std::holds_alternative<wire::Inspect>(frame->body)) {
-        const Nanos before = peers_.heard(header.sender, arrived.key, now());
+    if (const auto* query = std::get_if<wire::Inspect>(&frame->body)) {
+        take_query(arrived, header, *query);
+    } else {
+        const Nanos before = peers_.heard(header.sender, arrived.key, now(), header.run);
         if (before + partition_silence < now()) messages_.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame->body)) {
             peers_.heard_replica(header.sender, now());
@@ -86,6 +92,22 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // waiting to learn of a commit.
     if (group_.raft && !std::holds_alternative<wire::RaftFrame>(frame->body))
         group_.raft->expedite_commit_notices();
+}
+
+/// Handles a frame with a read-only key. Its header may name any member, so it must not reach the
+/// code that tracks peers.
+void GroupLoop::Impl::take_readers_frame(const io::FrameArrived& arrived,
+                                         const wire::Frame& frame) {
+    const auto* query = std::get_if<wire::Inspect>(&frame.body);
+    if (query == nullptr || access_.is_peer_endpoint(query->reply_to))
+        return access_.refuse_reader(arrived, frame);
+    if (gate_.lets_in(frame.header, frame.body)) take_query(arrived, frame.header, *query);
+}
+
+void GroupLoop::Impl::take_query(const io::FrameArrived& arrived, const wire::Header& from,
+                                 const wire::Inspect& query) {
+    transport_.learn_client_key(query.reply_to, arrived.key);
+    inspections_.asked(from, query, sender_.origin_of(arrived));
 }
 
 /// Sends a Hello to member `id`, to verify information from a frame that named `id` as its sender.
@@ -128,6 +150,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         Impl& loop;
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
+            loop.peers_.set_keys_digest(from.sender, m.standing.keys_digest);
             loop.discovery_.greeted(from, m);
             loop.await_objection(from, m);
             // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
@@ -139,7 +162,10 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             if (differ_in_size_alone(theirs, loop.context_.options.spec))
                 loop.inside_->rivals.note_epoch(from, m.standing);
         }
-        void operator()(const wire::HelloReply& m) { loop.take_hello_reply(from, m); }
+        void operator()(const wire::HelloReply& m) {
+            loop.peers_.set_keys_digest(from.sender, m.standing.keys_digest);
+            loop.take_hello_reply(from, m);
+        }
         void operator()(const wire::FoundingProposal& m) {
             if (!loop.joining_.receives_state() && loop.founding_.proposed(from, m))
                 loop.joining_.stop();
@@ -202,7 +228,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         }
         void operator()(const wire::Beacon&) {}           // Handled in take_datagram().
         void operator()(const wire::OtherDeployment&) {}  // Handled in Access.
-        void operator()(const wire::Inspect& m) { loop.inspections_.asked(from, m); }
+        void operator()(const wire::Inspect&) {}          // Handled in take_query().
         // Members never send Inspect, so this response is unsolicited.
         void operator()(const wire::Inspection&) { ++loop.context_.drops.stale; }
     };

@@ -425,6 +425,8 @@ void GroupLoop::Impl::on_heartbeat() {
     }
     links_.on_heartbeat();
     path_watch_.on_heartbeat();
+    key_comparison_.on_heartbeat();
+    context_.audit.on_heartbeat();
     GroupMetrics& metrics = context_.measurements.values();
     metrics.may_fail = seats_.may_fail();
     metrics.transfers.clear();

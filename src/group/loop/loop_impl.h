@@ -36,6 +36,7 @@
 #include "group/sessions/client_proxy.h"
 #include "group/status/diagnostics_collector.h"
 #include "group/status/inspections.h"
+#include "group/status/key_comparison.h"
 #include "group/status/path_watch.h"
 #include "group/status/status_publisher.h"
 #include "group/status/waiting_for.h"
@@ -78,6 +79,9 @@ private:
     // ---- frames.cpp: incoming frames and Raft messages ----
     void take(const io::TransportEvent& event);
     void take_frame(const io::FrameArrived& arrived);
+    void take_readers_frame(const io::FrameArrived& arrived, const wire::Frame& frame);
+    void take_query(const io::FrameArrived& arrived, const wire::Header& from,
+                    const wire::Inspect& query);
     void ask_for_proof(MemberId id);
     void take_datagram(const Payload& bytes);
     void dispatch_frame(const wire::Header& from, const wire::Body& body);
@@ -282,6 +286,9 @@ private:
                  discovery_, messages_, joining_, inspections_};
     PathWatch path_watch_{context_, group_, sender_, transport_,
                           [this](MemberId id) { return links_.measures(id); }};
+    KeyComparison key_comparison_{context_,   group_,
+                                  peers_,     sender_,
+                                  transport_, [this](MemberId id) { return links_.measures(id); }};
 
     Moment last_turn_{};
     Nanos next_deadline_{};

@@ -237,7 +237,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     const wire::Header& from = frame.header;
     const base::Start own = context_.start();
     if (!inside_ || from.incarnation != group_.incarnation() || from.token == 0 || own.token == 0 ||
-        from.start() == own || !access_.may_speak_for(arrived, from))
+        from.start() == own || !access_.may_speak_for(arrived, frame))
         return;
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);

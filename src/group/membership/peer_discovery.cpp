@@ -76,6 +76,7 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
     standing.only_joins = context_.only_joins;
     standing.other_size = sizes_.other();
     standing.retimings = context_.retimed.count;
+    standing.keys_digest = transport_.keys_digest();
     standing.uptime_ms = 0;
     if (!group_.was_inside && started_at_ != base::never) {
         const std::int64_t uptime = (context_.now() - started_at_) / std::chrono::milliseconds(1);

@@ -1,9 +1,11 @@
 #include "group/status/inspections.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "consensus/machine_status.h"
 #include "registry/pages.h"
 
@@ -32,6 +34,8 @@ constexpr std::size_t page_bytes = wire::RegistryPage::max_bytes;
 /// without a request. A read that has reached its last page is discarded after half as long.
 constexpr Nanos longest_silence = std::chrono::seconds(10);
 constexpr std::size_t max_visitors = 65536;
+/// The limit on an escaped file name in a response.
+constexpr std::size_t max_shown_name_bytes = 64;
 constexpr Nanos sweep_interval = std::chrono::seconds(1);
 
 std::size_t bytes_of(const wire::Inspect& question) {
@@ -41,9 +45,33 @@ std::size_t bytes_of(const wire::Inspect& question) {
     }
     return bytes;
 }
+
+/// Returns whether a read-only key may ask about `subject`. A new subject must be listed here.
+bool is_allowed_for_readers(wire::Inspect::Subject subject) {
+    using Subject = wire::Inspect::Subject;
+    return subject == Subject::status || subject == Subject::elections ||
+           subject == Subject::polls || subject == Subject::registry;
+}
+
+/// Returns the first operations of a change for the audit log. Omits the data, which may be secret.
+std::string describe_change(const wire::Inspect& question) {
+    constexpr std::array verbs{"check",          "create", "set",
+                               "set the ACL of", "remove", "set the stat of"};
+    static_assert(verbs.size() == std::variant_size_v<registry::Part>);
+    constexpr std::size_t max_listed = 4;
+    std::string text;
+    std::size_t count = 0;
+    for (const registry::Part& part : question.parts) {
+        if (std::holds_alternative<registry::Check>(part) || ++count > max_listed) continue;
+        text += (count == 1 ? ": " : ", ") + std::string(verbs.at(part.index())) + ' ' +
+                std::visit([](const auto& each) { return base::quote_for_log(each.path); }, part);
+    }
+    return count > max_listed ? text + ", and " + std::to_string(count - max_listed) + " more"
+                              : text;
+}
 }  // namespace
 
-void Inspections::asked(const wire::Header& from, const wire::Inspect& question) {
+void Inspections::asked(const wire::Header& from, const wire::Inspect& question, Origin origin) {
     // Ignore a retry of a request that is still queued.
     if (!nonces_.insert(question.nonce).second) return;
     const std::size_t bytes = bytes_of(question);
@@ -53,7 +81,7 @@ void Inspections::asked(const wire::Header& from, const wire::Inspect& question)
         return;
     }
     waiting_bytes_ += bytes;
-    waiting_.push_back({from, question, bytes});
+    waiting_.push_back({from, question, bytes, std::move(origin)});
     on_turn();
 }
 
@@ -70,11 +98,20 @@ void Inspections::on_turn() {
 }
 
 void Inspections::take_up(const Waiting& next) {
-    const auto& [from, question, bytes] = next;
+    const auto& [from, question, bytes, origin] = next;
+    if (origin.read_only && !is_allowed_for_readers(question.subject)) {
+        context_.audit.record(origin, "refused a change" + describe_change(question));
+        const Error error{ErrorCode::no_access,
+                          "the key file " +
+                              base::quote_for_log(origin.key_file, max_shown_name_bytes) +
+                              " is read-only: use a key that is not in the subdirectory `readers`"};
+        return answer(from.sender, question.reply_to, question.nonce, RequestDone{0, error, 0, {}});
+    }
     switch (question.subject) {
         case wire::Inspect::Subject::status:
             free_at_ += share * (group_.roster().size() * per_node);
-            return answer(from.sender, question.reply_to, question.nonce, status_());
+            return answer(from.sender, question.reply_to, question.nonce, status_(),
+                          origin.key_file);
         case wire::Inspect::Subject::elections:
             return answer(from.sender, question.reply_to, question.nonce,
                           std::vector<ElectionRecord>(elections_.records().begin(),
@@ -96,13 +133,17 @@ void Inspections::take_up(const Waiting& next) {
             return answer(from.sender, question.reply_to, question.nonce,
                           read(from.sender, question));
         case wire::Inspect::Subject::change:
-            return change(from, question);
+            return change(from, question, origin);
     }
 }
 
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
-                         decltype(wire::Inspection::answer) answer) {
+                         decltype(wire::Inspection::answer) answer, const std::string& key_file) {
     wire::Inspection response{nonce, context_.options.name, std::move(answer)};
+    // A client rejects a response with unprintable text.
+    response.key_file = base::count_printable(key_file)
+                            ? key_file
+                            : base::quote_for_log(key_file, max_shown_name_bytes);
     if (const auto* status = std::get_if<GroupStatus>(&response.answer)) {
         const auto is_connected = [status](MemberId id) {
             const auto member = std::ranges::find(status->members, id, &MemberInfo::id);
@@ -121,13 +162,19 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
     }
 }
 
-/// Returns an error if this member has no registry to read or change, otherwise nullopt.
+/// Returns an error if this member has no registry that clients may use, otherwise nullopt.
 std::optional<Error> Inspections::check_registry_available() const {
+    const MemberOptions& member = context_.options.member;
+    if (member.registry_needs_key && !member.security.enabled()) {
+        return Error{ErrorCode::no_access,
+                     "the queried member answers no registry query without a key: give its group "
+                     "keys, or use the ZooKeeper client port if it has one"};
+    }
     if (context_.is_leaderless()) {
         return Error{ErrorCode::not_coordinated,
                      "a leaderless group (kind membership) has no registry"};
     }
-    if (context_.options.member.role == Role::witness) {
+    if (member.role == Role::witness) {
         return Error{ErrorCode::bad_argument,
                      "the queried member is a witness and has no copy of the registry: query "
                      "another member"};
@@ -186,7 +233,8 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
     return page;
 }
 
-void Inspections::change(const wire::Header& from, const wire::Inspect& question) {
+void Inspections::change(const wire::Header& from, const wire::Inspect& question,
+                         const Origin& origin) {
     if (last_sweep_at_ + sweep_interval <= context_.now()) {
         last_sweep_at_ = context_.now();
         std::erase_if(change_requests_, [&](const auto& visitor) {
@@ -217,6 +265,8 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
         problem = proposer_.propose(consensus::ChangeRegistry{
             .from = context_.self, .parts = question.parts, .visit = question.nonce});
     }
+    context_.audit.record(
+        origin, (problem ? "refused a change" : "proposed a change") + describe_change(question));
     if (problem) changed(question.nonce, RequestDone{0, std::move(problem), 0, {}});
 }
 

@@ -33,7 +33,7 @@ public:
           polls_(polls),
           status_(std::move(status)) {}
 
-    void asked(const wire::Header& from, const wire::Inspect& question);
+    void asked(const wire::Header& from, const wire::Inspect& question, Origin origin = {});
     /// Serves as many queued requests as the rate limit allows.
     void on_turn();
     /// Returns the time at which the next queued request may be served, or base::never if the queue
@@ -71,14 +71,15 @@ private:
         wire::Header from;
         wire::Inspect question;
         std::size_t bytes = 0;
+        Origin origin = {};
     };
 
     void take_up(const Waiting& next);
     std::optional<Error> check_registry_available() const;
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
-                decltype(wire::Inspection::answer) answer);
+                decltype(wire::Inspection::answer) answer, const std::string& key_file = {});
     wire::RegistryPage read(MemberId asker, const wire::Inspect& question);
-    void change(const wire::Header& from, const wire::Inspect& question);
+    void change(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
 
     Context& context_;
     const GroupState& group_;

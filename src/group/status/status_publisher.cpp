@@ -65,6 +65,7 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.join_problem = context_.join_problem;
     status.waiting_for = waiting_for_();
     status.other_leader = context_.other_leader;
+    status.keys_differ = context_.keys_differ;
     status.protocol_level = group_.machine ? group_.machine->level() : std::uint16_t{0};
     status.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     status.may_fail = seats_.may_fail();

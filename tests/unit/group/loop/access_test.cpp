@@ -20,7 +20,18 @@ struct Guarded : AmongOthers {
     Guarded() : AmongOthers(3) { transport.own_key = key(1); }
 
     bool may_speak(std::uint64_t number, const base::PublicKey& with) {
-        return access.may_speak_for({.bytes = {}, .key = with}, from(number));
+        return access.may_speak_for({.bytes = {}, .key = with}, {from(number), wire::Hello{}});
+    }
+    /// Returns whether run `run` of the durable member 2 may send `body` with the key `with`.
+    bool may_run_speak(std::uint64_t run, std::uint8_t with, wire::Body body = wire::Hello{}) {
+        wire::Header header = from(2);
+        header.run = run;
+        return access.may_speak_for({.bytes = {}, .key = key(with)}, {header, std::move(body)});
+    }
+    void meet_first_run() {
+        meet(2);
+        peers.heard(consensus::member(2), key(2), context.now(), 1);
+        pass(1h);
     }
     Access access{context, peers, post, transport};
 };
@@ -33,6 +44,60 @@ TEST(Access, BindsAnIdToTheFirstKeyThatUsesIt) {
     EXPECT_EQ(here.context.drops.forged_sender, 1u);
     EXPECT_EQ(here.told<SecurityNotice>().size(), 1u);
     EXPECT_FALSE(here.may_speak(2, {})) << "where there are keys, nobody speaks without one";
+}
+
+TEST(Access, KeepsAnIdForAHolderThatResponds) {
+    Guarded here;
+    here.meet_first_run();
+    for (int i = 0; i < 10; ++i) {
+        EXPECT_FALSE(here.may_run_speak(2, 3));
+        ASSERT_TRUE(here.peers.find_greeting(here.endpoint_of(2))->urgent);
+        EXPECT_TRUE(here.may_run_speak(1, 2));
+        here.pass(here.context.timing().peer_timeout / 2);
+    }
+    EXPECT_EQ(here.told<SecurityNotice>().size(), 1u);
+}
+
+TEST(Access, AcceptsALaterRunsKeyAfterTheHolderHasIgnoredHellosForThePeerTimeout) {
+    Guarded here;
+    here.meet_first_run();
+    const Nanos timeout = here.context.timing().peer_timeout;
+    EXPECT_FALSE(here.may_run_speak(2, 3));
+    here.pass(2 * timeout);
+    for (int i = 0; i < 2; ++i) {
+        EXPECT_FALSE(here.may_run_speak(2, 3)) << "a pause without Hellos does not count";
+        here.pass(timeout / 2);
+    }
+    EXPECT_TRUE(here.may_run_speak(2, 3));
+    EXPECT_TRUE(here.told<SecurityNotice>().empty());
+    EXPECT_FALSE(here.may_run_speak(1, 4)) << "a process never changes its key";
+}
+
+TEST(Access, AcceptsALaterRunsKeyAtOnceIfItRepliesAtTheHoldersEndpoint) {
+    Guarded here;
+    here.meet_first_run();
+    here.peers.greet(here.endpoint_of(2), {}).hellos.push_back({7, here.context.now()});
+    here.peers.greet("tcp://10.0.0.99:7", {}).hellos.push_back({8, here.context.now()});
+    wire::HelloReply reply;
+    reply.nonce = 8;
+    EXPECT_FALSE(here.may_run_speak(2, 3, reply));
+    reply.nonce = 7;
+    EXPECT_TRUE(here.may_run_speak(2, 3, reply));
+    EXPECT_TRUE(here.may_run_speak(2, 3));
+}
+
+TEST(Access, SendsAReaderNothingAtAMembersEndpoint) {
+    Guarded here;
+    here.meet(2);
+    for (const std::uint64_t claimed : {2, 9}) {
+        wire::Hello hello;
+        hello.self = here.introduction_of(claimed);
+        here.access.refuse_reader({.bytes = {}, .key = key(9)}, {here.from(9), hello});
+    }
+    const auto refusals = here.sent<wire::OtherDeployment>();
+    ASSERT_EQ(refusals.size(), 1u);
+    EXPECT_EQ(refusals[0].endpoint, here.endpoint_of(9));
+    EXPECT_TRUE(refusals[0].body.read_only);
 }
 
 TEST(Access, AcceptsANewKeyForAnIdWhoseKeyWasRevoked) {

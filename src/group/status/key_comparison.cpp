@@ -1,0 +1,32 @@
+#include "group/status/key_comparison.h"
+
+namespace quorate::group {
+
+void KeyComparison::on_heartbeat() {
+    const Nanos now = context_.now();
+    const std::uint64_t digest = transport_.keys_digest();
+    if (digest == 0 || now < check_at_) return;
+    check_at_ = now + std::chrono::seconds(1);
+    if (std::exchange(digest_, digest) != digest) changed_at_ = now;
+
+    std::vector<std::string> names;
+    std::size_t hellos = 0;
+    for (const MemberRecord& member : group_.roster()) {
+        if (!monitors_(member.id)) continue;
+        const Peer* peer = peers_.find(member.id);
+        const bool differs =
+            peer != nullptr && peer->keys_digest != 0 && peer->keys_digest != digest;
+        if (differs) names.push_back(member.name);
+        // A peer that does not monitor this member reports no correction by itself, so keep asking
+        // while its keys differ.
+        const bool is_current = peer != nullptr && peer->found_at >= changed_at_ && !differs;
+        if (!is_current && ++hellos <= context_.options.crowd)
+            peers_.greet_now(sender_.endpoint_of(member), now);
+    }
+    if (names == context_.keys_differ) return;
+    context_.measurements.values().keys_differ = static_cast<std::uint32_t>(names.size());
+    context_.keys_differ = std::move(names);
+    context_.status_changed();
+}
+
+}  // namespace quorate::group
