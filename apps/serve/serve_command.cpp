@@ -11,6 +11,7 @@
 #include "apps/common/ending_signals.h"
 #include "apps/common/manual.h"
 #include "apps/common/option_words.h"
+#include "apps/common/security_options.h"
 #include "apps/common/subcommand.h"
 #include "apps/member/service_manager.h"
 #include "apps/serve/ensemble_manager.h"
@@ -34,6 +35,7 @@ OptionGroups serve_options() {
         ("auto-repair", po::bool_switch(), "if dataDir is damaged, outdated or cloned, wait until the other servers have a leader, then set it aside and rejoin")
         ("log", po::value<std::string>()->default_value("info"), "level of the log on standard error: off, error, warning, info, debug or trace; or per module, as MODULE=LEVEL,...");
     // clang-format on
+    add_security_options(all.add("Keys for the ports between servers"));
     return all;
 }
 
@@ -44,6 +46,7 @@ struct ServeArguments {
     LogLevels log{};
     bool trust_refusals = true;
     bool auto_repair = false;
+    Security security = {};
 };
 
 /// The descriptor limit to request: enough for 10,000 clients and the server's other descriptors.
@@ -203,6 +206,14 @@ int serve(const ServeArguments& given) {
     }
     config->member.trust_refusals = given.trust_refusals;
     config->member.auto_repair = given.auto_repair;
+    config->member.security = given.security;
+    // A standalone server's port listens only on the loopback, but local users can reach it.
+    if (config->member.registry_needs_key && !given.security.enabled()) {
+        complain("serve",
+                 "warning: clients must authenticate, but other servers need not. Any process "
+                 "that reaches the port between servers can join, and then read and change all "
+                 "znodes: set --key and --authorized-keys");
+    }
     if (given.log != LogLevels{}) {
         config->serve.log = config->member.log = {given.log, log_to_stderr()};
     }
@@ -252,6 +263,10 @@ int serve_command(const Arguments& arguments) {
         given.trust_refusals = map["trust-refusals"].as<bool>();
         given.auto_repair = map["auto-repair"].as<bool>();
         given.log = *levels;
+        if (const auto problem = load_security(map, given.security)) {
+            complain("serve", *problem);
+            return exit_usage;
+        }
         if (map.count("metrics") > 0) given.metrics = map["metrics"].as<std::string>();
         if (map.count("file") > 0) given.file = map["file"].as<std::string>();
         if (!given.file.empty()) return serve(given);

@@ -226,6 +226,14 @@ void take_logins(ZooSettings& settings, ServeOptions& serve) {
     serve.needed_schemes = std::move(schemes);
 }
 
+/// Returns whether every client needs a password or a certificate. The scheme `ip` needs neither.
+bool clients_must_authenticate(const ServeOptions& serve) {
+    const bool needs_login =
+        !serve.needed_schemes.empty() && std::ranges::count(serve.needed_schemes, "ip") == 0;
+    return needs_login || (serve.tls.port != 0 && serve.tls.alone &&
+                           serve.tls.certificates == ServeTls::Certificates::needed);
+}
+
 void take_bounds(ZooSettings& settings, ZooConfig& config) {
     ServeOptions& serve = config.serve;
     settings.take_ms("tickTime", serve.tick);
@@ -331,6 +339,7 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     take_client_port(settings, config);
     take_tls(settings, config.serve.tls);
     take_logins(settings, config.serve);
+    config.member.registry_needs_key = clients_must_authenticate(config.serve);
     take_bounds(settings, config);
     config.metrics = take_metrics(settings);
     if (auto words = settings.take_list("4lw.commands.whitelist"); !words.empty()) {

@@ -51,8 +51,8 @@ struct Unobeyed {
 constexpr std::string_view no_sasl =
     "this server has no SASL; use enforce.auth.schemes to require digest or x509 authentication";
 constexpr std::string_view no_peer_logins =
-    "traffic between servers is neither encrypted nor authenticated; remove the setting, and keep "
-    "the server ports on a trusted network";
+    "traffic between servers uses neither TLS nor SASL; remove the setting, and protect the server "
+    "ports with --key and --authorized-keys";
 constexpr std::string_view plain_majority =
     "a quorum is always a simple majority of the participants";
 constexpr std::string_view only_digest_is_super =

@@ -39,6 +39,7 @@ zookeeper_test(responds_to_requests_at_and_over_the_size_limits every_request.py
 zookeeper_test(reports_to_health_probes_metrics_collectors_and_systemd operation.py)
 zookeeper_test(rejects_sasl_logins sasl.py)
 zookeeper_test(serves_clients_over_tls tls.py)
+zookeeper_test(protects_the_port_between_servers peer_port.py)
 zookeeper_test(serves_ten_thousand_clients crowd.py)
 zookeeper_test(serves_kazoo kazoo_suite.py)
 # Start the longest test first, so that the others run in parallel with it.
