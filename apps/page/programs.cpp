@@ -64,7 +64,8 @@ void find_program_warnings(const standby::Assessment& assessment, const GroupSta
 Json describe_switchovers(const standby::Switchovers& history) {
     Json all = Json::array();
     for (standby::Switchover entry : history) {
-        for (std::string* text : {&entry.from, &entry.to, &entry.detail}) *text = as_text(*text);
+        for (std::string* text : {&entry.from, &entry.to, &entry.detail, &entry.key})
+            *text = as_text(*text);
         all.insert(all.begin(), standby::describe(entry));
     }
     return all;

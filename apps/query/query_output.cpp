@@ -271,6 +271,15 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
              << judged(false, "none, although the component has keys: any client can write")
              << '\n';
     }
+    if (!status.keys_differ.empty()) {
+        std::string names;
+        for (const std::string& name : status.keys_differ)
+            names += (names.empty() ? "" : ", ") + name;
+        text << "keys         "
+             << judged(false, "the authorized keys differ on " + names +
+                                  ": add or revoke the same keys on every host")
+             << '\n';
+    }
     for (const MachineStatus& machine : inspected.machines) {
         text << "machine      " << readable_machine(machine) << '\n';
         for (const ReplicaStatus& replica : machine.replicas) {
@@ -457,6 +466,7 @@ std::string readable_history(const standby::Switchovers& history) {
                              (entry.from.empty() ? "" : entry.from + " -> ") + entry.to + "  " +
                              std::string(to_string(entry.cause)) +
                              (entry.detail.empty() ? "" : ": " + entry.detail) +
+                             (entry.key.empty() ? "" : ", ordered with the key " + entry.key) +
                              (entry.count > 1 ? "  (the last of " + std::to_string(entry.count) +
                                                     " in a crash loop)"
                                               : "")) +

@@ -123,7 +123,7 @@ bool Candidacy::is_eligible(Duration now) const {
 }
 
 std::optional<Ending> Candidacy::reason_to_stop(bool standby_is_ready) const {
-    if (in_maintenance_) return Ending{Cause::planned, "maintenance"};
+    if (in_maintenance_) return Ending{Cause::planned, "maintenance", maintenance_key_};
     if (!is_healthy()) return Ending{Cause::unhealthy, health_problem_.value_or("")};
     if (is_unconfirmed() && standby_is_ready) return Ending{Cause::unhealthy, unread_line};
     return std::nullopt;

@@ -22,6 +22,7 @@ inline constexpr std::uint8_t priority_of_run = 1;
 struct Ending {
     standby::Cause cause = standby::Cause::unknown;
     std::string detail = {};
+    std::string key = {};  ///< as in standby::Switchover
 };
 
 class Candidacy {
@@ -46,7 +47,11 @@ public:
     Ending activation_failed(Duration now, Duration heartbeat);
     /// Records the health check's result: an empty string if it passed, or how it failed.
     void set_health(std::string problem) { health_problem_ = std::move(problem); }
-    void set_maintenance(bool on) { in_maintenance_ = on; }
+    /// `key` is the key file behind the order, if there is one.
+    void set_maintenance(bool on, std::string key = {}) {
+        in_maintenance_ = on;
+        maintenance_key_ = std::move(key);
+    }
 
     // ---- decisions ----
 
@@ -84,6 +89,7 @@ private:
     Readiness readiness_ = Readiness::loading;
     std::optional<std::string> health_problem_;  ///< nullopt until the first check has finished
     bool in_maintenance_ = false;
+    std::string maintenance_key_;
 
     std::uint64_t restarts_ = 0;
     std::string last_exit_;

@@ -372,7 +372,8 @@ void RunSession::follow_group() {
 
 void RunSession::follow_orders(Duration now, const GroupStatus& status) {
     shared_->update(now, status);
-    candidacy_.set_maintenance(shared_->control().maintenance.contains(shared_->name()));
+    candidacy_.set_maintenance(shared_->control().maintenance.contains(shared_->name()),
+                               shared_->control().key_behind(shared_->name()));
     const std::uint8_t priority = succession_->priority(candidacy_.priority(now));
     if (priority != priority_ && session().group().set_priority(priority)) priority_ = priority;
 }

@@ -73,7 +73,8 @@ bool SharedState::notice(const Event& event) {
     constexpr std::size_t longest_detail = 200;
     remember({field_or<std::uint64_t>(json, "epoch", 0), field_or<std::uint64_t>(json, "term", 0)},
              {standby::cause_named(field_or<std::string>(json, "cause", "")),
-              field_or<std::string>(json, "detail", "").substr(0, longest_detail)},
+              field_or<std::string>(json, "detail", "").substr(0, longest_detail),
+              field_or<std::string>(json, "key", "").substr(0, longest_detail)},
              true);
     return true;
 }
@@ -89,7 +90,8 @@ void SharedState::announce(FencingToken token, const Ending& ending) {
                          standby::serialize({{"epoch", token.epoch},
                                              {"term", token.term},
                                              {"cause", to_string(ending.cause)},
-                                             {"detail", ending.detail}}));
+                                             {"detail", ending.detail},
+                                             {"key", ending.key}}));
 }
 
 void SharedState::record_activation(Duration now, FencingToken token) {
@@ -215,7 +217,7 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     if (control_node_.is_outdated) {
         rewrite_control(control_node_.data);
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
-        rewrite_control(standby::encode(standby::Control{control_.maintenance}));
+        rewrite_control(standby::encode(standby::Control{control_.maintenance, {}, control_.keys}));
     } else if (history_node_.is_outdated) {
         write(history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
@@ -247,6 +249,7 @@ void SharedState::write_activation() {
         entry.from = last.to;
         entry.cause = ending.cause;
         entry.detail = ending.detail;
+        entry.key = ending.key;
     }
     standby::append(history, std::move(entry));
     write(history_node_, standby::encode(history), [this] { unrecorded_.pop_front(); });

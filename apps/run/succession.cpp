@@ -61,7 +61,8 @@ std::optional<Ending> Succession::reason_to_hand_over(Duration now, const GroupS
     }
     if (!control.chosen.empty()) {
         if (next->name != control.chosen) return std::nullopt;
-        return Ending{standby::Cause::planned, "quorate switchover"};
+        return Ending{standby::Cause::planned, "quorate switchover",
+                      control.key_behind(control.chosen)};
     }
     const Duration delay = program ? program->preempt_after : before_yielding_to_unknown;
     if (now < successor_since_ + delay) return std::nullopt;

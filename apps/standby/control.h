@@ -3,6 +3,7 @@
 // does no I/O.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -19,6 +20,11 @@ struct Control {
     /// The name of the member that a switch-over has chosen, or empty. That member outranks all
     /// others, until another member's program becomes active and clears this field.
     std::string chosen = {};
+    /// The key file behind the latest order for each member named above. Empty without keys.
+    std::map<std::string, std::string> keys = {};
+
+    /// Returns the entry of `keys` for `name`, or an empty string.
+    std::string key_behind(const std::string& name) const;
     bool operator==(const Control&) const = default;
 };
 

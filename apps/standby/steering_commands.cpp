@@ -47,6 +47,7 @@ public:
         const InspectedStatus first = or_raise(inspector_->status());
         status_ = first.status;
         group_ = first.group;
+        key_file_ = first.key_file;
         if (!status_.quorum) {
             throw Refusal{"member " + first.name + " has no quorum, so " + group_ +
                           " cannot accept an order: start or reconnect the other members"};
@@ -115,6 +116,7 @@ private:
     const InspectCommandOptions& options_;
     std::unique_ptr<Inspector> inspector_;
     std::string group_;
+    std::string key_file_;
     GroupStatus status_;
 };
 
@@ -128,7 +130,8 @@ void Steering::change_control(const std::function<void(Control&)>& change) {
         const RequestDone done = or_raise(inspector_->change(standby::compare_and_set(
             standby::control_path, encode(stored.control), stored.version)));
         if (done.ok()) return;
-        if (attempt == most_attempts || Clock::now() >= deadline)
+        if (attempt == most_attempts || Clock::now() >= deadline ||
+            done.error->code == ErrorCode::no_access)
             throw Refusal{group_ + " did not accept the order: " + done.error->message};
         std::this_thread::sleep_for(between_polls);
     }
@@ -209,7 +212,10 @@ std::string Steering::choose_target(const Control& control) const {
 void Steering::switch_over() {
     const std::string target = choose_target(read_control().control);
     const std::uint64_t restarts = program_of(target)->restarts;
-    change_control([&](Control& control) { control.chosen = target; });
+    change_control([&](Control& control) {
+        control.chosen = target;
+        control.keys[target] = key_file_;
+    });
     bool is_withdrawn = false;
     std::optional<Clock::time_point> active_since;
     const auto has_failed = [&] {
@@ -254,6 +260,7 @@ void Steering::set_maintenance(const std::string& name, bool on) {
     });
     change_control([&](Control& control) {
         on ? void(control.maintenance.insert(name)) : void(control.maintenance.erase(name));
+        if (on) control.keys[name] = key_file_;
     });
     // A member that is absent applies the order when it returns.
     const bool applied = await([&] {

@@ -43,14 +43,16 @@ Cause cause_named(std::string_view name) {
 
 Json describe(const Switchover& entry) {
     const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
-    return {{"time_ms", entry.time_ms},
-            {"from", or_null(entry.from)},
-            {"to", entry.to},
-            {"cause", to_string(entry.cause)},
-            {"detail", or_null(entry.detail)},
-            {"epoch", entry.token.epoch},
-            {"term", entry.token.term},
-            {"count", entry.count}};
+    Json json = {{"time_ms", entry.time_ms},
+                 {"from", or_null(entry.from)},
+                 {"to", entry.to},
+                 {"cause", to_string(entry.cause)},
+                 {"detail", or_null(entry.detail)},
+                 {"epoch", entry.token.epoch},
+                 {"term", entry.token.term},
+                 {"count", entry.count}};
+    if (!entry.key.empty()) json["key"] = entry.key;
+    return json;
 }
 
 std::string encode(const Switchovers& history) {
@@ -72,7 +74,8 @@ Switchovers decode_switchovers(std::string_view data) {
                            .detail = field_or<std::string>(json, "detail", ""),
                            .token = {field_or<std::uint64_t>(json, "epoch", 0),
                                      field_or<std::uint64_t>(json, "term", 0)},
-                           .count = field_or<std::uint64_t>(json, "count", 1)});
+                           .count = field_or<std::uint64_t>(json, "count", 1),
+                           .key = field_or<std::string>(json, "key", "")});
     }
     return history;
 }

@@ -42,6 +42,7 @@ struct Switchover {
     /// How many switch-overs of a crash loop this entry stands for. The other fields describe the
     /// latest of them.
     std::uint64_t count = 1;
+    std::string key = {};  ///< the key file behind the order that caused it; may be empty
     bool operator==(const Switchover&) const = default;
 };
 /// The history, oldest first.
@@ -51,7 +52,7 @@ using Switchovers = std::vector<Switchover>;
 Switchovers decode_switchovers(std::string_view data);
 std::string encode(const Switchovers& history);
 /// Returns an object with the fields `time_ms`, `from`, `to`, `cause`, `detail`, `epoch`, `term`
-/// and `count`. `from` and `detail` are null if they are empty.
+/// and `count`. `from` and `detail` are null if they are empty. Adds `key` unless it is empty.
 Json describe(const Switchover& entry);
 
 /// Appends `entry`, in such a way that a crash loop cannot displace the other entries. After four

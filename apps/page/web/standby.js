@@ -41,7 +41,8 @@ export function switchovers(all, problem) {
     el("td.when", moment(entry.time_ms)),
     el("th", {scope: "row"}, entry.from && [el("bdi", entry.from), " → "], el("bdi.name", entry.to)),
     el("td.cause", el(`span.badge.${causeTones[entry.cause] || "critical"}`, entry.cause), " ",
-       el("span.aside", [entry.detail, entry.count > 1 && `${entry.count} times`].filter(Boolean).join(" · ")))));
+       el("span.aside", [entry.detail, entry.key && `key ${entry.key}`, entry.count > 1 && `${entry.count} times`]
+         .filter(Boolean).join(" · ")))));
   return [problem && nothing(`This list may be out of date. ${problem}`),
           table("Switch-overs", ["Time", "Active member", "Cause"], rows)];
 }
