@@ -1,0 +1,197 @@
+"""The life of keys in a running group, as docs/how-to/security.md describes it, with real processes."""
+
+import json
+import re
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+from keyed_hosts import Hosts
+from members import until
+
+ROOT = Path(__file__).parents[2]
+
+
+def standby(folder, durable=False):
+    site = Hosts(folder, 3, durable)
+    site.hosts[0].runs_program = site.hosts[1].runs_program = True
+    return site
+
+
+def active(host):
+    return host.status().get("standby", {}).get("active")
+
+
+def await_redundancy(host):
+    until(lambda: host.status().get("standby", {}).get("redundancy") == "good")
+
+
+def test_a_read_only_key_reads_but_changes_nothing_and_cannot_join(tmp_path):
+    with standby(tmp_path) as site:
+        third = site.hosts[2]
+        site.authorize(site.make_key("display"), "readers")
+        site.start()
+        await_redundancy(third)
+        before = active(third)
+        for words in ("status", "members", "elections", "polls", "history", "registry ls /", "registry export"):
+            assert third.query(*words.split(), key="display").returncode == 0, words
+        for words in ("switchover", "maintenance on m0", "registry create /limit", "registry rm -r /quorate-run"):
+            done = third.query(*words.split(), key="display")
+            assert done.returncode == 1 and "is read-only" in done.stdout, words
+        until(lambda: 'refused a change: create "/limit" (key file "readers/display.pub", from 127.' in site.log())
+
+        site.spare.key = "display"
+        site.spare.start("--role=observer")
+        assert site.spare.process.status() == 77
+        site.spare.process.says("accepts this key only for queries")
+        assert len(third.status()["members"]) == 3 and active(third) == before
+
+
+def test_a_member_whose_key_becomes_read_only_is_evicted(tmp_path):
+    with Hosts(tmp_path, 3) as site:
+        site.start()
+        demoted = site.leader()
+        others = [host for host in site.hosts if host is not demoted]
+        for host in others:
+            shutil.move(host.keys / f"{demoted.key}.pub", host.keys / "readers")
+        until(lambda: [event for event in others[0].events("member_left") if event["name"] == demoted.name])
+
+
+def test_the_log_and_the_history_name_the_key(tmp_path):
+    with standby(tmp_path) as site:
+        third = site.hosts[2]
+        site.start()
+        until(lambda: len(set(re.findall(r'admitting member "(m.)" \(key file "\1.pub", from 127\.', site.log()))) >= 2)
+        for name in ("laptop", "tablet"):
+            site.authorize(site.make_key(name))
+            third.process.says(rf'authorized the key \S+ \(key file "{name}.pub"\)')
+        await_redundancy(third)
+        assert third.query("switchover", key="laptop").returncode == 0
+        await_redundancy(third)
+        assert third.query("maintenance", "on", active(third), key="tablet").returncode == 0
+        third.process.says(r'proposed a change: \w+ "/quorate-run/control" \(key file "laptop.pub", from 127\.')
+        until(lambda: "maintenance, ordered with the key tablet.pub" in third.query("history").stdout)
+        history = map(json.loads, third.query("history", "--json").stdout.splitlines())
+        assert [entry.get("key") for entry in history][-2:] == ["laptop.pub", "tablet.pub"]
+        site.revoke("laptop", [third])
+        third.process.says(r'revoked the key \S+ \(key file "laptop.pub"\)')
+
+
+def test_every_member_reports_a_host_that_missed_a_revocation(tmp_path):
+    with Hosts(tmp_path, 3, durable=True) as site:
+        site.authorize(site.make_key("laptop"))
+        site.start()
+        leader = site.leader()
+        late, follower = (host for host in site.hosts if host is not leader)
+        late.stop()
+        site.revoke("laptop", [leader, follower])
+        late.start()
+        for host in leader, follower:
+            until(lambda: host.status().get("keys_differ") == [late.name])
+        until(lambda: len(late.status().get("keys_differ", [])) == 2)
+        assert f"the authorized keys differ on {late.name}" in follower.query("status").stdout
+        site.revoke("laptop", [late])
+        for host in site.hosts:
+            until(lambda: "keys_differ" not in (host.status() or {"keys_differ": None}))
+
+
+def test_rotating_all_keys_of_twelve_members_fails_no_write_outside_a_leader_change(tmp_path):
+    with Hosts(tmp_path, 12, durable=True) as site:
+        site.start()
+        assert site.hosts[0].query("registry", "create", "/load").returncode == 0
+        for host in site.hosts:
+            site.authorize(site.make_key(f"{host.name}-new"))
+        for host in site.hosts:
+            until(lambda: len(re.findall("authorized the key", "".join(host.process.lines))) == 12)
+
+        def write_until(condition, hosts):
+            """Writes through all `hosts` until `condition` is true. Fails unless every write succeeds."""
+            def write_and_check():
+                answered = [len(host.events("reply")) for host in hosts]
+                for host in hosts:
+                    host.process.type("set /load x")
+                for host, count in zip(hosts, answered):
+                    assert until(lambda: host.events("reply")[count:])[0]["ok"], host.name
+                return condition()
+            until(write_and_check)
+
+        leader = site.leader()
+        for host in sorted(site.hosts, key=lambda each: each is leader):
+            others = [each for each in site.hosts if each is not host]
+            host.stop()
+            if host is leader:
+                for other in others:
+                    until(lambda: other.events("leader_elected")[-1]["name"] != leader.name)
+            host.key += "-new"
+            host.start()
+            write_until(lambda: host.status().get("may_fail") == 5, others)
+            write_until(lambda: True, site.hosts)
+        term = leader.status()["term"]
+        for host in site.hosts:
+            site.revoke(host.name, site.hosts)
+        write_until(lambda: site.log().count("revoked the key") == 12 * 12, site.hosts)
+        site.await_complete()
+        assert leader.status()["term"] == term
+
+
+def test_a_copy_with_another_key_takes_an_id_only_after_its_holder_has_fallen_silent(tmp_path):
+    with Hosts(tmp_path, 3, durable=True) as site:
+        site.authorize(site.spare.key)
+        site.start()
+        leader = site.leader()
+        victim, other = (host for host in site.hosts if host is not leader)
+        victim.process.process.send_signal(signal.SIGSTOP)
+        shutil.copytree(tmp_path / f"data-{victim.name}", tmp_path / f"data-{site.spare.name}")
+        victim.process.process.send_signal(signal.SIGCONT)
+
+        def endpoints():
+            return {member["endpoint"] for member in leader.status().get("members", [])}
+
+        site.spare.start()
+        for host in leader, other:
+            host.process.says(rf'claims to be from member {victim.name} .* \(key file \\?"{site.spare.key}.pub')
+        assert site.spare.endpoint not in endpoints()
+        victim.process.process.send_signal(signal.SIGSTOP)
+        until(lambda: site.spare.endpoint in endpoints())
+
+
+@pytest.mark.parametrize("durable", [False, True])
+def test_turning_keys_on_keeps_a_machine_in_maintenance(tmp_path, durable):
+    order = "quorate maintenance on anna --absent"
+    assert order in (ROOT / "docs/how-to/security.md").read_text()
+    with standby(tmp_path, durable) as site:
+        anna, bert, third = site.hosts
+        for host in site.hosts:
+            host.key = None
+        site.start()
+        await_redundancy(third)
+        assert third.query("maintenance", "on", anna.name).returncode == 0
+
+        anna.stop()
+        for host in third, bert:
+            host.stop()
+        for host in third, bert:
+            host.key = host.name
+            host.start()
+        until(lambda: active(third) == bert.name)
+        assert third.query(*order.replace("anna", anna.name).split()[1:]).returncode == 0
+        anna.key = anna.name
+        anna.start()
+        until(lambda: "maintenance" in [event["state"] for event in anna.events("program")])
+        assert "active" not in [event["state"] for event in anna.events("program")]
+        assert active(third) == bert.name
+
+
+@pytest.mark.parametrize("files, options", [([], ""), (["pump.key"], " --key CREDENTIALS/key"),
+                                            (["pump.key", "pump.page.key"], " --key CREDENTIALS/page-key")])
+def test_the_page_service_prefers_its_own_key(tmp_path, files, options):
+    unit = (ROOT / "packaging/quorate-page@.service").read_text().replace("\\\n", " ")
+    script = re.search(r"ExecStart=sh -c '(.*)'", unit)[1]
+    for old, new in {"exec quorate": "echo", "$$": "$", "%i": "pump", "%d": "CREDENTIALS", "/etc/quorate/": ""}.items():
+        script = script.replace(old, new)
+    for name in files:
+        (tmp_path / name).touch()
+    assert subprocess.check_output(["sh", "-c", script], cwd=tmp_path, text=True) == \
+        f"page --config pump.conf{options}\n"
