@@ -82,6 +82,8 @@ public:
             if (disk.state == DiskState::failed) end(exit_data_dir, disk.sentence);
             if (disk.state != DiskState::failed) complain("serve", disk.sentence);
         });
+        group.on_security_notice(
+            [](const SecurityNotice& notice) { complain("serve", notice.sentence); });
         group.on_left([this](const Left&) { has_left_ = true; });
         group.on_split([this](const Split&) {
             complain(
@@ -207,7 +209,6 @@ int serve(const ServeArguments& given) {
     config->member.trust_refusals = given.trust_refusals;
     config->member.auto_repair = given.auto_repair;
     config->member.security = given.security;
-    // A standalone server's port listens only on the loopback, but local users can reach it.
     if (config->member.registry_needs_key && !given.security.enabled()) {
         complain("serve",
                  "warning: clients must authenticate, but other servers need not. Any process "

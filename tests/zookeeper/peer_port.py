@@ -18,7 +18,7 @@ def quorate(*words):
 
 
 def probe(folder, lines, server_keys=(), client_keys=()):
-    """Returns how many of a write and a read succeed on the port between servers, and whether the server warns."""
+    """Returns how many of a write and a read succeed on the port between servers, and the server's log."""
     plain, secure, peer, unused = servers.free_ports(4)
     data = folder / str(peer)
     data.mkdir()
@@ -35,7 +35,7 @@ def probe(folder, lines, server_keys=(), client_keys=()):
     finally:
         server.terminate()
         log = server.communicate()[1]
-    return sum(each.returncode == 0 for each in done), WARNING in log
+    return sum(each.returncode == 0 for each in done), log
 
 
 def main():
@@ -49,13 +49,17 @@ def main():
         secure = ["secureClientPort={secure}", "secureClientPortAddress=127.0.0.1",
                   f"ssl.keyStore.location={folder}/server.pem", f"ssl.trustStore.location={folder}/plant.pem"]
         for lines in (login, secure):
-            assert probe(folder, lines) == (0, True), lines
+            count, log = probe(folder, lines)
+            assert count == 0 and WARNING in log, lines
         for lines in (plain, plain + secure, [*secure, "ssl.clientAuth=want"]):
-            assert probe(folder, lines) == (2, False), lines
+            count, log = probe(folder, lines)
+            assert count == 2 and WARNING not in log, lines
         quorate("keygen", folder / "peer").check_returncode()
         keys = ["--key", folder / "peer", "--authorized-keys", folder]
-        assert probe(folder, login, keys, keys) == (2, False)
-        assert probe(folder, login, keys) == (0, False)
+        count, log = probe(folder, login, keys, keys)
+        assert count == 2 and WARNING not in log
+        count, log = probe(folder, login, keys)
+        assert count == 0 and "refused a plaintext connection" in log
     return 0
 
 

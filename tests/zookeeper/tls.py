@@ -107,6 +107,8 @@ def check_certificates_are_reloaded(folder):
         shutil.copy(f"{folder}/server.pem", current)
         shutil.copy(f"{folder}/bob.crt", trusted)
         servers.await_that(lambda: not is_let_in(secure, tls_of(folder, "ann")), "the new trust store")
+        shutil.copy(f"{folder}/plant.pem", trusted)
+        servers.await_that(lambda: is_let_in(secure, tls_of(folder, "ann")), "the former trust store")
     finally:
         server.stop()
 

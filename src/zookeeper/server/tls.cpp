@@ -141,8 +141,10 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     return std::shared_ptr<const TlsContext>(loaded);
 }
 
-bool TlsContext::has_expired() const {
-    return X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context_.get()))) < 0;
+bool TlsContext::is_valid_now() const {
+    const X509* const own = SSL_CTX_get0_certificate(context_.get());
+    return X509_cmp_current_time(X509_get0_notBefore(own)) < 0 &&
+           X509_cmp_current_time(X509_get0_notAfter(own)) > 0;
 }
 
 TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.context_.get())) {
@@ -210,7 +212,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls&) {
     return Error{ErrorCode::bad_argument,
                  "TLS is not available: Quorate was built without OpenSSL"};
 }
-bool TlsContext::has_expired() const {
+bool TlsContext::is_valid_now() const {
     return false;
 }
 TlsStream::TlsStream(const TlsContext&) {}

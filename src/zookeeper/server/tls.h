@@ -30,8 +30,8 @@ public:
     /// Loads the key and certificate files. Returns bad_argument, with the file name in the
     /// message, if a file is unusable.
     static Result<std::shared_ptr<const TlsContext>> load(const ServeTls& settings);
-    /// Returns whether the server's certificate has expired, by this host's clock.
-    bool has_expired() const;
+    /// Returns whether the server's certificate is valid now, by this host's clock.
+    bool is_valid_now() const;
 
 private:
     friend class TlsStream;

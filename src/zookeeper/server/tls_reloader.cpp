@@ -21,9 +21,9 @@ TlsReloader::Loaded TlsReloader::load() {
     attempted_ = stat_files();
     Loaded loaded = TlsContext::load(settings_);
     if (!loaded) return loaded;
-    if (current_ && (*loaded)->has_expired() && !current_->has_expired()) {
-        return Error{ErrorCode::bad_argument,
-                     "the certificate in " + settings_.key_file + " has expired"};
+    if (current_ && current_->is_valid_now() && !(*loaded)->is_valid_now()) {
+        return Error{ErrorCode::bad_argument, "the certificate in " + settings_.key_file +
+                                                  " has expired or is not yet valid"};
     }
     current_ = *loaded;
     return loaded;

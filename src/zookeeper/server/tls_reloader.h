@@ -20,8 +20,8 @@ public:
 
     explicit TlsReloader(ServeTls settings) : settings_(std::move(settings)) {}
 
-    /// Loads the files as TlsContext::load() does. Also fails if an expired certificate would
-    /// replace one that has not expired.
+    /// Loads the files as TlsContext::load() does. Also fails if a certificate that is not valid
+    /// now would replace one that is.
     Loaded load();
     /// Returns the result of load() if a file has changed since the last attempt, or if a repeated
     /// attempt succeeds. Otherwise returns nullopt. Checks the files at most once a second.
@@ -34,7 +34,8 @@ private:
     std::shared_ptr<const TlsContext> current_;
     std::string attempted_;  ///< the result of stat_files() before the last attempt
     base::Nanos check_at_ = base::long_ago;
-    /// When to repeat a failed attempt, whose cause may have been a lack of descriptors or memory.
+    /// When to repeat a failed attempt, whose cause may have been a lack of descriptors, or the
+    /// date.
     base::Nanos retry_at_ = base::never;
 };
 
