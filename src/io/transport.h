@@ -167,9 +167,11 @@ public:
     virtual bool lets_in(const base::PublicKey& /*key*/) const { return true; }
     /// Who is at `endpoint`, as a member says that is let in. A hint: links try this key first.
     virtual void learn_key(const std::string& /*endpoint*/, const base::PublicKey& /*key*/) {}
-    /// Like learn_key(), for a client that awaits a response at `endpoint`. Only this function lets
-    /// a link connect to the holder of a read-only key.
-    virtual void learn_client_key(const std::string& /*endpoint*/, const base::PublicKey& /*key*/) {
+    /// Like send(), for a response to the holder of the read-only `key`. No other function sends
+    /// anything to such a peer, whatever endpoint it listens at.
+    virtual bool send_to_reader(const std::string& endpoint, const base::PublicKey& /*key*/,
+                                OutgoingFrame frame) {
+        return send(endpoint, std::move(frame));
     }
     /// Returns the file that authorizes `key`, relative to the directory of authorized keys.
     /// Returns an empty string if there is none.

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -51,7 +52,7 @@ class Host:
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
     def events(self, name):
-        events = (json.loads(line) for line in list(self.process.lines) if line.startswith("{"))
+        events = (json.loads(line) for line in list(self.process.lines) if line.startswith("{") and name in line)
         return [event for event in events if event["event"] == name]
 
 
@@ -98,4 +99,7 @@ class Hosts:
         return until(lambda: next((host for host in self.hosts if host.status().get("lease")), None))
 
     def log(self):
-        return "".join(line for host in self.hosts for line in list(host.process.lines))
+        return "".join(line for host in self.hosts for line in list(host.process.lines)).replace('\\"', '"')
+
+    def await_log(self, pattern):
+        until(lambda: re.search(pattern, self.log()))

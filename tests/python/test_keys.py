@@ -1,10 +1,12 @@
 """The life of keys in a running group, as docs/how-to/security.md describes it, with real processes."""
 
+import collections
 import json
 import re
 import shutil
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 import pytest
@@ -37,7 +39,7 @@ def test_a_read_only_key_reads_but_changes_nothing_and_cannot_join(tmp_path):
         before = active(third)
         for words in ("status", "members", "elections", "polls", "history", "registry ls /", "registry export"):
             assert third.query(*words.split(), key="display").returncode == 0, words
-        for words in ("switchover", "maintenance on m0", "registry create /limit", "registry rm -r /quorate-run"):
+        for words in ("switchover", "maintenance on m0", "registry create /limit", "registry set /quorate-run x"):
             done = third.query(*words.split(), key="display")
             assert done.returncode == 1 and "is read-only" in done.stdout, words
         until(lambda: 'refused a change: create "/limit" (key file "readers/display.pub", from 127.' in site.log())
@@ -66,17 +68,17 @@ def test_the_log_and_the_history_name_the_key(tmp_path):
         until(lambda: len(set(re.findall(r'admitting member "(m.)" \(key file "\1.pub", from 127\.', site.log()))) >= 2)
         for name in ("laptop", "tablet"):
             site.authorize(site.make_key(name))
-            third.process.says(rf'authorized the key \S+ \(key file "{name}.pub"\)')
+            third.process.says(rf'authorized the key \S+ \(key file \\"{name}.pub')
         await_redundancy(third)
         assert third.query("switchover", key="laptop").returncode == 0
         await_redundancy(third)
         assert third.query("maintenance", "on", active(third), key="tablet").returncode == 0
-        third.process.says(r'proposed a change: \w+ "/quorate-run/control" \(key file "laptop.pub", from 127\.')
+        site.await_log(r'proposed a change: \w+ "/quorate-run/control" to .*maintenance.*m.*"tablet.pub", from 127')
         until(lambda: "maintenance, ordered with the key tablet.pub" in third.query("history").stdout)
         history = map(json.loads, third.query("history", "--json").stdout.splitlines())
         assert [entry.get("key") for entry in history][-2:] == ["laptop.pub", "tablet.pub"]
         site.revoke("laptop", [third])
-        third.process.says(r'revoked the key \S+ \(key file "laptop.pub"\)')
+        site.await_log(r'revoked the key \S+ \(key file "laptop.pub"\)')
 
 
 def test_every_member_reports_a_host_that_missed_a_revocation(tmp_path):
@@ -97,6 +99,37 @@ def test_every_member_reports_a_host_that_missed_a_revocation(tmp_path):
             until(lambda: "keys_differ" not in (host.status() or {"keys_differ": None}))
 
 
+class Load:
+    """Writes through several hosts at once, without waiting for the replies."""
+
+    def __init__(self, hosts):
+        self.hosts = list(hosts)
+        self.sent = collections.Counter()  # by process
+        self.checked = collections.Counter()
+
+    def write_until(self, condition):
+        while True:
+            for host in self.hosts:
+                host.process.type("set /load x")
+                self.sent[host.process] += 1
+            next_write = time.monotonic() + 0.05
+            assert max(self.sent.values()) < 5000, "the condition never held"
+            if until(lambda: "done" if condition() else time.monotonic() > next_write) == "done":
+                return
+
+    def check(self, may_fail=False):
+        """Waits for all replies, and checks those that are new."""
+        for host in self.hosts:
+            until(lambda: len(host.events("reply")) == self.sent[host.process])
+            failed = [reply for reply in host.events("reply")[self.checked[host.process]:] if not reply["ok"]]
+            assert may_fail or not failed, host.name
+            self.checked[host.process] = self.sent[host.process]
+
+    def remove(self, host):
+        self.check()
+        self.hosts.remove(host)
+
+
 def test_rotating_all_keys_of_twelve_members_fails_no_write_outside_a_leader_change(tmp_path):
     with Hosts(tmp_path, 12, durable=True) as site:
         site.start()
@@ -106,34 +139,26 @@ def test_rotating_all_keys_of_twelve_members_fails_no_write_outside_a_leader_cha
         for host in site.hosts:
             until(lambda: len(re.findall("authorized the key", "".join(host.process.lines))) == 12)
 
-        def write_until(condition, hosts):
-            """Writes through all `hosts` until `condition` is true. Fails unless every write succeeds."""
-            def write_and_check():
-                answered = [len(host.events("reply")) for host in hosts]
-                for host in hosts:
-                    host.process.type("set /load x")
-                for host, count in zip(hosts, answered):
-                    assert until(lambda: host.events("reply")[count:])[0]["ok"], host.name
-                return condition()
-            until(write_and_check)
-
-        leader = site.leader()
-        for host in sorted(site.hosts, key=lambda each: each is leader):
-            others = [each for each in site.hosts if each is not host]
-            host.stop()
-            if host is leader:
-                for other in others:
-                    until(lambda: other.events("leader_elected")[-1]["name"] != leader.name)
+        load = Load(site.hosts)
+        for host in sorted(site.hosts, key=lambda each: each.status()["lease"]):
+            load.remove(host)
+            leads = host.status()["lease"]
+            host.process.process.send_signal(signal.SIGTERM)
+            load.write_until(lambda: host.process.process.poll() is not None)
+            if leads:
+                load.write_until(lambda: all(each.events("leader_elected")[-1]["name"] != host.name
+                                             for each in load.hosts))
+            load.check(may_fail=leads)
             host.key += "-new"
             host.start()
-            write_until(lambda: host.status().get("may_fail") == 5, others)
-            write_until(lambda: True, site.hosts)
-        term = leader.status()["term"]
+            load.write_until(lambda: host.status().get("may_fail") == 5)
+            load.hosts.append(host)
         for host in site.hosts:
             site.revoke(host.name, site.hosts)
-        write_until(lambda: site.log().count("revoked the key") == 12 * 12, site.hosts)
+        load.write_until(lambda: site.log().count("revoked the key") == 12 * 12)
+        load.check()
         site.await_complete()
-        assert leader.status()["term"] == term
+        assert re.search(r'member "m\d+" uses a new key \(key file "m\d+-new.pub"', site.log())
 
 
 def test_a_copy_with_another_key_takes_an_id_only_after_its_holder_has_fallen_silent(tmp_path):
@@ -179,7 +204,7 @@ def test_turning_keys_on_keeps_a_machine_in_maintenance(tmp_path, durable):
         assert third.query(*order.replace("anna", anna.name).split()[1:]).returncode == 0
         anna.key = anna.name
         anna.start()
-        until(lambda: "maintenance" in [event["state"] for event in anna.events("program")])
+        until(lambda: "maintenance" in [member.get("program") for member in third.status().get("members", [])])
         assert "active" not in [event["state"] for event in anna.events("program")]
         assert active(third) == bert.name
 

@@ -5,10 +5,14 @@
 
 namespace quorate::group {
 
-void AuditLog::record(const Origin& origin, const std::string& action) {
+void AuditLog::record_join(const Origin& origin, const std::string& name) {
+    write(origin, "admitting member " + base::quote_for_log(name), true);
+}
+
+void AuditLog::write(const Origin& origin, const std::string& action, bool is_join) {
     if (!context_.logs(LogModule::group, LogLevel::info)) return;
     Budget& budget =
-        budgets_.try_emplace(origin.key, Budget{context_.now() + period}).first->second;
+        budgets_.try_emplace({origin.key, is_join}, Budget{context_.now() + period}).first->second;
     budget.last_origin =
         " (" + (origin.key ? "key file " + base::quote_for_log(origin.key_file) : "no key") +
         ", from " + (origin.address.empty() ? "an unknown address" : origin.address) + ')';

@@ -1,10 +1,10 @@
 // Logs what external clients and joining members do, at the level info, with the key and the
 // address behind each action (docs/how-to/security.md).
 //
-//   context.audit.record(sender.origin_of(id), "admitting member " + base::quote_for_log(name));
+//   context.audit.record_join(sender.origin_of(id), name);
 //
-// Each key has its own budget of lines. A flood therefore neither fills the log nor hides the
-// actions of other keys. All clients of a group without keys share one budget.
+// Each key has one budget of lines for joins, and one for other actions. A flood therefore neither
+// fills the log nor hides the actions of other keys. Without keys, all peers share two budgets.
 #pragma once
 
 #include <map>
@@ -34,7 +34,9 @@ public:
 
     /// Logs `action` and its origin, or only counts it if the key's budget is spent. The caller
     /// must quote all external text in `action`.
-    void record(const Origin& origin, const std::string& action);
+    void record(const Origin& origin, const std::string& action) { write(origin, action, false); }
+    /// Records that this member admits the member `name`.
+    void record_join(const Origin& origin, const std::string& name);
     /// Renews each budget whose period has ended, and logs how many of its lines were omitted.
     void on_heartbeat();
 
@@ -45,8 +47,10 @@ private:
         std::string last_origin = {};
     };
 
+    void write(const Origin& origin, const std::string& action, bool is_join);
+
     const Context& context_;
-    std::map<base::PublicKey, Budget> budgets_;
+    std::map<std::pair<base::PublicKey, bool>, Budget> budgets_;  ///< by key and `is_join`
 };
 
 }  // namespace quorate::group

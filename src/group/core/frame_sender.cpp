@@ -43,6 +43,16 @@ bool FrameSender::send(MemberId to, const std::string& endpoint, wire::Body body
     return ahead ? send_ahead(endpoint, std::move(frame)) : send_bytes(endpoint, std::move(frame));
 }
 
+bool FrameSender::respond(const Origin& origin, MemberId to, const std::string& endpoint,
+                          wire::Body body) {
+    if (origin.read_only) {
+        return note(transport_.send_to_reader(
+            endpoint, origin.key, wire::encode_for_sending(frame_to(to, std::move(body)))));
+    }
+    transport_.learn_key(endpoint, origin.key);
+    return send(to, endpoint, std::move(body));
+}
+
 bool FrameSender::send_bytes(const std::string& endpoint, io::OutgoingFrame frame) {
     return note(transport_.send(endpoint, std::move(frame)));
 }
@@ -159,6 +169,8 @@ Origin FrameSender::origin_of(const io::FrameArrived& frame) const {
 }
 
 Origin FrameSender::origin_of(MemberId id) const {
+    if (id == context_.self)
+        return {transport_.key(), transport_.key_file(transport_.key()), "this host"};
     const Peer* peer = peers_.find(id);
     return peer ? origin_of(io::FrameArrived{{}, peer->connection, peer->key}) : Origin{};
 }

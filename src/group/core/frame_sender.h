@@ -30,6 +30,8 @@ public:
     /// this member's current incarnation.
     bool send(MemberId to, const std::string& endpoint, wire::Body body,
               std::optional<IncarnationId> of = std::nullopt);
+    /// Sends the response to a frame from `origin`, which need not be a member.
+    bool respond(const Origin& origin, MemberId to, const std::string& endpoint, wire::Body body);
     /// Returns whether so much data is queued for `to` that heartbeats would be delayed.
     bool is_held_up(MemberId to) const { return transport_.is_held_up(endpoint_of(to)); }
     bool is_held_up(const std::string& endpoint) const { return transport_.is_held_up(endpoint); }
@@ -96,6 +98,7 @@ public:
     /// empty string if the name is unknown.
     std::string name_of(MemberId id) const;
     /// Returns the key and address with which `frame`, or the last frame from `id`, arrived.
+    /// `id` may be this member's own.
     Origin origin_of(const io::FrameArrived& frame) const;
     Origin origin_of(MemberId id) const;
     /// Returns this member's name, endpoint, role and protocol level.

@@ -70,9 +70,8 @@ struct Peer {
     bool located = true;
     /// The public key that the peer authenticated with; empty if the group uses no keys.
     base::PublicKey key;
-    std::uint64_t key_run = 0;  ///< The peer's run in its last frame with `key`.
-    std::uint64_t keys_digest =
-        0;  ///< wire::Standing::keys_digest of the last Hello or HelloReply.
+    std::uint64_t key_run = 0;        ///< The peer's run in its last frame with `key`.
+    std::uint64_t keys_digest = 0;    ///< From the peer's last Hello or HelloReply.
     io::ConnectionId connection = 0;  ///< The connection of the peer's last frame.
     /// The peer's properties, in a leaderless group. They may arrive before the peer is a member.
     std::vector<Property> properties;

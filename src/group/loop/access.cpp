@@ -68,25 +68,15 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
     }
 }
 
-bool Access::is_peer_endpoint(const std::string& endpoint) const {
-    const auto is_there = [&](const auto& each) { return each.second == endpoint; };
-    return peers_.greetings().contains(endpoint) ||
-           std::ranges::any_of(sender_.remembered(), is_there) ||
-           std::ranges::any_of(peers_.all(), [&](const auto& each) {
-               return each.second.intro.endpoint == endpoint;
-           });
-}
-
 void Access::refuse_reader(const io::FrameArrived& arrived, const wire::Frame& frame) {
     ++context_.drops.forged_sender;
     const Origin origin = sender_.origin_of(arrived);
     post_notice("refused a process at " + origin.address + " that acts as a member: its key file " +
                 base::quote_for_log(origin.key_file) + " is read-only");
     const auto* hello = std::get_if<wire::Hello>(&frame.body);
-    if (hello == nullptr || is_peer_endpoint(hello->self.endpoint)) return;
-    transport_.learn_client_key(hello->self.endpoint, arrived.key);
-    sender_.send(frame.header.sender, hello->self.endpoint,
-                 wire::OtherDeployment{.nonce = hello->nonce, .read_only = true});
+    if (hello == nullptr) return;
+    sender_.respond(origin, frame.header.sender, hello->self.endpoint,
+                    wire::OtherDeployment{.nonce = hello->nonce, .read_only = true});
 }
 
 void Access::take_refusal(const wire::OtherDeployment& refusal) {
@@ -155,6 +145,13 @@ bool Access::may_change_key(const Peer& peer, const base::PublicKey& key,
     const bool was_asked = target != nullptr && target->sent_at + timing.heartbeat > now;
     if (!change.is_allowed && !was_asked && !endpoint.empty()) peers_.greet_now(endpoint, now);
     return change.is_allowed;
+}
+
+void Access::log_key_change(MemberId id, const io::FrameArrived& arrived) {
+    const Peer* peer = arrived.key ? peers_.find(id) : nullptr;
+    if (peer == nullptr || !peer->key || peer->key == arrived.key) return;
+    context_.audit.record(sender_.origin_of(arrived),
+                          "member " + base::quote_for_log(sender_.name_of(id)) + " uses a new key");
 }
 
 void Access::report_impersonation(MemberId id, const Peer& peer, const base::PublicKey& key) {

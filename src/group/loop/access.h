@@ -21,10 +21,9 @@ public:
     /// member may use another key, once the holder of the bound key no longer responds. If the
     /// group uses keys, a frame without a key is rejected.
     bool may_speak_for(const io::FrameArrived& arrived, const wire::Frame& frame);
-    /// Returns whether this member sends the group's frames to `endpoint`. The holder of a
-    /// read-only key must not have responses sent there, because it would then receive those frames
-    /// too.
-    bool is_peer_endpoint(const std::string& endpoint) const;
+    /// Logs if the accepted frame `arrived` binds `id` to another key. Call it before
+    /// Peers::heard().
+    void log_key_change(MemberId id, const io::FrameArrived& arrived);
     /// Drops and reports a frame that a read-only key does not allow. Answers a Hello, so that its
     /// sender can report the reason.
     void refuse_reader(const io::FrameArrived& arrived, const wire::Frame& frame);

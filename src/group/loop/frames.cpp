@@ -50,8 +50,8 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
         ++context_.drops.garbage;
         return;
     }
-    if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
     if (arrived.read_only) return take_readers_frame(arrived, *frame);
+    if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
     if (const auto* refusal = std::get_if<wire::OtherDeployment>(&frame->body))
         return access_.take_refusal(*refusal);
     const wire::Header& header = frame->header;
@@ -73,8 +73,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
     // The sender of an Inspect query is an external client, so do not record it as a peer.
     if (const auto* query = std::get_if<wire::Inspect>(&frame->body)) {
-        take_query(arrived, header, *query);
+        inspections_.asked(header, *query, sender_.origin_of(arrived));
     } else {
+        access_.log_key_change(header.sender, arrived);
         const Nanos before = peers_.heard(header.sender, arrived.key, now(), header.run);
         if (before + partition_silence < now()) messages_.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame->body)) {
@@ -98,16 +99,14 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
 /// code that tracks peers.
 void GroupLoop::Impl::take_readers_frame(const io::FrameArrived& arrived,
                                          const wire::Frame& frame) {
+    if (!arrived.same_deployment) {
+        ++context_.drops.other_deployment;
+        return;
+    }
     const auto* query = std::get_if<wire::Inspect>(&frame.body);
-    if (query == nullptr || access_.is_peer_endpoint(query->reply_to))
-        return access_.refuse_reader(arrived, frame);
-    if (gate_.lets_in(frame.header, frame.body)) take_query(arrived, frame.header, *query);
-}
-
-void GroupLoop::Impl::take_query(const io::FrameArrived& arrived, const wire::Header& from,
-                                 const wire::Inspect& query) {
-    transport_.learn_client_key(query.reply_to, arrived.key);
-    inspections_.asked(from, query, sender_.origin_of(arrived));
+    if (query == nullptr) return access_.refuse_reader(arrived, frame);
+    if (gate_.lets_in(frame.header, frame.body))
+        inspections_.asked(frame.header, *query, sender_.origin_of(arrived));
 }
 
 /// Sends a Hello to member `id`, to verify information from a frame that named `id` as its sender.
@@ -228,7 +227,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         }
         void operator()(const wire::Beacon&) {}           // Handled in take_datagram().
         void operator()(const wire::OtherDeployment&) {}  // Handled in Access.
-        void operator()(const wire::Inspect&) {}          // Handled in take_query().
+        void operator()(const wire::Inspect&) {}          // Handled in take_frame().
         // Members never send Inspect, so this response is unsolicited.
         void operator()(const wire::Inspection&) { ++loop.context_.drops.stale; }
     };

@@ -80,8 +80,6 @@ private:
     void take(const io::TransportEvent& event);
     void take_frame(const io::FrameArrived& arrived);
     void take_readers_frame(const io::FrameArrived& arrived, const wire::Frame& frame);
-    void take_query(const io::FrameArrived& arrived, const wire::Header& from,
-                    const wire::Inspect& query);
     void ask_for_proof(MemberId id);
     void take_datagram(const Payload& bytes);
     void dispatch_frame(const wire::Header& from, const wire::Body& body);

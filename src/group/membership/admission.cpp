@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text.h"
 #include "consensus/seats.h"
 #include "group/membership/discovery_rules.h"
 #include "group/reconfiguration/retiming_tracker.h"
@@ -173,10 +172,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     }
     if (context_.now() < newcomer.propose_at) return;
     newcomer.propose_at = context_.now() + context_.timing().election_max;
-    if (id != context_.self) {
-        context_.audit.record(sender_.origin_of(id),
-                              "admitting member " + base::quote_for_log(request.self.name));
-    }
+    context_.audit.record_join(sender_.origin_of(id), request.self.name);
     propose_(consensus::Join{{id,
                               request.self.name,
                               request.self.endpoint,

@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "base/drift.h"
-#include "base/text.h"
 #include "codec/snapshot_image.h"
 #include "consensus/epochs.h"
 #include "consensus/seats.h"
@@ -310,11 +309,8 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     context_.log_info("founded incarnation " + own_->id.hex().substr(0, 8) + " with " +
                       std::to_string(founders.size()) + " members, epoch " +
                       std::to_string(done.founding.epoch));
-    for (const MemberRecord& member : founders) {
-        if (member.id == context_.self) continue;
-        context_.audit.record(sender_.origin_of(member.id),
-                              "admitting member " + base::quote_for_log(member.name));
-    }
+    for (const MemberRecord& member : founders)
+        context_.audit.record_join(sender_.origin_of(member.id), member.name);
     if (group_.inheritance) {
         // Send no FoundingDone, because the other founders would enter with an empty registry. They
         // enter with a snapshot from this leader instead, as they would after a lost FoundingDone.

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/text.h"
-
 namespace quorate::group {
 
 namespace {
@@ -60,8 +58,8 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
     peers_.keep(from.sender, true);
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();
-    context_.audit.record(sender_.origin_of(from.sender),
-                          "member " + base::quote_for_log(peer.intro.name) + " joined");
+    context_.log_info("member " + peer.intro.name + " joined");
+    context_.audit.record_join(sender_.origin_of(from.sender), peer.intro.name);
     context_.outbox.post(MemberJoined{from.sender, peer.intro.name, peer.intro.role});
     show(members.back(), peer.properties);
     return true;

@@ -34,8 +34,6 @@ constexpr std::size_t page_bytes = wire::RegistryPage::max_bytes;
 /// without a request. A read that has reached its last page is discarded after half as long.
 constexpr Nanos longest_silence = std::chrono::seconds(10);
 constexpr std::size_t max_visitors = 65536;
-/// The limit on an escaped file name in a response.
-constexpr std::size_t max_shown_name_bytes = 64;
 constexpr Nanos sweep_interval = std::chrono::seconds(1);
 
 std::size_t bytes_of(const wire::Inspect& question) {
@@ -46,6 +44,11 @@ std::size_t bytes_of(const wire::Inspect& question) {
     return bytes;
 }
 
+/// Returns how much of a shared limit `origin` may use. Read-only keys leave half to the others.
+std::size_t share_of(const Origin& origin, std::size_t limit) {
+    return origin.read_only ? limit / 2 : limit;
+}
+
 /// Returns whether a read-only key may ask about `subject`. A new subject must be listed here.
 bool is_allowed_for_readers(wire::Inspect::Subject subject) {
     using Subject = wire::Inspect::Subject;
@@ -53,7 +56,19 @@ bool is_allowed_for_readers(wire::Inspect::Subject subject) {
            subject == Subject::polls || subject == Subject::registry;
 }
 
-/// Returns the first operations of a change for the audit log. Omits the data, which may be secret.
+/// Returns the path of an operation for the audit log. Data may be secret, so it is included only
+/// for the node that holds the orders of `quorate switchover` and `quorate maintenance`.
+template <class Operation>
+std::string describe_target(const Operation& operation) {
+    std::string text = base::quote_for_log(operation.path);
+    if constexpr (requires { operation.data; }) {
+        if (operation.path == "/quorate-run/control")
+            text += " to " + base::quote_for_log(operation.data.view());
+    }
+    return text;
+}
+
+/// Returns the first operations of a change for the audit log.
 std::string describe_change(const wire::Inspect& question) {
     constexpr std::array verbs{"check",          "create", "set",
                                "set the ACL of", "remove", "set the stat of"};
@@ -64,7 +79,7 @@ std::string describe_change(const wire::Inspect& question) {
     for (const registry::Part& part : question.parts) {
         if (std::holds_alternative<registry::Check>(part) || ++count > max_listed) continue;
         text += (count == 1 ? ": " : ", ") + std::string(verbs.at(part.index())) + ' ' +
-                std::visit([](const auto& each) { return base::quote_for_log(each.path); }, part);
+                std::visit([](const auto& each) { return describe_target(each); }, part);
     }
     return count > max_listed ? text + ", and " + std::to_string(count - max_listed) + " more"
                               : text;
@@ -75,7 +90,8 @@ void Inspections::asked(const wire::Header& from, const wire::Inspect& question,
     // Ignore a retry of a request that is still queued.
     if (!nonces_.insert(question.nonce).second) return;
     const std::size_t bytes = bytes_of(question);
-    if (waiting_.size() >= most_questions || waiting_bytes_ + bytes > most_question_bytes) {
+    if (waiting_.size() >= share_of(origin, most_questions) ||
+        waiting_bytes_ + bytes > share_of(origin, most_question_bytes)) {
         context_.measurements.rate_limited();
         nonces_.erase(question.nonce);
         return;
@@ -98,52 +114,46 @@ void Inspections::on_turn() {
 }
 
 void Inspections::take_up(const Waiting& next) {
-    const auto& [from, question, bytes, origin] = next;
-    if (origin.read_only && !is_allowed_for_readers(question.subject)) {
-        context_.audit.record(origin, "refused a change" + describe_change(question));
+    const wire::Inspect& question = next.question;
+    const auto respond = [&](decltype(wire::Inspection::answer) response) {
+        answer(next.from.sender, question.reply_to, question.nonce, std::move(response),
+               next.origin);
+    };
+    if (next.origin.read_only && !is_allowed_for_readers(question.subject)) {
+        context_.audit.record(next.origin, "refused a change" + describe_change(question));
         const Error error{ErrorCode::no_access,
-                          "the key file " +
-                              base::quote_for_log(origin.key_file, max_shown_name_bytes) +
+                          "the key file " + base::quote_for_log(next.origin.key_file) +
                               " is read-only: use a key that is not in the subdirectory `readers`"};
-        return answer(from.sender, question.reply_to, question.nonce, RequestDone{0, error, 0, {}});
+        return respond(RequestDone{0, error, 0, {}});
     }
     switch (question.subject) {
         case wire::Inspect::Subject::status:
             free_at_ += share * (group_.roster().size() * per_node);
-            return answer(from.sender, question.reply_to, question.nonce, status_(),
-                          origin.key_file);
+            return respond(status_());
         case wire::Inspect::Subject::elections:
-            return answer(from.sender, question.reply_to, question.nonce,
-                          std::vector<ElectionRecord>(elections_.records().begin(),
-                                                      elections_.records().end()));
+            return respond(std::vector<ElectionRecord>(elections_.records().begin(),
+                                                       elections_.records().end()));
         case wire::Inspect::Subject::polls: {
             std::vector<PollRecord> polls = polls_.records();
             free_at_ += share * (polls.size() * (1 + group_.roster().size()) * per_node);
-            return answer(from.sender, question.reply_to, question.nonce, std::move(polls));
+            return respond(std::move(polls));
         }
         case wire::Inspect::Subject::registry:
-            if (const auto why = check_registry_available()) {
-                return answer(from.sender, question.reply_to, question.nonce,
-                              RequestDone{0, why, 0, {}});
-            }
-            if (const auto view = views_.find({from.sender, question.view});
+            if (const auto why = check_registry_available())
+                return respond(RequestDone{0, why, 0, {}});
+            if (const auto view = views_.find({next.from.sender, question.view});
                 view != views_.end() && view->second.nonce == question.nonce &&
                 sender_.is_held_up(question.reply_to))
                 return;  // The response to this repeated request is still on its way.
-            return answer(from.sender, question.reply_to, question.nonce,
-                          read(from.sender, question));
+            return respond(read(next.from.sender, question, next.origin));
         case wire::Inspect::Subject::change:
-            return change(from, question, origin);
+            return change(next.from, question, next.origin);
     }
 }
 
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
-                         decltype(wire::Inspection::answer) answer, const std::string& key_file) {
+                         decltype(wire::Inspection::answer) answer, const Origin& origin) {
     wire::Inspection response{nonce, context_.options.name, std::move(answer)};
-    // A client rejects a response with unprintable text.
-    response.key_file = base::count_printable(key_file)
-                            ? key_file
-                            : base::quote_for_log(key_file, max_shown_name_bytes);
     if (const auto* status = std::get_if<GroupStatus>(&response.answer)) {
         const auto is_connected = [status](MemberId id) {
             const auto member = std::ranges::find(status->members, id, &MemberInfo::id);
@@ -154,10 +164,14 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
         response.paths = metrics.paths;
         response.transfers = metrics.transfers;
         response.datagram_problem = metrics.datagram_problem;
+        // A client rejects a response with unprintable text.
+        response.key_file = base::count_printable(origin.key_file)
+                                ? origin.key_file
+                                : base::quote_for_log(origin.key_file);
         free_at_ += share * (response.paths.size() * per_node);
     }
-    sender_.send(to, reply_to, std::move(response));
-    if (askers_.size() < max_askers || askers_.contains(reply_to)) {
+    sender_.respond(origin, to, reply_to, std::move(response));
+    if (askers_.size() < share_of(origin, max_askers) || askers_.contains(reply_to)) {
         askers_[reply_to] = context_.now() + context_.timing().peer_timeout;
     }
 }
@@ -187,7 +201,8 @@ std::optional<Error> Inspections::check_registry_available() const {
     return std::nullopt;
 }
 
-wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& question) {
+wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& question,
+                                     const Origin& origin) {
     wire::RegistryPage page;
     page.changed_at = group_.machine->registry_changed_at();
     // A client that starts a new read has abandoned its earlier reads.
@@ -195,7 +210,7 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
         return view.first.first == asker && view.first.second != question.view;
     });
     const auto known = views_.find({asker, question.view});
-    const bool has_view = known != views_.end() || views_.size() < max_askers;
+    const bool has_view = known != views_.end() || views_.size() < share_of(origin, max_askers);
     View view = known != views_.end() ? known->second : View{group_.machine->registry().tree()};
     const base::SendWindow::Limits limits{base::transfer_delay(context_.timing().election_min),
                                           page_bytes, page_bytes};

@@ -77,8 +77,8 @@ private:
     void take_up(const Waiting& next);
     std::optional<Error> check_registry_available() const;
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
-                decltype(wire::Inspection::answer) answer, const std::string& key_file = {});
-    wire::RegistryPage read(MemberId asker, const wire::Inspect& question);
+                decltype(wire::Inspection::answer) answer, const Origin& origin = {});
+    wire::RegistryPage read(MemberId asker, const wire::Inspect& question, const Origin& origin);
     void change(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
 
     Context& context_;

@@ -10,7 +10,7 @@ void KeyComparison::on_heartbeat() {
     if (std::exchange(digest_, digest) != digest) changed_at_ = now;
 
     std::vector<std::string> names;
-    std::size_t hellos = 0;
+    std::vector<MemberId> due;
     for (const MemberRecord& member : group_.roster()) {
         if (!monitors_(member.id)) continue;
         const Peer* peer = peers_.find(member.id);
@@ -20,9 +20,10 @@ void KeyComparison::on_heartbeat() {
         // A peer that does not monitor this member reports no correction by itself, so keep asking
         // while its keys differ.
         const bool is_current = peer != nullptr && peer->found_at >= changed_at_ && !differs;
-        if (!is_current && ++hellos <= context_.options.crowd)
-            peers_.greet_now(sender_.endpoint_of(member), now);
+        if (!is_current) due.push_back(member.id);
     }
+    for (std::size_t i = 0; i < std::min<std::size_t>(due.size(), context_.options.crowd); ++i)
+        peers_.greet_now(sender_.endpoint_of(due[hellos_++ % due.size()]), now);
     if (names == context_.keys_differ) return;
     context_.measurements.values().keys_differ = static_cast<std::uint32_t>(names.size());
     context_.keys_differ = std::move(names);

@@ -38,6 +38,7 @@ private:
     std::uint64_t digest_ = 0;
     Nanos changed_at_{};  ///< when this object first saw `digest_`
     Nanos check_at_ = base::long_ago;
+    std::size_t hellos_ = 0;  ///< Counts the Hellos, so that the peers of a large group take turns.
 };
 
 }  // namespace quorate::group

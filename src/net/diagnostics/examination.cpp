@@ -172,8 +172,8 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
         return false;
     }
     const Curve& curve = **opened;
-    KeyRing::News news = curve.ring().refresh({});
-    for (std::string& problem : news.problems) {
+    KeyRing::Report report = curve.ring().refresh({});
+    for (std::string& problem : report.problems) {
         findings.push_back({"keys", Verdict::warning, std::move(problem),
                             "The member that this file should authorize cannot connect.",
                             "Replace the file with a readable copy of that member's public key "

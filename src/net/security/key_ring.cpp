@@ -97,8 +97,7 @@ void KeyRing::read_file(const std::string& name, base::Nanos now, Reading& into)
     const bool was_known = known != files_.end();
     if (was_known && error && !is_missing(error)) {
         into.files[name] = {known->second.key};
-        into.problems.insert("cannot read " + path + ": " + error.message() +
-                             "; its key remains authorized until this member restarts");
+        into.unreadable.insert(path + ": " + error.message());
     } else if (was_known && !error && known->second.invalid_since > now - invalid_grace) {
         into.files[name] = {known->second.key, std::min(known->second.invalid_since, now)};
         into.problems.insert(path +
@@ -139,6 +138,12 @@ Result<KeyRing::Reading> KeyRing::read(base::Nanos now) const {
         reading.problems.insert("cannot read " + directory_ + "/readers: " + error.message() +
                                 "; the read-only keys remain as they were");
     }
+    // One warning for all files, because a member reports only a few warnings a minute.
+    if (const std::size_t count = reading.unreadable.size(); count > 0) {
+        reading.problems.insert("cannot read " + *reading.unreadable.begin() +
+                                "; the keys of unreadable files (" + std::to_string(count) +
+                                " in all) remain authorized until this member restarts");
+    }
     // A key in both places keeps its full rights, as in releases that ignore the subdirectory.
     for (const bool read_only : {false, true}) {
         for (const auto& [name, file] : reading.files) {
@@ -156,25 +161,25 @@ Result<KeyRing::Reading> KeyRing::read(base::Nanos now) const {
     return reading;
 }
 
-KeyRing::News KeyRing::refresh(base::Nanos now) {
+KeyRing::Report KeyRing::refresh(base::Nanos now) {
     auto read = this->read(now);
-    News news;
+    Report report;
     std::set<std::string> problems;
     if (read) {
         problems = std::move(read->problems);
         files_ = std::move(read->files);
         if (const auto before = keys(); read->keys != *before) {
-            news.changes = list_key_changes(*before, read->keys);
+            report.changes = list_key_changes(*before, read->keys);
             publish(std::move(read->keys));
         }
     } else {
         problems.insert(read.error().message + "; the previously loaded keys remain authorized");
     }
     for (const std::string& problem : problems) {
-        if (!reported_problems_.contains(problem)) news.problems.push_back(problem);
+        if (!reported_problems_.contains(problem)) report.problems.push_back(problem);
     }
     reported_problems_ = std::move(problems);
-    return news;
+    return report;
 }
 
 }  // namespace quorate::net

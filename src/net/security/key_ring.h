@@ -47,7 +47,7 @@ public:
     std::uint64_t digest() const { return digest_.load(std::memory_order_relaxed); }
     const std::string& directory() const { return directory_; }
 
-    struct News {
+    struct Report {
         std::vector<std::string> problems;  ///< warnings that the previous call did not return
         std::vector<std::string> changes;   ///< one log line per added, changed or revoked key
     };
@@ -56,7 +56,7 @@ public:
     /// - An empty or invalid file revokes its key after `invalid_grace`, because it may be in the
     ///   middle of a copy.
     /// - A file or directory that is unreadable for another reason keeps its keys.
-    News refresh(base::Nanos now);
+    Report refresh(base::Nanos now);
 
     static constexpr std::size_t max_keys = 4096;
     static constexpr base::Nanos invalid_grace = std::chrono::seconds(10);
@@ -71,6 +71,7 @@ private:
         std::map<std::string, File> files;  ///< by path relative to the directory
         AuthorizedKeys keys;
         std::set<std::string> problems;
+        std::set<std::string> unreadable;  ///< the files that keep their keys, each with its error
     };
 
     KeyRing(std::string directory, const PublicKey& own)

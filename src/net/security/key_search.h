@@ -2,7 +2,7 @@
 // connects; an endpoint that was told without a key (a seed, mostly) is dialled with one authorized
 // key after the other until one fits (docs/decisions/006). A wrong try costs one round trip, and
 // tells the other side nothing about this one. It also returns a fingerprint, which rules out the
-// other wrong keys.
+// other wrong keys. Read-only keys are never tried.
 //
 // A plain value.
 #pragma once
@@ -17,21 +17,10 @@
 
 namespace quorate::net {
 
-struct KeyHint {
-    PublicKey key;
-    /// True if the peer is a client that awaits a response. Only then may `key` be read-only.
-    bool is_client = false;
-};
-
 class KeySearch {
 public:
     /// Somebody says that this is the key. It is tried first, after one that was seen to fit.
-    void hint(const KeyHint& hint) { hinted_ = hint; }
-    /// Returns whether this link may connect to the holder of `key`.
-    bool allows(const AuthorizedKeys& keys, const PublicKey& key) const {
-        return hinted_.is_client && hinted_.key == key ? keys.contains(key)
-                                                       : is_member_key(keys, key);
-    }
+    void hint(const PublicKey& key) { hinted_ = key; }
     /// Skips, in this round, the keys that the fingerprint in the peer's greeting rules out.
     void narrow(const AuthorizedKeys& keys, std::string_view filler) {
         for (const auto& [key, entry] : keys) {
@@ -41,8 +30,9 @@ public:
     /// The key to dial with now. Nothing: all have been tried, or there are none; ask again later.
     std::optional<PublicKey> next(const AuthorizedKeys& keys, base::Nanos now) {
         if (waits(now)) return std::nullopt;
-        for (const auto& told : {fitting_, std::optional(hinted_.key)}) {
-            if (told && allows(keys, *told) && tried_.insert(*told).second) return trying_ = told;
+        for (const auto& told : {fitting_, hinted_}) {
+            if (told && is_member_key(keys, *told) && tried_.insert(*told).second)
+                return trying_ = told;
         }
         for (const auto& [key, entry] : keys) {
             if (!entry.read_only && tried_.insert(key).second) return trying_ = key;
@@ -82,7 +72,7 @@ public:
 
 private:
     std::optional<PublicKey> fitting_;
-    KeyHint hinted_;
+    std::optional<PublicKey> hinted_;
     std::optional<PublicKey> trying_;
     std::set<PublicKey> tried_;
     bool none_fits_ = false;

@@ -19,21 +19,21 @@ constexpr int read_again_after_ms = 1000;
 }  // namespace
 
 void WatchedKeys::refresh() {
-    KeyRing::News found = ring_->refresh(io::read_monotonic());
+    KeyRing::Report found = ring_->refresh(io::read_monotonic());
     if (found.problems.empty() && found.changes.empty()) return;
     const std::lock_guard lock(mutex_);
     for (std::string& line : found.problems)
-        news_.emplace_back(io::SecurityNotice{std::move(line)});
-    for (std::string& line : found.changes) news_.emplace_back(io::KeyChanged{std::move(line)});
-    has_news_ = true;
+        events_.emplace_back(io::SecurityNotice{std::move(line)});
+    for (std::string& line : found.changes) events_.emplace_back(io::KeyChanged{std::move(line)});
+    has_events_ = true;
 }
 
-void WatchedKeys::take_news(std::vector<io::TransportEvent>& out) {
-    if (!has_news_.load(std::memory_order_relaxed)) return;
+void WatchedKeys::take_events(std::vector<io::TransportEvent>& out) {
+    if (!has_events_.load(std::memory_order_relaxed)) return;
     const std::lock_guard lock(mutex_);
-    has_news_ = false;
-    std::ranges::move(news_, std::back_inserter(out));
-    news_.clear();
+    has_events_ = false;
+    std::ranges::move(events_, std::back_inserter(out));
+    events_.clear();
 }
 
 Result<std::shared_ptr<KeyWatch>> KeyWatch::open() {

@@ -3,7 +3,7 @@
 //
 //   auto watch = KeyWatch::open();
 //   std::shared_ptr<WatchedKeys> keys = (*watch)->add(ring);
-//   keys->take_news(events);
+//   keys->take_events(events);
 #pragma once
 
 #include <atomic>
@@ -27,16 +27,16 @@ class WatchedKeys {
 public:
     explicit WatchedKeys(std::shared_ptr<KeyRing> ring) : ring_(std::move(ring)) {}
 
-    /// Rereads the directory of authorized keys, and queues its news for take_news().
+    /// Rereads the directory of authorized keys, and queues its report for take_events().
     void refresh();
     /// Moves the pending warnings and key changes to `out`. Takes no lock if there are none.
-    void take_news(std::vector<io::TransportEvent>& out);
+    void take_events(std::vector<io::TransportEvent>& out);
 
 private:
     const std::shared_ptr<KeyRing> ring_;
     io::Mutex mutex_;
-    std::vector<io::TransportEvent> news_;
-    std::atomic<bool> has_news_{false};
+    std::vector<io::TransportEvent> events_;
+    std::atomic<bool> has_events_{false};
 };
 
 class KeyWatch {

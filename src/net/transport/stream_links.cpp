@@ -110,7 +110,10 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
 
 bool StreamLinks::is_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
-    if (found == links_.end()) return false;
+    if (found == links_.end()) {
+        const auto reader = reader_links_.find(endpoint);
+        return reader != reader_links_.end() && is_backlogged(reader->second);
+    }
     const Link& link = found->second;
     return is_backlogged(link) ||
            (link.peer != nullptr && link.peer->channel().is_held_up(channels_->now()));
@@ -191,30 +194,30 @@ void StreamLinks::offer_way_back(const std::string& endpoint, Payload offer) {
 }
 
 void StreamLinks::take_way_back(ReverseConnection offered) {
-    const auto found = links_.find(offered.endpoint);
+    auto& links = lets_in(offered.key) ? links_ : reader_links_;
+    const auto found = links.find(offered.endpoint);
     const auto from = remote_address(offered.socket.get());
-    if (found == links_.end() || !from) return;
+    if (found == links.end() || !from) return;
     Link& link = found->second;
     const auto is_from = [&](const SocketAddress& address) { return same_host(*from, address); };
     if (link.stream.is_connected() || link.stream.waiting() == 0 ||
         std::none_of(link.addresses.begin(), link.addresses.end(), is_from)) {
         return;
     }
-    // The holder of a read-only key must not receive the frames for a member on its host.
-    const bool is_client = !lets_in(offered.key);
-    if (is_client && !link.search.allows(*keys_, offered.key)) return;
     link.dialled_at = io::read_monotonic();
     link.search = {};
-    link.search.hint({offered.key, is_client});
+    link.search.hint(offered.key);
     if (auto mechanism = make_mechanism(link, link.dialled_at)) {
         link.stream.take_over(std::move(offered.socket), std::move(mechanism), link.dialled_at);
         link.is_reverse = true;
     }
 }
 
-StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::Nanos now) {
+/// Returns an unconnected link, or nullopt if `endpoint` is invalid.
+std::optional<StreamLinks::Link> StreamLinks::make_link(const std::string& endpoint,
+                                                        base::Nanos now) {
     const auto where = base::parse_endpoint(endpoint);
-    if (!where || where->port == 0 || links_.size() >= limits_.links) return nullptr;
+    if (!where || where->port == 0) return std::nullopt;
     Link link;
     link.endpoint = endpoint;
     link.where = *where;
@@ -224,10 +227,16 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
     } else {
         link.by_name = true;
     }
+    return link;
+}
+
+StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::Nanos now) {
+    auto link = make_link(endpoint, now);
+    if (!link || links_.size() >= limits_.links) return nullptr;
     const auto hint = key_hints_.find(endpoint);
-    if (hint != key_hints_.end()) link.search.hint(hint->second);
-    follow_further_endpoints(link, now);
-    return &links_.emplace(endpoint, std::move(link)).first->second;
+    if (hint != key_hints_.end()) link->search.hint(hint->second);
+    follow_further_endpoints(*link, now);
+    return &links_.emplace(endpoint, std::move(*link)).first->second;
 }
 
 /// Updates the link's addresses from the resolver. Reconnects if the host name no longer resolves
@@ -247,7 +256,7 @@ void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
     }
     if (addresses.empty()) return;
     link.paths = std::move(paths);
-    if (of_name > 1 && (news || addresses != link.addresses)) {
+    if (of_name > 1 && !link.is_for_reader && (news || addresses != link.addresses)) {
         io::SeveralAddresses several{link.endpoint, {}};
         for (const SocketAddress& address : std::span(addresses).first(of_name)) {
             several.each.push_back(HostPort{address.host(), link.where.port}.endpoint());
@@ -271,8 +280,10 @@ void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
 
 void StreamLinks::names_resolved() {
     const base::Nanos now = io::read_monotonic();
-    for (auto& [endpoint, link] : links_) {
-        if (link.by_name) follow_name(link, now, true);
+    for (auto* links : {&links_, &reader_links_}) {
+        for (auto& [endpoint, link] : *links) {
+            if (link.by_name) follow_name(link, now, true);
+        }
     }
 }
 
@@ -319,7 +330,7 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
             opened_in_[link.endpoint] = now - link.dialled_at;
             link.timed_out = false;
             link.search.fits();
-            attach_channel(link);
+            if (!link.is_for_reader) attach_channel(link);
             // send_ahead() has already checked the link's limits for these frames.
             for (io::OutgoingFrame& frame : link.deferred.take()) {
                 if (link.peer != nullptr) {
@@ -394,12 +405,14 @@ void StreamLinks::close(const std::string& endpoint) {
 
 void StreamLinks::close_others(const std::function<bool(const std::string&)>& keeps) {
     const base::Nanos now = io::read_monotonic();
-    for (auto at = links_.begin(); at != links_.end();) {
-        if (keeps(at->first)) {
-            ++at;
-        } else {
-            begin_close(std::move(at->second), now + closes_within, now);
-            at = links_.erase(at);
+    for (auto* links : {&links_, &reader_links_}) {
+        for (auto at = links->begin(); at != links->end();) {
+            if (keeps(at->first)) {
+                ++at;
+            } else {
+                begin_close(std::move(at->second), now + closes_within, now);
+                at = links->erase(at);
+            }
         }
     }
 }
@@ -409,6 +422,7 @@ void StreamLinks::close_all(std::chrono::milliseconds linger) {
     const base::Nanos end = now + linger;
     for (auto& [endpoint, link] : links_) begin_close(std::move(link), end, now);
     links_.clear();
+    reader_links_.clear();
     for (Link& link : closing_) link.give_up_at = std::min(link.give_up_at, end);
     std::vector<pollfd> fds;
     while (true) {

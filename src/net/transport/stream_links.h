@@ -10,7 +10,8 @@
 // keeps them in order. It sends most of them as datagrams, and queues the others on the TCP link.
 //
 // With CURVE, the link tries the authorized keys in turn until one matches the peer (key_search.h).
-// Frames are never sent to a peer whose key is not authorized.
+// Frames are never sent to a peer whose key is not authorized. The holder of a read-only key, a
+// *reader*, has a link of its own, which carries only the frames of send_to_reader().
 //
 // Not thread-safe. No call blocks except close_all().
 #pragma once
@@ -123,12 +124,14 @@ public:
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);
 
     // ---- CURVE keys ----
-    /// Records an unverified hint that the peer at `endpoint` holds a key.
-    void learn_key(const std::string& endpoint, const KeyHint& hint);
-    /// Returns whether `key` is authorized for a member. Always returns true for plaintext.
+    /// Records an unverified hint that the peer at `endpoint` holds `key`.
+    void learn_key(const std::string& endpoint, const PublicKey& key);
+    /// These three functions implement those of io::Transport.
     bool lets_in(const PublicKey& key) const {
         return keys_ == nullptr || is_member_key(*keys_, key);
     }
+    std::string key_file(const PublicKey& key) const;
+    bool send_to_reader(const std::string& endpoint, const PublicKey& key, io::OutgoingFrame frame);
     /// Returns true if the peer at `endpoint` was found to hold none of the authorized keys.
     bool no_key_fits(const std::string& endpoint) const;
 
@@ -141,8 +144,9 @@ private:
         std::size_t at = 0;                    ///< the index of the address in use
         std::size_t tried = 0;  ///< the number of consecutive addresses that have failed
         KeySearch search;
-        /// The only key to try; set only on the temporary links of knock()
+        /// The only key to try; set on the temporary links of knock(), and on readers' links
         std::optional<PublicKey> only_key;
+        bool is_for_reader = false;
         bool offers = false;  ///< true if the link exists only to offer a reverse connection
         OutgoingStream stream;
         /// Frames from send_ahead() that wait for the end of an outage.
@@ -175,6 +179,7 @@ private:
     };
 
     Link* find_or_open(const std::string& endpoint, base::Nanos now);
+    static std::optional<Link> make_link(const std::string& endpoint, base::Nanos now);
     static Link second_link_to(const Link& link);
     void follow_name(Link& link, base::Nanos now, bool news);
     base::Nanos dial_timeout_for(const Link& link) const;
@@ -195,6 +200,7 @@ private:
             each(link);
             if (link.ahead) each(*link.ahead);
         }
+        for (auto& [endpoint, link] : reader_links_) each(link);
         for (Link& link : closing_) each(link);
     }
     // Defined in stream_links_paths.cpp:
@@ -218,8 +224,9 @@ private:
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
     std::shared_ptr<const AuthorizedKeys> keys_;
-    std::unordered_map<std::string, KeyHint> key_hints_;  ///< hints from learn_key(), by endpoint
+    std::unordered_map<std::string, PublicKey> key_hints_;  ///< hints from learn_key(), by endpoint
     std::unordered_map<std::string, Link> links_;
+    std::unordered_map<std::string, Link> reader_links_;
     /// How long the last connection to each endpoint took to open. Entries outlive their links.
     std::unordered_map<std::string, base::Nanos> opened_in_;
     std::vector<Link> closing_;

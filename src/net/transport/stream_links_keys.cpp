@@ -1,16 +1,47 @@
 // The part of StreamLinks that chooses which CURVE key to dial with and handles security failures.
+#include <algorithm>
+
+#include "io/monotonic_clock.h"
 #include "net/security/curve_mechanism.h"
 #include "net/security/null_mechanism.h"
 #include "net/transport/stream_links.h"
 
 namespace quorate::net {
 
-void StreamLinks::learn_key(const std::string& endpoint, const KeyHint& hint) {
-    if (curve_ == nullptr || !hint.key) return;
+namespace {
+/// Readers have a limit of their own, so that they cannot use up the links for members.
+constexpr std::size_t max_reader_links = 128;
+}  // namespace
+
+void StreamLinks::learn_key(const std::string& endpoint, const PublicKey& key) {
+    if (curve_ == nullptr || !key) return;
     if (key_hints_.size() >= limits_.links) key_hints_.clear();  // safe: the entries are only hints
-    key_hints_[endpoint] = hint;
+    key_hints_[endpoint] = key;
     const auto found = links_.find(endpoint);
-    if (found != links_.end()) found->second.search.hint(hint);
+    if (found != links_.end()) found->second.search.hint(key);
+}
+
+std::string StreamLinks::key_file(const PublicKey& key) const {
+    return keys_ != nullptr && keys_->contains(key) ? keys_->at(key).file : std::string();
+}
+
+bool StreamLinks::send_to_reader(const std::string& endpoint, const PublicKey& key,
+                                 io::OutgoingFrame frame) {
+    if (keys_ == nullptr || !keys_->contains(key) || frame.size() > limits_.frame_bytes)
+        return false;
+    auto found = reader_links_.find(endpoint);
+    if (found == reader_links_.end()) {
+        auto link = make_link(endpoint, io::read_monotonic());
+        if (!link) return false;
+        link->only_key = key;
+        link->is_for_reader = true;
+        if (reader_links_.size() >= max_reader_links) {
+            reader_links_.erase(std::ranges::min_element(
+                reader_links_, {}, [](const auto& each) { return each.second.opened; }));
+        }
+        found = reader_links_.emplace(endpoint, std::move(*link)).first;
+    }
+    return found->second.only_key == key && push(found->second, std::move(frame));
 }
 
 bool StreamLinks::no_key_fits(const std::string& endpoint) const {
@@ -34,9 +65,11 @@ void StreamLinks::disconnect_revoked(base::Nanos now) {
     if (generation == generation_) return;
     generation_ = generation;
     keys_ = curve_->ring().keys();
+    std::erase_if(reader_links_,
+                  [this](const auto& each) { return !keys_->contains(*each.second.only_key); });
     for_each([&](Link& link) {
         const auto& key = link.only_key ? link.only_key : link.search.trying();
-        if (link.stream.is_disconnected() || (key && link.search.allows(*keys_, *key))) return;
+        if (link.stream.is_disconnected() || link.is_for_reader || (key && lets_in(*key))) return;
         link.stream.hang_up();
         link.dial_at = now;
         if (link.only_key) link.give_up_at = now;

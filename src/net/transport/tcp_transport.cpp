@@ -179,7 +179,7 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
     }
     for (ReverseConnection& offered : inbox_.take_offers())
         links_.take_way_back(std::move(offered));
-    if (watched_keys_) watched_keys_->take_news(out);
+    if (watched_keys_) watched_keys_->take_events(out);
     fds_.clear();
 }
 
@@ -318,18 +318,16 @@ bool TcpTransport::lets_in(const base::PublicKey& key) const {
 }
 
 void TcpTransport::learn_key(const std::string& endpoint, const base::PublicKey& key) {
-    impl_->links_.learn_key(endpoint, {key});
+    impl_->links_.learn_key(endpoint, key);
 }
 
-void TcpTransport::learn_client_key(const std::string& endpoint, const base::PublicKey& key) {
-    impl_->links_.learn_key(endpoint, {.key = key, .is_client = true});
+bool TcpTransport::send_to_reader(const std::string& endpoint, const base::PublicKey& key,
+                                  io::OutgoingFrame frame) {
+    return impl_->links_.send_to_reader(endpoint, key, std::move(frame));
 }
 
 std::string TcpTransport::key_file(const base::PublicKey& key) const {
-    if (!impl_->curve_) return {};
-    const auto keys = impl_->curve_->ring().keys();
-    const auto found = keys->find(key);
-    return found == keys->end() ? std::string() : found->second.file;
+    return impl_->links_.key_file(key);
 }
 
 std::uint64_t TcpTransport::keys_digest() const {

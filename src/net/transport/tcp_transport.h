@@ -87,7 +87,8 @@ public:
     base::PublicKey key() const override;
     bool lets_in(const base::PublicKey& key) const override;
     void learn_key(const std::string& endpoint, const base::PublicKey& key) override;
-    void learn_client_key(const std::string& endpoint, const base::PublicKey& key) override;
+    bool send_to_reader(const std::string& endpoint, const base::PublicKey& key,
+                        io::OutgoingFrame frame) override;
     std::string key_file(const base::PublicKey& key) const override;
     std::uint64_t keys_digest() const override;
     std::string source_of(io::ConnectionId connection) const override;

@@ -108,12 +108,21 @@ TEST_F(KeyFiles, OnlyAResponseReachesTheHolderOfAReadOnlyKey) {
     EXPECT_EQ(member.transport->key_file(key), "readers/display.pub");
 
     member.transport->learn_key(reader.endpoint(), key);
-    ASSERT_TRUE(member.send(reader.endpoint(), "response"));
+    const auto respond = [&](const std::string& endpoint) {
+        return member.transport->send_to_reader(endpoint, key, Payload(std::string("response")));
+    };
+    ASSERT_TRUE(respond(reader.endpoint()));
+    ASSERT_TRUE(eventually({&member, &reader}, [&] { return !reader.frames.empty(); }));
+    ASSERT_TRUE(member.send(reader.endpoint(), "log entry"));
     ASSERT_TRUE(eventually({&member, &reader},
                            [&] { return member.transport->no_key_fits(reader.endpoint()); }));
-    EXPECT_TRUE(reader.frames.empty());
-    member.transport->learn_client_key(reader.endpoint(), key);
-    EXPECT_TRUE(eventually({&member, &reader}, [&] { return !reader.frames.empty(); }));
+    ASSERT_TRUE(respond(reader.endpoint()));
+    ASSERT_TRUE(eventually({&member, &reader}, [&] { return reader.frames.size() > 1; }));
+    EXPECT_EQ(texts(reader), (std::vector<std::string>{"response", "response"}));
+
+    // The member takes no further turn, so it dials none of these endpoints.
+    for (int port = 1; port <= 3000; ++port) respond("tcp://127.0.0.1:" + std::to_string(port));
+    EXPECT_TRUE(member.send("tcp://127.0.0.1:3001", "to a new member"));
 }
 
 TEST_F(KeyFiles, TheSourceOfAFrameIsKnownEvenIfItsConnectionHasClosed) {

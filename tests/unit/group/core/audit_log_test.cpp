@@ -20,6 +20,8 @@ TEST(AuditLog, AFloodIsCountedAndHidesNoOtherKey) {
 
     here.context.audit.record({{{2}}, "lap\ntop.pub", "10.0.0.9"}, "acted");
     EXPECT_EQ(lines.back(), R"(acted (key file "lap\x0atop.pub", from 10.0.0.9))");
+    here.context.audit.record_join(flooder, "anna");
+    EXPECT_EQ(lines.back(), R"(admitting member "anna" (key file "import.pub", from 10.0.0.8))");
 
     lines.clear();
     here.pass(AuditLog::period);

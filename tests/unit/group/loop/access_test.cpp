@@ -86,20 +86,6 @@ TEST(Access, AcceptsALaterRunsKeyAtOnceIfItRepliesAtTheHoldersEndpoint) {
     EXPECT_TRUE(here.may_run_speak(2, 3));
 }
 
-TEST(Access, SendsAReaderNothingAtAMembersEndpoint) {
-    Guarded here;
-    here.meet(2);
-    for (const std::uint64_t claimed : {2, 9}) {
-        wire::Hello hello;
-        hello.self = here.introduction_of(claimed);
-        here.access.refuse_reader({.bytes = {}, .key = key(9)}, {here.from(9), hello});
-    }
-    const auto refusals = here.sent<wire::OtherDeployment>();
-    ASSERT_EQ(refusals.size(), 1u);
-    EXPECT_EQ(refusals[0].endpoint, here.endpoint_of(9));
-    EXPECT_TRUE(refusals[0].body.read_only);
-}
-
 TEST(Access, AcceptsANewKeyForAnIdWhoseKeyWasRevoked) {
     Guarded here;
     here.peers.heard(consensus::member(2), key(2), here.context.now());
