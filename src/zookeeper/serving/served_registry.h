@@ -16,9 +16,9 @@
 #include "quorate/group.h"
 #include "quorate/zookeeper.h"
 #include "zookeeper/server/sockets.h"
-#include "zookeeper/server/tls_reloader.h"
 #include "zookeeper/serving/client_store.h"
 #include "zookeeper/serving/serving_mode.h"
+#include "zookeeper/serving/tls_reloader.h"
 
 namespace quorate::serving {
 
@@ -61,7 +61,7 @@ private:
     ClientStore store_;
     zookeeper::Server server_;
     zookeeper::Sockets sockets_;
-    std::optional<zookeeper::TlsReloader> reloader_;  ///< Set if ServeTls::reloads is.
+    std::optional<TlsReloader> reloader_;  ///< Set if ServeTls::reloads is.
 };
 
 }  // namespace quorate::serving

@@ -1,8 +1,8 @@
-#include "zookeeper/server/tls_reloader.h"
+#include "zookeeper/serving/tls_reloader.h"
 
 #include <sys/stat.h>
 
-namespace quorate::zookeeper {
+namespace quorate::serving {
 
 /// Returns a text that changes whenever one of the files is written, replaced or made readable.
 std::string TlsReloader::stat_files() const {
@@ -19,7 +19,7 @@ std::string TlsReloader::stat_files() const {
 
 TlsReloader::Loaded TlsReloader::load() {
     attempted_ = stat_files();
-    Loaded loaded = TlsContext::load(settings_);
+    Loaded loaded = zookeeper::TlsContext::load(settings_);
     if (!loaded) return loaded;
     if (current_ && current_->is_valid_now() && !(*loaded)->is_valid_now()) {
         return Error{ErrorCode::bad_argument, "the certificate in " + settings_.key_file +
@@ -40,4 +40,4 @@ std::optional<TlsReloader::Loaded> TlsReloader::poll(base::Nanos now) {
     return loaded;
 }
 
-}  // namespace quorate::zookeeper
+}  // namespace quorate::serving

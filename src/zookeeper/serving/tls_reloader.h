@@ -12,11 +12,11 @@
 #include "base/time.h"
 #include "zookeeper/server/tls.h"
 
-namespace quorate::zookeeper {
+namespace quorate::serving {
 
 class TlsReloader {
 public:
-    using Loaded = Result<std::shared_ptr<const TlsContext>>;
+    using Loaded = Result<std::shared_ptr<const zookeeper::TlsContext>>;
 
     explicit TlsReloader(ServeTls settings) : settings_(std::move(settings)) {}
 
@@ -31,7 +31,7 @@ private:
     std::string stat_files() const;
 
     const ServeTls settings_;
-    std::shared_ptr<const TlsContext> current_;
+    std::shared_ptr<const zookeeper::TlsContext> current_;
     std::string attempted_;  ///< the result of stat_files() before the last attempt
     base::Nanos check_at_ = base::long_ago;
     /// When to repeat a failed attempt, whose cause may have been a lack of descriptors, or the
@@ -39,4 +39,4 @@ private:
     base::Nanos retry_at_ = base::never;
 };
 
-}  // namespace quorate::zookeeper
+}  // namespace quorate::serving
