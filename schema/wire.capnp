@@ -91,6 +91,9 @@ struct Introduction {
   endpoint @1 :Text;
   role @2 :Log.Role;
   level @3 :UInt16 = 1;         # newest protocol level that the member supports (Command.moveOn in log.capnp)
+  # A hash of the sender's authorized keys; 0 without keys, and before version 0.4.0. Only a Hello or its reply has it,
+  # because a beacon is not encrypted. It fills a gap in this struct, so it costs no bytes.
+  keysDigest @4 :UInt32;
 }
 
 struct Standing {
@@ -129,7 +132,6 @@ struct Standing {
   empty @17 :Bool;              # for a durable group: the sender has no application data
   # Set from version 0.4.0: in every reply, and in a Hello to a peer outside the sender's roster.
   seniority @18 :Seniority;
-  keysDigest @19 :UInt64;       # a hash of the sender's authorized keys; 0 without keys, and before version 0.4.0
 }
 
 # Decides which incarnation survives a split (docs/internals/protocol.md, Split).

@@ -43,7 +43,7 @@ std::size_t words_of(const Introduction& self) {
     return words_of(self.name) + words_of(self.endpoint);
 }
 std::size_t words_of(const Standing& standing) {
-    return words_of(standing.leader_endpoint) + log_end_words + 2 +
+    return words_of(standing.leader_endpoint) + log_end_words + 1 +
            (standing.seniority ? seniority_words : 0);
 }
 std::size_t words_of(const base::PublicKey& key) {
@@ -165,7 +165,6 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setUptimeMs(standing.uptime_ms);
     to.setTokenEpoch(standing.token_epoch);
     to.setRecovered(standing.recovered);
-    to.setKeysDigest(standing.keys_digest);
     to.setEmpty(standing.empty);
     to.setCompany(standing.company);
     to.setOnlyJoins(standing.only_joins);
@@ -218,6 +217,7 @@ std::uint32_t in_microseconds(base::Nanos time) {
 template <class SomeHello>
 void write_hello(capn::Hello::Builder to, const SomeHello& hello) {
     write(to.initSelf(), hello.self);
+    to.getSelf().setKeysDigest(static_cast<std::uint32_t>(hello.standing.keys_digest));
     write(to.initStanding(), hello.standing);
     consensus::write_spec(to.initSpec(), hello.spec);
     to.setNonce(hello.nonce);

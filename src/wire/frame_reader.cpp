@@ -7,9 +7,11 @@ namespace quorate::wire {
 
 template <class SomeHello>
 SomeHello FrameReader::hello(capn::Hello::Reader source) const {
-    return {introduction(source.getSelf()), standing(source.getStanding()),
-            spec(source.getSpec()),         source.getNonce(),
-            contacts(source.getContacts()), provenance(source.getProvenance())};
+    SomeHello read{introduction(source.getSelf()), standing(source.getStanding()),
+                   spec(source.getSpec()),         source.getNonce(),
+                   contacts(source.getContacts()), provenance(source.getProvenance())};
+    read.standing.keys_digest = source.getSelf().getKeysDigest();
+    return read;
 }
 
 Provenance FrameReader::provenance(capn::Provenance::Reader source) {

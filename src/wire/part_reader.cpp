@@ -79,7 +79,6 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.token_epoch = source.getTokenEpoch();
     require(read.token_epoch <= consensus::max_epoch, "epoch out of range");
     read.recovered = source.getRecovered();
-    read.keys_digest = source.getKeysDigest();
     read.empty = source.getEmpty();
     read.only_joins = source.getOnlyJoins();
     read.unused = source.getUnused();

@@ -49,7 +49,8 @@ std::uint64_t hash_keys(AuthorizedKeys keys, const PublicKey& own) {
     std::array<char, crypto_generichash_BYTES_MIN> hash{};
     crypto_generichash(reinterpret_cast<unsigned char*>(hash.data()), hash.size(), bytes.data(),
                        bytes.size(), nullptr, 0);
-    return base::load_le64(hash.data()) | 1;
+    // A Hello has room for 32 bits, which suffice to detect a mistake.
+    return static_cast<std::uint32_t>(base::load_le64(hash.data())) | 1U;
 }
 
 }  // namespace
