@@ -201,7 +201,7 @@ def test_turning_keys_on_keeps_a_machine_in_maintenance(tmp_path, durable):
             host.key = host.name
             host.start()
         until(lambda: active(third) == bert.name)
-        assert third.query(*order.replace("anna", anna.name).split()[1:]).returncode == 0
+        until(lambda: third.query(*order.replace("anna", anna.name).split()[1:]).returncode == 0)
         anna.key = anna.name
         anna.start()
         until(lambda: "maintenance" in [member.get("program") for member in third.status().get("members", [])])

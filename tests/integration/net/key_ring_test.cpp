@@ -11,7 +11,7 @@ namespace {
 using namespace std::chrono_literals;
 namespace fs = std::filesystem;
 
-class KeyFiles : public testing::Test {
+class KeyDirectory : public testing::Test {
 protected:
     void SetUp() override {
         fs::create_directory(path("readers"));
@@ -38,7 +38,7 @@ protected:
     std::unique_ptr<KeyRing> ring_;
 };
 
-TEST_F(KeyFiles, ADeletedFileOrDanglingLinkRevokesAtOnce) {
+TEST_F(KeyDirectory, ADeletedFileOrDanglingLinkRevokesAtOnce) {
     box_.remove("ann");
     box_.remove("readers/display");
     fs::create_symlink(path("missing"), path("readers/display.pub"));
@@ -50,7 +50,7 @@ TEST_F(KeyFiles, ADeletedFileOrDanglingLinkRevokesAtOnce) {
                             " (key file \"readers/display.pub\")"}));
 }
 
-TEST_F(KeyFiles, AnEmptyOrInvalidFileRevokesAfterTenSeconds) {
+TEST_F(KeyDirectory, AnEmptyOrInvalidFileRevokesAfterTenSeconds) {
     box_.folder().write("ann.pub", "");
     box_.folder().write("readers/display.pub", "public-key = ab");
     EXPECT_EQ(ring_->refresh(1s).problems.size(), 2U);
@@ -63,7 +63,7 @@ TEST_F(KeyFiles, AnEmptyOrInvalidFileRevokesAfterTenSeconds) {
     EXPECT_TRUE(may_join(ann_)) << "the next copy gets the whole time again";
 }
 
-TEST_F(KeyFiles, AnUnreadableFileOrSubdirectoryRevokesNothingAndBlocksNoOtherChange) {
+TEST_F(KeyDirectory, AnUnreadableFileOrSubdirectoryRevokesNothingAndBlocksNoOtherChange) {
     make_unreadable("ann.pub");
     make_unreadable("readers");
     const KeyPair bob = box_.make();
@@ -76,7 +76,7 @@ TEST_F(KeyFiles, AnUnreadableFileOrSubdirectoryRevokesNothingAndBlocksNoOtherCha
     EXPECT_FALSE(has(bob));
 }
 
-TEST_F(KeyFiles, AKeyInBothPlacesKeepsItsRightsUntilItIsOnlyAReader) {
+TEST_F(KeyDirectory, AKeyInBothPlacesKeepsItsRightsUntilItIsOnlyAReader) {
     EXPECT_FALSE(may_join(display_));
     box_.let_in("readers/ann", ann_);
     EXPECT_EQ(ring_->refresh(1s).problems.size(), 1U);
@@ -86,7 +86,7 @@ TEST_F(KeyFiles, AKeyInBothPlacesKeepsItsRightsUntilItIsOnlyAReader) {
     EXPECT_TRUE(has(ann_) && !may_join(ann_));
 }
 
-TEST_F(KeyFiles, TheDigestCoversKeysAndRightsButNotNamesOrTheOwnFile) {
+TEST_F(KeyDirectory, TheDigestCoversKeysAndRightsButNotNamesOrTheOwnFile) {
     const auto digest = [&] {
         return (*KeyRing::open(path(""), *parse_key(ann_.public_key)))->digest();
     };
@@ -98,7 +98,7 @@ TEST_F(KeyFiles, TheDigestCoversKeysAndRightsButNotNamesOrTheOwnFile) {
     EXPECT_NE(digest(), first);
 }
 
-TEST_F(KeyFiles, OnlyAResponseReachesTheHolderOfAReadOnlyKey) {
+TEST_F(KeyDirectory, OnlyAResponseReachesTheHolderOfAReadOnlyKey) {
     Node member(box_.options(ann_));
     Node reader(box_.options(display_));
     const PublicKey key = *parse_key(display_.public_key);
@@ -125,7 +125,7 @@ TEST_F(KeyFiles, OnlyAResponseReachesTheHolderOfAReadOnlyKey) {
     EXPECT_TRUE(member.send("tcp://127.0.0.1:3001", "to a new member"));
 }
 
-TEST_F(KeyFiles, TheSourceOfAFrameIsKnownEvenIfItsConnectionHasClosed) {
+TEST_F(KeyDirectory, TheSourceOfAFrameIsKnownEvenIfItsConnectionHasClosed) {
     Node member(box_.options(ann_));
     Node client(box_.options(ann_));
     ASSERT_TRUE(client.send(member.endpoint(), "change"));
@@ -137,7 +137,7 @@ TEST_F(KeyFiles, TheSourceOfAFrameIsKnownEvenIfItsConnectionHasClosed) {
     EXPECT_EQ(member.transport->source_of(member.frames[0].connection), "127.0.0.1");
 }
 
-TEST_F(KeyFiles, ADiallerFindsOneKeyAmongManyWithTwoConnections) {
+TEST_F(KeyDirectory, ADiallerFindsOneKeyAmongManyWithTwoConnections) {
     for (int i = 0; i < 300; ++i) box_.let_in("other" + std::to_string(i), box_.make());
     const KeyPair bobs = box_.make();
     box_.let_in("bob", bobs);
@@ -148,7 +148,7 @@ TEST_F(KeyFiles, ADiallerFindsOneKeyAmongManyWithTwoConnections) {
     EXPECT_LE(bob.frames[0].connection, 2U);
 }
 
-TEST_F(KeyFiles, AGreetingWithoutAFingerprintRulesOutNoKey) {
+TEST_F(KeyDirectory, AGreetingWithoutAFingerprintRulesOutNoKey) {
     KeySearch search;
     search.narrow(*ring_->keys(), std::string(31, '\0'));
     search.narrow(*ring_->keys(), "");
