@@ -8,11 +8,10 @@
 //   feeder.on_leader_elected([](const quorate::LeaderElected& e) { log(e.name, e.term); });
 //   while (running()) coordinator.dispatch(10ms);
 //
-// Threads: a Coordinator and its groups' handlers belong to one thread, the component's. Handlers
-// run in dispatch() alone, on the thread that called it, never re-entrantly. group.h says what
-// other threads may call. Each group has a worker thread of its own, for its timers and its
-// network: a component that is busy for seconds costs it nothing. After fork() the child makes a
-// Coordinator of its own.
+// Threads: a Coordinator and its groups' handlers belong to one thread, the component's. Handlers run in
+// dispatch() alone, on the thread that called it, never re-entrantly. group.h says what other threads may
+// call. Each group has a worker thread of its own, for its timers and its network: a component that is
+// busy for seconds costs it nothing. After fork() the child makes a Coordinator of its own.
 #pragma once
 
 #include <memory>
@@ -29,8 +28,7 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 /// Who the component is, and how its groups reach their members unless join_group() says otherwise.
-/// Except for `component` and `data_dir`, the fields are those of MemberOptions, with its defaults
-/// and units.
+/// Except for `component` and `data_dir`, the fields are those of MemberOptions, with its defaults and units.
 struct CoordinatorOptions {
     /// Shown to the other members: 1 to 64 printable characters. Empty: host name and process id.
     std::string component = {};
@@ -71,14 +69,12 @@ struct CoordinatorOptions {
     bool join_only = MemberOptions{}.join_only;
     bool auto_repair = MemberOptions{}.auto_repair;
     std::size_t mailbox_bytes = MemberOptions{}.mailbox_bytes;
-    /// A durable group that is joined without MemberOptions keeps its data in the subdirectory
-    /// TYPE.INSTANCE of this directory. Both are created if they are missing. Volatile groups
-    /// ignore it.
+    /// A durable group that is joined without MemberOptions keeps its data in the subdirectory TYPE.INSTANCE of this
+    /// directory. Both are created if they are missing. Volatile groups ignore it.
     std::string data_dir = {};
     bool registry_needs_key = MemberOptions{}.registry_needs_key;
 
-    /// The same, as join_group() takes it. The result has no `data_dir`, because each group needs
-    /// its own.
+    /// The same, as join_group() takes it. The result has no `data_dir`, because each group needs its own.
     MemberOptions member() const;
 };
 
@@ -116,14 +112,14 @@ public:
     Coordinator(const Coordinator&) = delete;
     Coordinator& operator=(const Coordinator&) = delete;
 
-    /// Makes this component a member of TYPE.INSTANCE, or returns the group if it is a member
-    /// already. Returns in milliseconds: the address is bound and the worker runs. Events tell of
-    /// everything else (finding the others, founding or joining). Two things take longer. If
-    /// `listen` names a host, the system looks it up first, which may take seconds when name
-    /// servers don't answer; digits, an interface or * need no look-up. With `data_dir` the data is
-    /// read from disk first: the more there is, the longer it takes. The reference stays valid as
-    /// long as the coordinator lives. A group that was left can be joined again; its handlers,
-    /// subscriptions and properties stay set (docs/how-to/messages.md).
+    /// Makes this component a member of TYPE.INSTANCE, or returns the group if it is a member already.
+    /// Returns in milliseconds: the address is bound and the worker runs. Events tell of everything
+    /// else (finding the others, founding or joining). Two things take longer. If `listen` names a
+    /// host, the system looks it up first, which may take seconds when name servers don't answer;
+    /// digits, an interface or * need no look-up. With `data_dir` the data is read from disk first:
+    /// the more there is, the longer it takes. The reference stays valid as long as the coordinator
+    /// lives. A group that was left can be joined again; its handlers, subscriptions and properties
+    /// stay set (docs/how-to/messages.md).
     ///
     /// Any thread may call it, and dispatch() does not wait for it. Set the handlers first, through
     /// prepare_group(). The call must return before the coordinator is destroyed.
@@ -131,22 +127,20 @@ public:
     /// Errors: bad_argument (a name, the spec or an option is unusable, or the group is joined
     /// already with another spec; the sentence says which), cannot_bind, left (it is being left:
     /// wait for on_left), not_permitted (the machine refuses what `real_time` asks for, or has no
-    /// thread, memory or file descriptors left to give), unusable_data (the data directory is in
-    /// use, another member's or damaged, or the disk refuses).
+    /// thread, memory or file descriptors left to give), unusable_data (the data directory is in use, another
+    /// member's or damaged, or the disk refuses).
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec = {});
-    /// The same with options for this group alone, for instance a listening port of its own. They
-    /// replace all of the Coordinator's options, including its keys, so start from
-    /// CoordinatorOptions::member(). If they omit the keys, the call warns on standard error, and
-    /// GroupStatus::keys_omitted is true.
+    /// The same with options for this group alone, for instance a listening port of its own. They replace
+    /// all of the Coordinator's options, including its keys, so start from CoordinatorOptions::member().
+    /// If they omit the keys, the call warns on standard error, and GroupStatus::keys_omitted is true.
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec, const MemberOptions& options);
 
     /// Returns the Group that join_group() will return for this name, without joining it. The
-    /// component's thread can thus set its handlers before another thread joins. Until then,
-    /// requests fail with `left`. The first call for a name allocates memory and opens a file
-    /// descriptor. Errors: bad_argument (an invalid name), not_permitted (no file descriptors
-    /// left).
+    /// component's thread can thus set its handlers before another thread joins. Until then, requests
+    /// fail with `left`. The first call for a name allocates memory and opens a file descriptor.
+    /// Errors: bad_argument (an invalid name), not_permitted (no file descriptors left).
     JoinResult prepare_group(const std::string& type, const std::string& instance);
 
     /// The group if it was joined and has not been left, else null. Never blocks.
@@ -157,17 +151,16 @@ public:
     /// leave_group().
     Request leave_group(Group& group);
 
-    /// As leave_group(), but a durable member keeps its place and its seat. It takes them again
-    /// when it is started with the same data directory. A volatile member leaves. The Coordinator's
-    /// destructor does the same. A durable member's armed actions stay pending until it starts
-    /// again.
+    /// As leave_group(), but a durable member keeps its place and its seat. It takes them again when
+    /// it is started with the same data directory. A volatile member leaves. The Coordinator's
+    /// destructor does the same. A durable member's armed actions stay pending until it starts again.
     Request stop_group(Group& group);
 
-    /// Serves ZooKeeper's clients from this group's registry, in dispatch(), until the coordinator
-    /// ends. It serves nobody while this member is outside of the group, hears no quorum, or isn't
-    /// up to date yet. Returns the port. Errors: cannot_bind, bad_argument (a witness holds no
-    /// registry; it is served already; an option is unusable, and is named), not_coordinated,
-    /// not_permitted (no file descriptors left).
+    /// Serves ZooKeeper's clients from this group's registry, in dispatch(), until the coordinator ends.
+    /// It serves nobody while this member is outside of the group, hears no quorum, or isn't up to
+    /// date yet. Returns the port.
+    /// Errors: cannot_bind, bad_argument (a witness holds no registry; it is served already; an option is
+    /// unusable, and is named), not_coordinated, not_permitted (no file descriptors left).
     Result<std::uint16_t> serve_registry(Group& group, const ServeOptions& options = {});
 
     /// Runs the handlers of all events that wait, group by group, each in its order; if none wait,
@@ -178,10 +171,10 @@ public:
     /// and when called from a handler. It is the component's sign of life (component_timeout).
     std::size_t dispatch(Duration timeout = Duration::zero());
     /// Handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
-    /// readable. Groups take turns, so a backlog in one does not starve another. If `max_events` is
-    /// 0, it does not wait. The limit excludes the clients of serve_registry() and the registry's
-    /// callbacks, which have no backlog; the result counts those callbacks too. Each command that a
-    /// Replicated applies counts as an event.
+    /// readable. Groups take turns, so a backlog in one does not starve another. If `max_events` is 0,
+    /// it does not wait. The limit excludes the clients of serve_registry() and the registry's callbacks,
+    /// which have no backlog; the result counts those callbacks too. Each command that a Replicated
+    /// applies counts as an event.
     std::size_t dispatch(Duration timeout, std::size_t max_events);
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();
@@ -200,4 +193,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

@@ -31,27 +31,24 @@ struct KeptFile {
     std::uint64_t last_index = 0;
     /// The index of the first log entry in the file; 0 if none, and for a snapshot
     std::uint64_t first_index = 0;
-    std::uint64_t term = 0;            ///< the term of the entry at last_index
+    std::uint64_t term = 0;         ///< the term of the entry at last_index
     std::optional<Error> damage = {};  ///< set if a checksum does not match or data is missing
 };
 
 /// Describes the contents of a data directory, as returned by inspect_data().
 struct KeptData {
     std::string group;
-    MemberId id;  ///< the member's id in its group; empty if it never joined
-    std::vector<std::string> members =
-        {};                  ///< the names of the group's members, according to this directory
-    std::uint64_t runs = 0;  ///< the number of times that the member was started
-    bool in_use =
-        false;  ///< true if a member is using the directory; writes in progress may look damaged
-    bool stopped = false;  ///< true if the last run ended cleanly, not by a kill or a power loss
+    MemberId id;                    ///< the member's id in its group; empty if it never joined
+    std::vector<std::string> members = {};  ///< the names of the group's members, according to this directory
+    std::uint64_t runs = 0;         ///< the number of times that the member was started
+    bool in_use = false;            ///< true if a member is using the directory; writes in progress may look damaged
+    bool stopped = false;           ///< true if the last run ended cleanly, not by a kill or a power loss
     std::uint64_t term = 0;
     MemberId vote;                  ///< the candidate that the member voted for in `term`
     std::uint64_t state_index = 0;  ///< the index of the last entry that the snapshot covers
     std::uint64_t state_bytes = 0;
     std::uint64_t last_index = 0;  ///< the index of the last log entry
-    std::uint64_t told_index =
-        0;  ///< the index of the last entry delivered to the component; may lag slightly
+    std::uint64_t told_index = 0;  ///< the index of the last entry delivered to the component; may lag slightly
     std::vector<KeptFile> files = {};
     /// Set if the directory is damaged. The message names the file and the byte offset. If the
     /// damage prevents the member from starting, the other fields describe the data that is still
@@ -59,8 +56,7 @@ struct KeptData {
     std::optional<Error> damage = {};
     /// The status of the application's state machines, as of the last log entry.
     std::vector<MachineStatus> machines = {};
-    /// The group's protocol level as of the last log entry; 0 if the directory holds no readable
-    /// snapshot.
+    /// The group's protocol level as of the last log entry; 0 if the directory holds no readable snapshot.
     std::uint16_t protocol_level = 0;
     /// The oldest release of Quorate that can open this data, such as "0.3.0". Empty if
     /// `protocol_level` is 0, or newer than this release supports.
@@ -131,4 +127,4 @@ Result<BackupInfo> inspect_backup(const std::string& file);
 Result<BackupInfo> restore_data(const std::string& file, const std::string& path,
                                 const std::string& group = {});
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

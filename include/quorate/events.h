@@ -1,9 +1,9 @@
 // Everything a group tells its component. Plain values; a handler or queue gets them in the order
 // in which the member learned of them.
 //
-// Times: t_ns on CLOCK_MONOTONIC, sent_ns and received_ns on CLOCK_REALTIME, in nanoseconds (0
-// where the sender, or the receiver, has MemberOptions::timed_messages off). Where an event has
-// `epoch` and `term`, they are a leader's FencingToken.
+// Times: t_ns on CLOCK_MONOTONIC, sent_ns and received_ns on CLOCK_REALTIME, in nanoseconds (0 where
+// the sender, or the receiver, has MemberOptions::timed_messages off).
+// Where an event has `epoch` and `term`, they are a leader's FencingToken.
 #pragma once
 
 #include <chrono>
@@ -70,40 +70,20 @@ struct MemberInfo {
     MemberId id;
     std::string name;
     Role role = Role::member;
-    bool voter = false;                     ///< holds a seat
-    bool alive = true;                      ///< heard lately, as far as this member can tell
+    bool voter = false;  ///< holds a seat
+    bool alive = true;   ///< heard lately, as far as this member can tell
     std::vector<Property> properties = {};  ///< sorted by name
-    std::string endpoint =
-        {};  ///< where the others reach it; empty if an older member tells it to an Inspector
+    std::string endpoint = {};  ///< where the others reach it; empty if an older member tells it to an Inspector
     bool operator==(const MemberInfo&) const = default;
 };
 
-struct Started {
-    MemberId id;
-    std::string name;
-    std::string endpoint;
-};
-struct Joined {
-    IncarnationId incarnation;
-    std::vector<MemberInfo> members;
-};
-struct MemberJoined {
-    MemberId id;
-    std::string name;
-    Role role = Role::member;
-};
+struct Started { MemberId id; std::string name; std::string endpoint; };
+struct Joined { IncarnationId incarnation; std::vector<MemberInfo> members; };
+struct MemberJoined { MemberId id; std::string name; Role role = Role::member; };
 /// A member's properties have changed (Group::set_property()). They are sorted by name.
-struct MemberChanged {
-    MemberId id;
-    std::string name;
-    std::vector<Property> properties;
-};
+struct MemberChanged { MemberId id; std::string name; std::vector<Property> properties; };
 enum class Departure : std::uint8_t { left, lost };
-struct MemberLeft {
-    MemberId id;
-    std::string name;
-    Departure reason = Departure::left;
-};
+struct MemberLeft { MemberId id; std::string name; Departure reason = Departure::left; };
 /// A member leads. If it is this one, it may not act alone yet: LeaseChanged tells when it may. The
 /// event may still come while this member leaves the group.
 struct LeaderElected {
@@ -112,74 +92,42 @@ struct LeaderElected {
     std::uint64_t term = 0;
     std::uint64_t epoch = 0;
     IncarnationId incarnation;
-    /// Why there was an election, as far as this member knows: `transfer` if leadership was handed
-    /// on.
+    /// Why there was an election, as far as this member knows: `transfer` if leadership was handed on.
     ElectionTrigger trigger = ElectionTrigger::unknown;
 };
-struct LeaderLost {
-    MemberId leader;
-    std::uint64_t term = 0;
-    std::uint64_t epoch = 0;
-};
+struct LeaderLost { MemberId leader; std::uint64_t term = 0; std::uint64_t epoch = 0; };
 /// This member may act alone from now on (`held`), or no longer. A lease begins when
-/// that of every former leader has ended, and this member has applied all that they decided. An
-/// event may have waited, so call am_leader() before each act. A full queue never drops the end of
-/// a reported lease.
-struct LeaseChanged {
-    bool held = false;
-    std::uint64_t epoch = 0;
-    std::uint64_t term = 0;
-};
-struct QuorumLost {
-    std::uint32_t size = 0;
-    std::uint32_t alive = 0;
-};
-struct QuorumRegained {
-    std::uint32_t size = 0;
-    std::uint32_t alive = 0;
-};
-struct Evicted {
-    IncarnationId incarnation;
-};
+/// that of every former leader has ended, and this member has applied all that they decided. An event
+/// may have waited, so call am_leader() before each act. A full queue never drops the end of a reported lease.
+struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t term = 0; };
+struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
+struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };
+struct Evicted { IncarnationId incarnation; };
 /// This member has abandoned the incarnation `previous`, and has a new `id`.
 struct GroupReset {
     IncarnationId previous;
     MemberId id;
-    /// True if this member offers its registry and state machines to the next incarnation, which
-    /// starts from the most up-to-date offer. Recent writes may be missing there, even acknowledged
-    /// ones. If false, any write may be missing.
+    /// True if this member offers its registry and state machines to the next incarnation, which starts from the most
+    /// up-to-date offer. Recent writes may be missing there, even acknowledged ones. If false, any write may be missing.
     bool carries_state = false;
 };
-struct StateRestored {
-    std::uint64_t index = 0;
-    std::vector<MemberInfo> members;
-};
-/// How many seats the group has for its quorum, and how many of them living members hold, as this
-/// member sees it. Told whenever one of the numbers changes while this member is in. A newcomer
-/// gets its seat some time after its MemberJoined. Before you stop a member, wait until may_fail is
-/// 1 or more.
+struct StateRestored { std::uint64_t index = 0; std::vector<MemberInfo> members; };
+/// How many seats the group has for its quorum, and how many of them living members hold, as this member sees
+/// it. Told whenever one of the numbers changes while this member is in. A newcomer gets its seat some time
+/// after its MemberJoined. Before you stop a member, wait until may_fail is 1 or more.
 struct Seats {
-    std::uint32_t seats = 0;   ///< how many there should be
-    std::uint32_t voters = 0;  ///< held by members that are alive
-    std::uint32_t may_fail =
-        0;  ///< how many of them may die now without the group losing its quorum
+    std::uint32_t seats = 0;     ///< how many there should be
+    std::uint32_t voters = 0;    ///< held by members that are alive
+    std::uint32_t may_fail = 0;  ///< how many of them may die now without the group losing its quorum
     bool operator==(const Seats&) const = default;
 };
-struct Split {
-    IncarnationId incarnation;
-    IncarnationId other;
-};
+struct Split { IncarnationId incarnation; IncarnationId other; };
 /// The event queue was full. Group::status() returns the current lease and members.
-struct EventsLost {
-    std::uint64_t count = 0;
-};
+struct EventsLost { std::uint64_t count = 0; };
 
-/// Unordered messages from that member to this one were lost on the way, although their sender was
-/// told that they were sent.
-struct MessagesLost {
-    MemberId from;
-    std::uint64_t count = 0;
-};
+/// Unordered messages from that member to this one were lost on the way, although their sender was told that they were
+/// sent.
+struct MessagesLost { MemberId from; std::uint64_t count = 0; };
 
 /// A message to the group.
 struct Message {
@@ -203,8 +151,7 @@ struct MessageToLeader {
 };
 struct MessageToMember {
     MemberId from;
-    bool from_leader =
-        false;  ///< the sender led when it sent; epoch and term are its fencing token
+    bool from_leader = false;  ///< the sender led when it sent; epoch and term are its fencing token
     std::uint64_t epoch = 0;
     std::uint64_t term = 0;
     Payload data;
@@ -238,8 +185,8 @@ struct VoteRequest {
     Duration at{};  ///< actions: the moment, as read on `clock`
     ActionClock clock = ActionClock::realtime;
 };
-/// `lost`: the incarnation was given up; or this member was given a state in place of the log, and
-/// so many polls have closed since that the group no longer keeps this one's result.
+/// `lost`: the incarnation was given up; or this member was given a state in place of the log, and so
+/// many polls have closed since that the group no longer keeps this one's result.
 enum class Outcome : std::uint8_t { yes, no, timeout, lost };
 struct VoteResult {
     PollId poll;
@@ -256,12 +203,11 @@ struct VoteResult {
     std::string topic = {};
     /// This member's request that asked for the vote, if it has a result callback; otherwise 0.
     RequestId request = 0;
-    /// Set if that request failed, or this member left before the poll closed. The outcome is then
-    /// `lost`, `topic` is empty, and `poll` is none unless it was opened. After unknown_outcome the
-    /// poll may have opened all the same, and then has a result of its own.
+    /// Set if that request failed, or this member left before the poll closed. The outcome is then `lost`,
+    /// `topic` is empty, and `poll` is none unless it was opened. After unknown_outcome the poll may have
+    /// opened all the same, and then has a result of its own.
     std::optional<Error> error = {};
-    /// True if the outcome is no because too few members could still vote yes to reach
-    /// VoteOptions::min_yes.
+    /// True if the outcome is no because too few members could still vote yes to reach VoteOptions::min_yes.
     bool min_yes_unreachable = false;
     bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };
@@ -271,7 +217,7 @@ struct ActionDue {
     PollId poll;
     std::string topic;
     Duration scheduled{};
-    Duration actual{};                                        ///< when the library woke up for it
+    Duration actual{};  ///< when the library woke up for it
     Duration lateness() const { return actual - scheduled; }  ///< how late the library woke up
 };
 /// This member could not act in time, and has not acted. `topic` is empty if that of VoteResult is.
@@ -290,9 +236,9 @@ struct ActionCancelled {
 
 /// What became of one part of a transaction on the registry.
 struct PartDone {
-    std::optional<Error> error;    ///< `rolled_back`: another part has failed
-    std::string path = {};         ///< of the node that was made, with its number if it has one
-    std::uint32_t version = 0;     ///< the node's version now
+    std::optional<Error> error;  ///< `rolled_back`: another part has failed
+    std::string path = {};       ///< of the node that was made, with its number if it has one
+    std::uint32_t version = 0;   ///< the node's version now
     std::uint64_t created_at = 0;  ///< Node::created_at()
     bool ok() const { return !error.has_value(); }  ///< whether the part was done
 };
@@ -304,46 +250,35 @@ struct RequestDone {
     std::uint64_t index = 0;  ///< send_ordered: place in the log
     PollId poll;              ///< request_vote, request_action: the poll's id
     Payload data = {};        ///< ask: the answer; Replicated::submit(): the reply
-    std::vector<PartDone> parts =
-        {};  ///< registry: one for each part of the transaction, if it was decided
+    std::vector<PartDone> parts = {};  ///< registry: one for each part of the transaction, if it was decided
     bool ok() const { return !error.has_value(); }  ///< whether the request was done
 };
 
 /// The group refuses this member for good; the sentence names the difference. Left follows.
-struct Refused {
-    std::string reason;
-};
+struct Refused { std::string reason; };
 /// For the people who run this member, about keys and tokens: who was refused and why, which key
 /// files are unusable, and so on. The same sentence comes at most once a minute, and at most ten
 /// sentences a minute in all.
-struct SecurityNotice {
-    std::string sentence;
-};
+struct SecurityNotice { std::string sentence; };
 /// A durable member asked for a replay (MemberOptions::replay_from): ordered messages come again,
-/// beginning at this index, and new ones follow. The index is later than the one asked for if the
-/// log has been cut.
-struct Replay {
-    std::uint64_t from = 0;
-};
-/// The state of a durable member's disk. `failed`: it can't be written to. Left follows, since
-/// nobody could rely on what this member says. `full`: the member takes no part in the group's
-/// decisions until there is room. `stalled`: a write has been pending for 5 s. The member still
-/// follows or leads, but cannot vote or store entries.
+/// beginning at this index, and new ones follow. The index is later than the one asked for if the log has
+/// been cut.
+struct Replay { std::uint64_t from = 0; };
+/// The state of a durable member's disk. `failed`: it can't be written to. Left follows, since nobody could
+/// rely on what this member says. `full`: the member takes no part in the group's decisions until there is
+/// room. `stalled`: a write has been pending for 5 s. The member still follows or leads, but cannot vote or store entries.
 enum class DiskState : std::uint8_t { failed, full, usable, stalled };
 /// The disk was usable until now, or is usable again.
-struct DiskChanged {
-    DiskState state = DiskState::usable;
-    std::string sentence;
-};
+struct DiskChanged { DiskState state = DiskState::usable; std::string sentence; };
 /// The last event.
 struct Left {};
 
-using Event =
-    std::variant<Started, Joined, MemberJoined, MemberLeft, LeaderElected, LeaderLost, QuorumLost,
-                 QuorumRegained, Evicted, GroupReset, StateRestored, Split, EventsLost, Message,
-                 MessageToLeader, MessageToMember, VoteRequest, VoteResult, RequestDone, Refused,
-                 Left, ActionDue, ActionMissed, ActionCancelled, SecurityNotice, Seats,
-                 MessagesLost, Question, MemberChanged, News, Replay, DiskChanged, LeaseChanged>;
+using Event = std::variant<Started, Joined, MemberJoined, MemberLeft, LeaderElected, LeaderLost,
+                           QuorumLost, QuorumRegained, Evicted, GroupReset, StateRestored, Split,
+                           EventsLost, Message, MessageToLeader, MessageToMember, VoteRequest,
+                           VoteResult, RequestDone, Refused, Left, ActionDue, ActionMissed,
+                           ActionCancelled, SecurityNotice, Seats, MessagesLost, Question,
+                           MemberChanged, News, Replay, DiskChanged, LeaseChanged>;
 
 std::string_view to_string(Role role);
 std::string_view to_string(Voting kind);
@@ -354,16 +289,7 @@ std::string_view to_string(Departure reason);
 std::string_view to_string(DiskState state);
 
 /// A member's part in its group.
-enum class State : std::uint8_t {
-    follower,
-    candidate,
-    leader,
-    learner,
-    standby,
-    observer,
-    witness,
-    outside
-};
+enum class State : std::uint8_t { follower, candidate, leader, learner, standby, observer, witness, outside };
 std::string_view to_string(State state);
 
 /// How late the group's worker was: some tens of microseconds on a machine that keeps up. Elections
@@ -385,53 +311,48 @@ struct GroupStatus {
     std::uint64_t commit_index = 0;
     std::vector<MemberInfo> members;
     std::string endpoint;
-    std::uint32_t size =
-        0;               ///< of the deployment, as agreed; while outside, as this member came with
-    bool lease = false;  ///< am_leader() at the time of asking
+    std::uint32_t size = 0;  ///< of the deployment, as agreed; while outside, as this member came with
+    bool lease = false;   ///< am_leader() at the time of asking
     bool quorum = false;
     Lateness loop_lateness;
     std::uint32_t may_fail = 0;  ///< as in Seats
     std::string beacon_problem;  ///< why the beacon doesn't work; empty while it does, or is off
-    /// With `lease`: it doesn't run out before this time. Each heartbeat moves that on. Handing
-    /// leadership on ends it sooner (but see MemberOptions::keeps_lease), and so do a suspension of
-    /// the machine and a faster timing (Group::retime()).
+    /// With `lease`: it doesn't run out before this time. Each heartbeat moves that on. Handing leadership
+    /// on ends it sooner (but see MemberOptions::keeps_lease), and so do a suspension of the machine and a
+    /// faster timing (Group::retime()).
     std::chrono::steady_clock::time_point lease_until = {};
     bool disk_full = false;  ///< DiskState::full: this member takes no part in decisions
-    /// By which this member goes now. Nothing: it has not started yet, or is of a version that
-    /// doesn't tell.
+    /// By which this member goes now. Nothing: it has not started yet, or is of a version that doesn't tell.
     std::optional<Timing> timing = {};
-    /// With MemberOptions::waits_for_resign, on the leader: the member of higher priority that
-    /// takes over once the component resigns. None if there is no such member.
+    /// With MemberOptions::waits_for_resign, on the leader: the member of higher priority that takes over once the
+    /// component resigns. None if there is no such member.
     MemberId successor = {};
     /// True if the Coordinator has keys, but the options of this join had none. The group is then
     /// unencrypted, and admits every client.
     bool keys_omitted = false;
-    /// The reason that this member cannot found or join the group, and the next step. Empty if it
-    /// has joined, or only waits for other members to start.
+    /// The reason that this member cannot found or join the group, and the next step. Empty if it has joined, or only
+    /// waits for other members to start.
     std::string join_problem = {};
     bool disk_stalled = false;  ///< DiskState::stalled
-    /// How far this member's wall clock is ahead of the majority's. Empty until it is measured, and
-    /// with the clocks `group` and `monotonic`.
+    /// How far this member's wall clock is ahead of the majority's. Empty until it is measured, and with the clocks
+    /// `group` and `monotonic`.
     std::optional<Duration> clock_offset = {};
     Duration clock_offset_error{};  ///< bounds the error of that measurement
-    /// What this member waits for, and the next step. Empty once it has joined and has a leader.
-    /// Equals `join_problem` if that is set.
+    /// What this member waits for, and the next step. Empty once it has joined and has a leader. Equals `join_problem`
+    /// if that is set.
     std::string waiting_for = {};
-    /// The name and endpoint of a member that holds the lease of another group with this group's
-    /// name; empty if this member has met none within the last seconds. Two components may then act
-    /// as the leader.
+    /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this
+    /// member has met none within the last seconds. Two components may then act as the leader.
     std::string other_leader = {};
-    /// The group's protocol level. 0 before the member has joined, in a leaderless group, and from
-    /// a member before 0.4.0.
+    /// The group's protocol level. 0 before the member has joined, in a leaderless group, and from a member before 0.4.0.
     std::uint16_t protocol_level = 0;
-    /// The oldest release of Quorate that can open the group's data, so that all members can return
-    /// to it, such as "0.3.0". Empty if `protocol_level` is 0, or newer than this member supports.
+    /// The oldest release of Quorate that can open the group's data, so that all members can return to it, such as
+    /// "0.3.0". Empty if `protocol_level` is 0, or newer than this member supports.
     std::string oldest_release = {};
-    /// The names of the members whose authorized keys differ from this member's. A key that any
-    /// member authorizes has access to the group. With more than 16 members, only the leader
-    /// compares all. Members before 0.4.0 never appear.
+    /// The names of the members whose authorized keys differ from this member's. A key that any member authorizes has
+    /// access to the group. With more than 16 members, only the leader compares all. Members before 0.4.0 never appear.
     std::vector<std::string> keys_differ = {};
     bool operator==(const GroupStatus&) const = default;
 };
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

@@ -8,9 +8,8 @@
 //
 //   auto found = quorate::Inspector::open({.group = "plant.A"});   // finds a member by itself
 //
-// Links between members are one-way, so the member dials back to `listen`; where a firewall stops
-// that, the inspector opens the connection for it. A member answers in its turn, beside its other
-// work.
+// Links between members are one-way, so the member dials back to `listen`; where a firewall stops that,
+// the inspector opens the connection for it. A member answers in its turn, beside its other work.
 #pragma once
 
 #include <memory>
@@ -37,18 +36,14 @@ struct InspectorOptions {
     /// Where to hear the answer. Empty: the address of this machine that leads to the member.
     std::string listen = {};
     Duration timeout = std::chrono::seconds(2);  ///< for each answer
-    Security security =
-        {};  ///< if members have keys: a key that they let in, their public keys, and the token
-    /// TYPE.INSTANCE. Empty: whichever answers; where groups share the port, that is the oldest
-    /// one.
+    Security security = {};  ///< if members have keys: a key that they let in, their public keys, and the token
+    /// TYPE.INSTANCE. Empty: whichever answers; where groups share the port, that is the oldest one.
     std::string group = {};
-    /// Without `endpoint`: where members announce themselves, as in MemberOptions. Empty: not by
-    /// the beacon.
+    /// Without `endpoint`: where members announce themselves, as in MemberOptions. Empty: not by the beacon.
     std::string beacon = MemberOptions{}.beacon;
     std::string beacon_interface = {};    ///< as in MemberOptions
     std::vector<std::string> seeds = {};  ///< without `endpoint`: where members may be
-    /// How long to look for members at most. A calm member announces itself once a second, in a
-    /// large group every three.
+    /// How long to look for members at most. A calm member announces itself once a second, in a large group every three.
     Duration search_time = std::chrono::milliseconds(3500);
 };
 
@@ -61,8 +56,8 @@ struct InspectedStatus {
     std::vector<PathStatus> paths = {};  ///< to each endpoint of each monitored peer
     std::string datagram_problem = {};   ///< why the member has no UDP socket; empty if it has one
     std::vector<TransferStatus> transfers = {};  ///< the transfers that the member is sending
-    /// The file that authorizes the inspector's key, relative to the member's directory of
-    /// authorized keys. Empty without keys, and from a member before 0.4.0.
+    /// The file that authorizes the inspector's key, relative to the member's directory of authorized keys. Empty without
+    /// keys, and from a member before 0.4.0.
     std::string key_file = {};
 };
 struct InspectedElections {
@@ -90,8 +85,7 @@ struct InspectedNode {
     std::int64_t changed_ms = 0;
     std::uint64_t children = 0;  ///< how many it has
     bool withheld = false;       ///< `data` is empty because not everybody may read it
-    /// The number of the last change by which a child came or went; 0: none ever did, or the member
-    /// doesn't tell.
+    /// The number of the last change by which a child came or went; 0: none ever did, or the member doesn't tell.
     std::uint64_t children_changed_at = 0;
 };
 
@@ -100,31 +94,26 @@ struct InspectedRegistry {
     std::uint64_t changed_at = 0;  ///< grows with each change of the whole registry
 };
 
-/// A group that runs, as far as its members were heard. Two incarnations of one name are two of
-/// these.
+/// A group that runs, as far as its members were heard. Two incarnations of one name are two of these.
 struct FoundGroup {
     std::string group;          ///< TYPE.INSTANCE
-    IncarnationId incarnation;  ///< none: these members still wait for others, or the group is of
-                                ///< kind membership
+    IncarnationId incarnation;  ///< none: these members still wait for others, or the group is of kind membership
     bool leaderless = false;    ///< it is of kind membership, and its members have found each other
     bool quorum = false;
-    MemberId leader;  ///< none: no leader known
-    std::vector<MemberInfo>
-        members;  ///< those that live, sorted by name: of each its id, name, role and endpoint
+    MemberId leader;                  ///< none: no leader known
+    std::vector<MemberInfo> members;  ///< those that live, sorted by name: of each its id, name, role and endpoint
 };
 
-/// What runs here, sorted by name. Listens to the beacon for `search_time`, and says nothing there;
-/// asks `endpoint` and `seeds` for their status. With `group`: that one alone. A beacon is in
-/// clear, and anybody may have made it up. Errors: bad_argument; cannot_bind; no_answer: nobody was
-/// found, and there is a reason to tell.
+/// What runs here, sorted by name. Listens to the beacon for `search_time`, and says nothing there; asks `endpoint` and
+/// `seeds` for their status. With `group`: that one alone. A beacon is in clear, and anybody may have made it up.
+/// Errors: bad_argument; cannot_bind; no_answer: nobody was found, and there is a reason to tell.
 Result<std::vector<FoundGroup>> find_groups(const InspectorOptions& options);
 
 /// One thread at a time.
 class Inspector {
 public:
-    /// Binds, and asks nobody yet. Without an endpoint it blocks until it has found a member of the
-    /// group, and after no_answer the next question looks for one anew. Errors: bad_argument,
-    /// cannot_bind, no_answer.
+    /// Binds, and asks nobody yet. Without an endpoint it blocks until it has found a member of the group, and
+    /// after no_answer the next question looks for one anew. Errors: bad_argument, cannot_bind, no_answer.
     static Result<std::unique_ptr<Inspector>> open(const InspectorOptions& options);
     ~Inspector();
     Inspector(const Inspector&) = delete;
@@ -134,24 +123,21 @@ public:
 
     // Block until the answer comes; at most for the timeout.
     // Error: no_answer, with a sentence that says what is known of the reason.
-    Result<InspectedStatus> status();        ///< its Group::status()
+    Result<InspectedStatus> status();  ///< its Group::status()
     Result<InspectedElections> elections();  ///< its Group::elections()
-    /// The latest votes and timed actions that it knows, open ones too. A member of an older build
-    /// tells of none.
+    /// The latest votes and timed actions that it knows, open ones too. A member of an older build tells of none.
     Result<InspectedPolls> polls();
 
-    /// The node at `path` and `levels` levels below it, as they were at one moment: each after its
-    /// parent, and sorted by name. Empty: there is no such node. Further errors: not_coordinated,
-    /// no_quorum (the member is in no group yet), bad_argument (it is a witness). With
-    /// `enough_bytes`, it stops at the first answer by which it has read that many bytes of paths
-    /// and data, and leaves the rest out. An answer has up to 1024 nodes, and at most about 256
-    /// KiB.
+    /// The node at `path` and `levels` levels below it, as they were at one moment: each after its parent, and sorted by
+    /// name. Empty: there is no such node. Further errors: not_coordinated, no_quorum (the member is in no group yet),
+    /// bad_argument (it is a witness). With `enough_bytes`, it stops at the first answer by which it has read that many
+    /// bytes of paths and data, and leaves the rest out. An answer has up to 1024 nodes, and at most about 256 KiB.
     Result<InspectedRegistry> registry(const std::string& path, std::uint32_t levels = 0,
                                        std::optional<std::uint64_t> enough_bytes = {});
-    /// Changes the registry, as Registry::commit() does. The nodes that it makes stay: an inspector
-    /// has no session, and ephemeral nodes are refused with session_lost. If the group refuses the
-    /// change, RequestDone::error says why. After no_answer the change may have been made all the
-    /// same. Further errors, for a transaction over its bounds: bad_argument, too_large.
+    /// Changes the registry, as Registry::commit() does. The nodes that it makes stay: an inspector has no session, and
+    /// ephemeral nodes are refused with session_lost. If the group refuses the change, RequestDone::error says why. After
+    /// no_answer the change may have been made all the same. Further errors, for a transaction over its bounds:
+    /// bad_argument, too_large.
     Result<RequestDone> change(const Transaction& parts);
 
 private:
@@ -160,4 +146,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

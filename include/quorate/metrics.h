@@ -1,21 +1,20 @@
 // A group's metrics: plain numbers that its worker counts and measures. Read them at any time.
 //
 //   const quorate::GroupMetrics metrics = feeder.metrics();
-//   if (metrics.loop_lateness.count() > 0) log(metrics.loop_lateness.sum() /
-//   metrics.loop_lateness.count());
+//   if (metrics.loop_lateness.count() > 0) log(metrics.loop_lateness.sum() / metrics.loop_lateness.count());
 //
-// Counting costs a few additions on the worker's thread, and no allocation and no lock: it is
-// always on. The server that shows them to Prometheus is off by default (quorate/metrics_server.h).
+// Counting costs a few additions on the worker's thread, and no allocation and no lock: it is always
+// on. The server that shows them to Prometheus is off by default (quorate/metrics_server.h).
 // docs/reference/metrics.md has a table of all metrics.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+#include <optional>
 
 #include "quorate/elections.h"
 #include "quorate/events.h"
@@ -33,15 +32,14 @@ class DurationHistogram {
 public:
     /// The inclusive upper ends of the ranges, in nanoseconds. One more range is above them all.
     static constexpr std::array<std::int64_t, 19> bounds_ns = {
-        10'000,        25'000,        50'000,        100'000,       250'000,
-        500'000,       1'000'000,     2'500'000,     5'000'000,     10'000'000,
-        25'000'000,    50'000'000,    100'000'000,   250'000'000,   500'000'000,
-        1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
+        10'000,      25'000,      50'000,      100'000,       250'000,       500'000,      1'000'000,
+        2'500'000,   5'000'000,   10'000'000,  25'000'000,    50'000'000,    100'000'000,  250'000'000,
+        500'000'000, 1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
     static constexpr std::size_t ranges = bounds_ns.size() + 1;
 
     /// A negative duration counts as zero.
     void add(Duration duration);
-    std::uint64_t count() const;           ///< of all ranges
+    std::uint64_t count() const;  ///< of all ranges
     Duration sum() const { return sum_; }  ///< of all durations
     /// How many fell into range `i`: above bounds_ns[i-1], up to bounds_ns[i].
     std::uint64_t in_range(std::size_t i) const { return counts_[i]; }
@@ -53,8 +51,8 @@ private:
 
 /// Why a frame did not reach its destination.
 enum class DropCause : std::uint8_t {
-    garbage,        ///< not a frame of this protocol, or one out of its limits
-    other_version,  ///< of another protocol version
+    garbage,            ///< not a frame of this protocol, or one out of its limits
+    other_version,      ///< of another protocol version
     other_group,
     too_large,
     other_incarnation,  ///< of another incarnation of the group, earlier or not
@@ -68,7 +66,7 @@ enum class DropCause : std::uint8_t {
     rate_limited,       ///< more questions from outside than are answered
     several_parts,      ///< a ZeroMQ message of several parts, which no member sends
     link_full,          ///< outgoing: the link to a member was full, or its endpoint unusable
-    stale_leader,  ///< messages of a replaced leader (MemberOptions::drop_stale_leader_messages)
+    stale_leader,       ///< messages of a replaced leader (MemberOptions::drop_stale_leader_messages)
 };
 inline constexpr std::size_t drop_causes = 16;
 std::string_view to_string(DropCause cause);
@@ -86,7 +84,7 @@ struct PeerMetrics {
     /// From a leader's request to the answer, including its disk and the peer's worker; smoothed as
     /// in RFC 6298 (each new value counts an eighth). Zero: not measured; only leaders measure it.
     Duration round_trip{};
-    Duration silence{};     ///< since anything was heard of it; followers hear mostly the leader
+    Duration silence{};  ///< since anything was heard of it; followers hear mostly the leader
     bool keeps_up = false;  ///< with the log, and was heard lately; only leaders know it
 };
 
@@ -107,8 +105,8 @@ struct GroupMetrics {
     std::uint64_t epoch = 0;
     std::uint64_t commit_index = 0;
     std::uint64_t log_entries = 0;  ///< entries of the log in memory (MemberOptions::kept_entries)
-    std::uint32_t members = 0;      ///< in the roster
-    std::uint32_t alive = 0;        ///< of those, heard lately as far as this member can tell
+    std::uint32_t members = 0;  ///< in the roster
+    std::uint32_t alive = 0;    ///< of those, heard lately as far as this member can tell
 
     /// Leaders that this member saw elected, by ElectionTrigger.
     std::array<std::uint64_t, election_triggers> leader_changes{};
@@ -131,28 +129,25 @@ struct GroupMetrics {
     /// A durable member: writing to the log and waiting until it is on the disk.
     DurationHistogram disk_syncs;
     Proposals proposals;
-    std::size_t syncs_waiting =
-        0;  ///< leader: members' questions for sync() that wait for a quorum
+    std::size_t syncs_waiting = 0;    ///< leader: members' questions for sync() that wait for a quorum
     std::size_t client_sessions = 0;  ///< of ZooKeeper's clients, at all members
-    /// Durable groups: the names of members that were heard recently but are not in the roster,
-    /// such as those that wait for a place (MemberOptions::waits_for_place).
+    /// Durable groups: the names of members that were heard recently but are not in the roster, such as those that
+    /// wait for a place (MemberOptions::waits_for_place).
     std::vector<std::string> newcomers;
-    std::uint32_t may_fail =
-        0;  ///< how many more voters can fail without loss of the quorum, as in Seats
+    std::uint32_t may_fail = 0;  ///< how many more voters can fail without loss of the quorum, as in Seats
     std::vector<MachineStatus> machines = {};
     std::vector<PathStatus> paths = {};  ///< to each endpoint of each monitored peer
     std::string datagram_problem = {};   ///< why the member has no UDP socket; empty if it has one
     bool disk_stalled = false;           ///< DiskState::stalled
     std::uint64_t auto_repairs = 0;      ///< by MemberOptions::auto_repair, since this join
-    std::uint64_t datagram_send_errors =
-        0;  ///< datagrams that the kernel refused, as with EMSGSIZE
-    std::optional<Duration> clock_offset = {};   ///< as in GroupStatus
-    Duration clock_offset_error{};               ///< as in GroupStatus
-    std::uint16_t protocol_level = 0;            ///< as in GroupStatus
-    std::string oldest_release = {};             ///< as in GroupStatus
-    bool other_leader = false;                   ///< true while GroupStatus::other_leader is set
+    std::uint64_t datagram_send_errors = 0;  ///< datagrams that the kernel refused, as with EMSGSIZE
+    std::optional<Duration> clock_offset = {};  ///< as in GroupStatus
+    Duration clock_offset_error{};              ///< as in GroupStatus
+    std::uint16_t protocol_level = 0;           ///< as in GroupStatus
+    std::string oldest_release = {};            ///< as in GroupStatus
+    bool other_leader = false;                  ///< true while GroupStatus::other_leader is set
     std::vector<TransferStatus> transfers = {};  ///< the transfers that this member is sending
     std::uint32_t keys_differ = 0;               ///< the size of GroupStatus::keys_differ
 };
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

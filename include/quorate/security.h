@@ -5,16 +5,16 @@
 //   // relay-7.key.pub goes into the directory of authorized keys of every other member
 //
 //   auto secret = quorate::load_secret_key("relay-7.key");
-//   auto token = quorate::load_token("plant-4.token");              // save_token() made it, once
-//   for all if (!secret || !token) return fail(secret ? token.error() : secret.error());
+//   auto token = quorate::load_token("plant-4.token");              // save_token() made it, once for all
+//   if (!secret || !token) return fail(secret ? token.error() : secret.error());
 //   quorate::Coordinator coordinator{{.component = "relay-7",
 //                                     .security = {.secret_key = *secret,
 //                                                  .authorized_keys = "/etc/quorate/keys",
 //                                                  .token = *token}}};
 //
-// Keys are texts of 40 characters (Z85, as ZeroMQ writes them). docs/how-to/security.md says what
-// this protects from, and what it doesn't. The functions read or write small files and may be
-// called from any thread.
+// Keys are texts of 40 characters (Z85, as ZeroMQ writes them). docs/how-to/security.md says what this
+// protects from, and what it doesn't. The functions read or write small files and may be called
+// from any thread.
 #pragma once
 
 #include <optional>
@@ -28,11 +28,11 @@ namespace [[gnu::visibility("default")]] quorate {
 /// With a secret key, all connections of a member are encrypted and both ends are authenticated;
 /// without one, nothing is. All members of a group must agree on that.
 struct Security {
-    std::string secret_key = {};  ///< this member's, 40 characters; empty: everything in clear
+    std::string secret_key = {};       ///< this member's, 40 characters; empty: everything in clear
     /// The directory of the authorized public keys, one per *.pub file. Keys in its subdirectory
-    /// `readers` allow only queries that change nothing. The member rereads the files once a
-    /// second. Deleting a file revokes its key, but an unreadable file or directory revokes
-    /// nothing. A relative path starts at the working directory at the time of the join.
+    /// `readers` allow only queries that change nothing. The member rereads the files once a second.
+    /// Deleting a file revokes its key, but an unreadable file or directory revokes nothing. A
+    /// relative path starts at the working directory at the time of the join.
     std::string authorized_keys = {};
     /// A text that all members of a deployment know, and that is never sent. Members with another
     /// token are refused. Up to 1024 bytes; may be empty. It has no effect without a secret key.
@@ -69,4 +69,4 @@ Result<> save_token(const std::string& file);
 /// The deployment's token: the first line of `file`. Error: bad_argument, likewise.
 Result<std::string> load_token(const std::string& file);
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

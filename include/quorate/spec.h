@@ -21,7 +21,7 @@ namespace [[gnu::visibility("default")]] quorate {
 using Duration = std::chrono::nanoseconds;
 
 enum class Kind : std::uint8_t {
-    coordinated,  ///< with a leader, agreed membership, votes and ordered messages
+    coordinated,   ///< with a leader, agreed membership, votes and ordered messages
     /// Only membership by heartbeat, and messages. A newcomer is in at once, also without a quorum,
     /// and each member sees for itself who is there. No leader, no votes, no ordered messages, no
     /// actions (`not_coordinated`), no incarnation.
@@ -51,22 +51,18 @@ enum class ActionClock : std::uint8_t {
 /// A group's timing. Must be ordered heartbeat < election_min < election_max < peer_timeout.
 /// Group::retime() changes it.
 struct Timing {
-    Duration heartbeat = std::chrono::milliseconds(50);  ///< between the leader's signs of life
-    Duration election_min =
-        std::chrono::milliseconds(150);  ///< shortest silence before an election
+    Duration heartbeat = std::chrono::milliseconds(50);      ///< between the leader's signs of life
+    Duration election_min = std::chrono::milliseconds(150);  ///< shortest silence before an election
     Duration election_max = std::chrono::milliseconds(300);  ///< longest silence before an election
-    Duration peer_timeout =
-        std::chrono::milliseconds(1000);  ///< silence before a member is evicted
+    Duration peer_timeout = std::chrono::milliseconds(1000); ///< silence before a member is evicted
     bool operator==(const Timing&) const = default;
 
     // Profiles, as --profile of `quorate member` and `quorate bench` names them.
-    static Timing
-    rt();  ///< 5, 15 to 30, 100 ms: threads with real-time priority (real_time.h), one switch
-    static Timing lan();  ///< the defaults: 50, 150 to 300, 1000 ms
-    static Timing wan();  ///< 250, 1000 to 2000, 5000 ms: round trips of up to some 200 ms
+    static Timing rt();     ///< 5, 15 to 30, 100 ms: threads with real-time priority (real_time.h), one switch
+    static Timing lan();    ///< the defaults: 50, 150 to 300, 1000 ms
+    static Timing wan();    ///< 250, 1000 to 2000, 5000 ms: round trips of up to some 200 ms
     /// 1000, 1500 to 2000, 3000 ms: the defaults of RIAPS's groups (riaps-pycom,
-    /// src/riaps/consts/defs.py: groupHeartbeat, groupElectionMin, groupElectionMax,
-    /// groupPeerTimeout).
+    /// src/riaps/consts/defs.py: groupHeartbeat, groupElectionMin, groupElectionMax, groupPeerTimeout).
     static Timing riaps();
 };
 /// The profile of that name (`rt`, `lan`, `wan`, `riaps`); nothing if there is none.
@@ -74,35 +70,30 @@ std::optional<Timing> find_timing(std::string_view profile);
 
 /// What a group has agreed to be. All its members must have the same spec.
 struct GroupSpec {
-    /// The number of members that the group is deployed with, excluding observers: 1 to 1000.
-    /// Foundings, elections, commits and leases need a majority of them. So the group has one
-    /// leader, provided that no more members run.
+    /// The number of members that the group is deployed with, excluding observers: 1 to 1000. Foundings, elections,
+    /// commits and leases need a majority of them. So the group has one leader, provided that no more members run.
     ///
     /// Group::resize() changes it. Write the new size into every component's configuration first: a
     /// member that starts again with another size than the group's is refused.
     std::uint32_t size = 3;
     static constexpr std::uint32_t max_size = 1000;
-    /// By default, every member but an observer votes. An odd number from 1 to 15 limits the voters
-    /// (seats). If `size` exceeds that limit, a minority of the members can keep a leader, and a
-    /// partition can produce two leaders. Members with the default and with 7 accept each other,
-    /// and the leader's value applies.
+    /// By default, every member but an observer votes. An odd number from 1 to 15 limits the voters (seats). If `size`
+    /// exceeds that limit, a minority of the members can keep a leader, and a partition can produce two leaders.
+    /// Members with the default and with 7 accept each other, and the leader's value applies.
     std::uint32_t max_voters = max_size;
     Kind kind = Kind::coordinated;
     Timing timing = {};
-    /// How long the survivors of a volatile group wait for silent voters before they may found a
-    /// new incarnation with restarted members; at least election_max. Time alone never resets a
-    /// group. With nullopt, the survivors wait until the restarted members are a majority by
-    /// themselves.
+    /// How long the survivors of a volatile group wait for silent voters before they may found a new incarnation with
+    /// restarted members; at least election_max. Time alone never resets a group. With nullopt, the survivors wait
+    /// until the restarted members are a majority by themselves.
     std::optional<Duration> refound_after = std::chrono::seconds(10);
-    /// Members keep what the group has agreed on in their data directories
-    /// (MemberOptions::data_dir; observers need none), so all of them may end and start again. Such
-    /// a group gives its incarnation up only if nobody has said anything in it yet.
+    /// Members keep what the group has agreed on in their data directories (MemberOptions::data_dir;
+    /// observers need none), so all of them may end and start again. Such a group gives its incarnation
+    /// up only if nobody has said anything in it yet.
     bool durable = false;
     bool operator==(const GroupSpec&) const = default;
 
-    std::uint32_t seats() const {
-        return size < max_voters ? size : max_voters;
-    }  ///< how many may be voters
+    std::uint32_t seats() const { return size < max_voters ? size : max_voters; }  ///< how many may be voters
     /// The fewest voters that may elect or commit, whatever the configuration (rule 1).
     std::uint32_t seat_floor() const { return seats() / 2 + 1; }
     /// The fewest members that may found an incarnation.
@@ -119,118 +110,106 @@ std::optional<Error> find_problem_in_name(const std::string& part);
 /// How this member reaches the others, and bounds on what it keeps.
 struct MemberOptions {
     Role role = Role::member;
-    std::string listen = "tcp://127.0.0.1:0";  ///< where to accept peers; port 0 picks one
-    std::string advertise = {};           ///< what the others connect to; empty: what was bound
-    std::vector<std::string> seeds = {};  ///< members to ask first; need not be up yet
-    std::string beacon =
-        "127.255.255.255:17670";  ///< UDP broadcast or multicast address; empty: off
+    std::string listen = "tcp://127.0.0.1:0";     ///< where to accept peers; port 0 picks one
+    std::string advertise = {};                        ///< what the others connect to; empty: what was bound
+    std::vector<std::string> seeds = {};               ///< members to ask first; need not be up yet
+    std::string beacon = "127.255.255.255:17670"; ///< UDP broadcast or multicast address; empty: off
     /// The name of the network interface for the beacon (`eth0`). Empty: the one that has the
     /// address of `listen`; if none has it, the system chooses.
     std::string beacon_interface = {};
-    /// How many networks a multicast beacon may reach, 1 to 255. 1: only its own; each router on
-    /// the way counts one more.
+    /// How many networks a multicast beacon may reach, 1 to 255. 1: only its own; each router on the way counts
+    /// one more.
     std::uint32_t beacon_hops = 1;
     /// Whether a refused connection proves that a process is dead. Turn it off where others than
     /// the member's own machine can refuse connections (rule 7).
     bool trust_refusals = true;
-    /// A leader hands leadership on to a member of greater priority that keeps up with the log.
-    /// First it brings up members that need the group's state, if that doesn't take too long.
+    /// A leader hands leadership on to a member of greater priority that keeps up with the log. First it brings up
+    /// members that need the group's state, if that doesn't take too long.
     std::uint8_t priority = 0;
     ActionClock clock = ActionClock::realtime;  ///< of timed actions; the same at all members
     /// The bound on that clock's error, in place of the kernel's (adjtimex(2)); at most 1 h. For
-    /// clocks whose error the kernel doesn't know; not for the group's own. A clock that provably
-    /// differs from the majority's by more than an action's tolerance does not act, whatever this
-    /// bound is.
+    /// clocks whose error the kernel doesn't know; not for the group's own. A clock that provably differs from the
+    /// majority's by more than an action's tolerance does not act, whatever this bound is.
     std::optional<Duration> clock_error = {};
     /// Whether messages have times: sent_ns in those that this member sends, received_ns in those
     /// that it gets. Off: both are 0, and no clock is read for them.
     bool timed_messages = true;
-    double clock_drift = 0.01;  ///< bound on how much two members' clocks differ in rate, 0 to 0.2
+    double clock_drift = 0.01;            ///< bound on how much two members' clocks differ in rate, 0 to 0.2
     std::size_t mailbox_commands = 4096;  ///< requests on their way to the group, 1 to 1,000,000
     std::size_t mailbox_events = 65536;   ///< events waiting for dispatch(), 16 to 10,000,000
     std::size_t message_bytes = 1 << 20;  ///< the largest message, in bytes, 1 to 32 MiB
     std::size_t link_messages = 16384;    ///< frames waiting for one peer's link, 16 to 1,000,000
-    std::size_t link_bytes =
-        256 << 20;  ///< their bytes, 64 KiB to 64 GiB; one frame may always wait
+    std::size_t link_bytes = 256 << 20;   ///< their bytes, 64 KiB to 64 GiB; one frame may always wait
     /// While this member leads: how many bytes of the log may wait for a quorum. Beyond that,
     /// proposals fail with would_block. 64 KiB to 1 GiB.
     std::size_t uncommitted_bytes = 64 << 20;
     /// How much of the log stays in memory, for members that are behind: applied entries, 100 to
-    /// 100,000,000, and their bytes, 64 KiB to 64 GiB. A member that is further behind gets the
-    /// state instead. A cut of the log leaves a fiftieth of the entries (a sixteenth of the bytes),
-    /// and more while a member that answers needs more.
+    /// 100,000,000, and their bytes, 64 KiB to 64 GiB. A member that is further behind gets the state
+    /// instead. A cut of the log leaves a fiftieth of the entries (a sixteenth of the bytes), and
+    /// more while a member that answers needs more.
     std::size_t kept_entries = 1'000'000;
     std::size_t kept_bytes = 256 << 20;
-    std::size_t open_polls =
-        1024;  ///< votes and actions open at once while this member leads, 1 to 1024
-    std::size_t peers = 4096;  ///< how many members and strangers are remembered, 16 to 65,536
-    Security security = {};    ///< keys and token; without a secret key nothing is encrypted
-    LogOptions log = {};       ///< what the worker logs, and where to; off
-    RealTime real_time = {};   ///< how the group's threads are scheduled
-    /// Answers each question of another member at once, with an empty answer: the component gets
-    /// the question, but need not answer.
+    std::size_t open_polls = 1024;        ///< votes and actions open at once while this member leads, 1 to 1024
+    std::size_t peers = 4096;             ///< how many members and strangers are remembered, 16 to 65,536
+    Security security = {};               ///< keys and token; without a secret key nothing is encrypted
+    LogOptions log = {};                  ///< what the worker logs, and where to; off
+    RealTime real_time = {};              ///< how the group's threads are scheduled
+    /// Answers each question of another member at once, with an empty answer: the component gets the
+    /// question, but need not answer.
     bool autoreply = false;
-    /// In a durable group: the directory where this member keeps its identity, its vote, the log
-    /// and the state. It is made if it is missing, and belongs to one member of one group. Started
-    /// again with the same directory, the member is the same one.
+    /// In a durable group: the directory where this member keeps its identity, its vote, the log and the
+    /// state. It is made if it is missing, and belongs to one member of one group. Started again with the
+    /// same directory, the member is the same one.
     std::string data_dir = {};
-    /// Durable members: delivers the ordered messages in the log from this index on again, before
-    /// new ones. The event Replay comes first, and says where they begin. Nothing: no replay.
+    /// Durable members: delivers the ordered messages in the log from this index on again, before new
+    /// ones. The event Replay comes first, and says where they begin. Nothing: no replay.
     std::optional<std::uint64_t> replay_from = {};
-    /// While this member leads: how long a container stays in the registry after the last of its
-    /// children has gone. At most 24 h.
+    /// While this member leads: how long a container stays in the registry after the last of its children has gone.
+    /// At most 24 h.
     Duration container_grace = {};
-    /// A component that has not called Coordinator::dispatch() for so long counts as hung: its
-    /// member gives the lease up, hands leadership on, and takes no lease until the next call.
-    /// Waiting inside of dispatch() counts as life. A component that polls a descriptor, or pulls
-    /// its events, calls dispatch() that often all the same. At most 24 h; 0: never. A hung
-    /// component also loses its registry locks, and queues for them again when it resumes.
+    /// A component that has not called Coordinator::dispatch() for so long counts as hung: its member gives
+    /// the lease up, hands leadership on, and takes no lease until the next call. Waiting inside of
+    /// dispatch() counts as life. A component that polls a descriptor, or pulls its events, calls
+    /// dispatch() that often all the same. At most 24 h; 0: never.
+    /// A hung component also loses its registry locks, and queues for them again when it resumes.
     Duration component_timeout = {};
-    /// For a component that needs time to stop acting. No other member gets the lease before the
-    /// last GroupStatus::lease_until, unless this component resigns or leaves. So LeaseChanged
-    /// warns of a hand-over, and Group::resign() lets it go on.
+    /// For a component that needs time to stop acting. No other member gets the lease before the last
+    /// GroupStatus::lease_until, unless this component resigns or leaves. So LeaseChanged warns of a
+    /// hand-over, and Group::resign() lets it go on.
     bool keeps_lease = false;
-    /// For a durable group whose size changes while members are started. A member that finds the
-    /// group full waits for a place, and is not refused. It takes the group's size, whatever its
-    /// own GroupSpec::size is.
+    /// For a durable group whose size changes while members are started. A member that finds the group full waits
+    /// for a place, and is not refused. It takes the group's size, whatever its own GroupSpec::size is.
     bool waits_for_place = false;
-    /// Lets the component choose the time of a transfer to a member of higher priority. A lease
-    /// that this member already holds is renewed until the component calls Group::resign(), and
-    /// GroupStatus::successor names the waiting member. No new lease begins while there is a
-    /// successor. Requires keeps_lease.
+    /// Lets the component choose the time of a transfer to a member of higher priority. A lease that this member
+    /// already holds is renewed until the component calls Group::resign(), and GroupStatus::successor names the
+    /// waiting member. No new lease begins while there is a successor. Requires keeps_lease.
     bool waits_for_resign = false;
-    /// Drops a message that its sender sent as the leader if this member already knows of a later
-    /// term. It covers send(), send_to_member(), publish() and ask(), but neither answers nor
-    /// ordered messages. Each dropped message counts as DropCause::stale_leader, and causes no
-    /// MessagesLost. Set it on the receivers.
+    /// Drops a message that its sender sent as the leader if this member already knows of a later term. It covers
+    /// send(), send_to_member(), publish() and ask(), but neither answers nor ordered messages. Each dropped message
+    /// counts as DropCause::stale_leader, and causes no MessagesLost. Set it on the receivers.
     bool drop_stale_leader_messages = false;
-    /// Carries the registry and the state machines of a volatile group into its next incarnation
-    /// even if a majority of the voters is known to have crashed. Recent writes may be missing
-    /// (GroupReset::carries_state). Set it on every full member. It has no effect in a durable
-    /// group, or if the others found without reaching this member.
+    /// Carries the registry and the state machines of a volatile group into its next incarnation even if a majority of
+    /// the voters is known to have crashed. Recent writes may be missing (GroupReset::carries_state). Set it on every
+    /// full member. It has no effect in a durable group, or if the others found without reaching this member.
     bool keep_state_on_reset = false;
-    /// This member's endpoints on up to three further networks. Peers use all networks at once, so
-    /// the failure of one interrupts nothing. `advertise` remains the member's identity. Requires a
-    /// wildcard address in `listen`.
+    /// This member's endpoints on up to three further networks. Peers use all networks at once, so the failure of one
+    /// interrupts nothing. `advertise` remains the member's identity. Requires a wildcard address in `listen`.
     std::vector<std::string> also_advertise = {};
-    /// The differentiated services code point (0 to 63) of the TCP segments and datagrams that this
-    /// member sends to peers.
+    /// The differentiated services code point (0 to 63) of the TCP segments and datagrams that this member sends to peers.
     std::uint8_t dscp = 0;
-    /// This member joins an existing group, but never takes part in founding one. Set it on spares
-    /// and replacements. It has no effect in a leaderless group.
+    /// This member joins an existing group, but never takes part in founding one. Set it on spares and replacements.
+    /// It has no effect in a leaderless group.
     bool join_only = false;
-    /// If the data directory is damaged, outdated or cloned, this member waits until the others
-    /// have a leader that holds all acknowledged writes. It then sets the files aside, and rejoins
-    /// under a new id. Has no effect without `data_dir`, or on a voter in a group of one or two.
+    /// If the data directory is damaged, outdated or cloned, this member waits until the others have a leader that
+    /// holds all acknowledged writes. It then sets the files aside, and rejoins under a new id. Has no effect without
+    /// `data_dir`, or on a voter in a group of one or two.
     bool auto_repair = false;
-    /// Bounds the data and topics of the events that wait for dispatch(), up to 64 GiB.
-    /// Unreplicated messages may take three quarters of it. One such message and one other event
-    /// always fit. 0: only mailbox_events applies.
+    /// Bounds the data and topics of the events that wait for dispatch(), up to 64 GiB. Unreplicated messages may take
+    /// three quarters of it. One such message and one other event always fit. 0: only mailbox_events applies.
     std::size_t mailbox_bytes = 0;
-    /// Without keys, this member refuses an Inspector's reads and changes of the registry. With
-    /// keys, this has no effect.
+    /// Without keys, this member refuses an Inspector's reads and changes of the registry. With keys, this has no effect.
     bool registry_needs_key = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate

@@ -38,14 +38,9 @@ struct ServeTls {
     std::string trust_password = {};  ///< the password of trust_file [ssl.trustStore.password]
     /// Whether a client certificate is required, optional or not requested. A client that presents
     /// one has the identity x509:SUBJECT in access lists [ssl.clientAuth: need, want, none].
-    enum class Certificates : std::uint8_t {
-        needed,
-        asked,
-        none
-    } certificates = Certificates::needed;
+    enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
     /// If true, new connections use key_file and trust_file as they were at most a second ago. If
-    /// they are unusable, the server logs a warning and keeps the previous ones
-    /// [client.certReload].
+    /// they are unusable, the server logs a warning and keeps the previous ones [client.certReload].
     bool reloads = false;
 };
 
@@ -61,14 +56,13 @@ struct ServerMetric {
     enum class Kind : std::uint8_t { gauge, counter, summary } kind = Kind::gauge;
     double value = 0;
     std::uint64_t count = 0;  ///< the number of samples in a summary
-    /// Prometheus labels. MetricsServer::show() groups adjacent metrics of the same name into one
-    /// family.
+    /// Prometheus labels. MetricsServer::show() groups adjacent metrics of the same name into one family.
     std::vector<Property> labels = {};
 };
 
 /// The current status of a server.
 struct ServeStatus {
-    bool serves = false;   ///< true if clients can open sessions and write
+    bool serves = false;  ///< true if clients can open sessions and write
     std::string sentence;  ///< the status as text, such as the server's role and the current leader
     bool operator==(const ServeStatus&) const = default;
 };
@@ -125,4 +119,4 @@ struct ServeOptions {
     std::function<void(std::vector<ServerMetric>)> on_metrics = {};
 };
 
-}  // namespace gnu::visibility("default")]]quorate
+}  // namespace quorate
