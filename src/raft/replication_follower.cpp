@@ -158,10 +158,12 @@ void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer) {
     reply(from, answer);
 }
 
-/// Something has been on its way to the disk for so long that the leader may come to miss answers.
+/// Returns whether a write is pending, and either it or the previous one has taken half a
+/// heartbeat. On a full link, a reply already waits in a queue in each direction, and the lease has
+/// no time left for such a write.
 bool Raft::disk_is_slow(Moment now) const {
-    return !persisting_.empty() &&
-           now.monotonic - persisting_.front().since >= options_.heartbeat / 2;
+    return !persisting_.empty() && std::max(now.monotonic - persisting_.front().since,
+                                            last_write_took_) >= options_.heartbeat / 2;
 }
 
 /// Answers to a leader don't wait for a slow disk, or it would take followers that live for dead.

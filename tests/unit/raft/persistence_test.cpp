@@ -117,6 +117,18 @@ TEST(Persistence, ASlowDiskHoldsUpNoAnswerButWhatItClaims) {
     EXPECT_TRUE(OnASlowDisk().answers(of_what_is_there, false).empty()) << "all is said";
 }
 
+TEST(Persistence, RepliesAheadOfTheDiskOnlyWhileThePreviousWriteWasSlow) {
+    OnASlowDisk solo;
+    solo.raft.persisted(solo.now, solo.under_way.last_persisting);
+    const std::vector<AppendReply> ahead = solo.answers(append_of(1, 2, 1, {command(3, 1)}), true);
+    ASSERT_EQ(ahead.size(), 1u);
+    EXPECT_TRUE(ahead[0].promise);
+    EXPECT_EQ(ahead[0].match, 2u);
+    solo.wait(1ms);
+    solo.raft.persisted(solo.now, 3);
+    EXPECT_TRUE(solo.answers(append_of(1, 3, 1, {command(4, 1)}), true).empty());
+}
+
 TEST(Persistence, ASlowDiskHoldsUpNoRefusal) {
     const Append beyond_the_log = append_of(1, 7, 1);
     const std::vector<AppendReply> now = OnASlowDisk().answers(beyond_the_log, true);
