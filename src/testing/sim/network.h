@@ -148,6 +148,7 @@ private:
     struct Link {
         io::ConnectionId connection = 0;
         bool connecting = false;
+        bool was_connected = false;
         Nanos last_arrival{};  ///< of what a closed connection still flushes: a new one comes after
         std::deque<Payload> waiting;
     };
@@ -180,6 +181,7 @@ private:
     bool break_a_tcp_connection();
     void connect(Life from, const std::string& endpoint, Nanos delay);
     void try_to_connect(Life from, const std::string& endpoint);
+    void expedite_dial(Life from, const std::string& endpoint);
     bool transmit(io::ConnectionId id, const std::string& endpoint, Payload frame, Order order);
     void put_on_wire(io::ConnectionId id, Payload frame, Order order = Order::kept);
     void deliver(io::ConnectionId id, Payload frame);

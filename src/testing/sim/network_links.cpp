@@ -35,7 +35,7 @@ void Network::connect(Life from, const std::string& endpoint, Nanos after) {
 void Network::try_to_connect(Life from, const std::string& endpoint) {
     Process& sender = processes_[from];
     const auto found = sender.links.find(endpoint);
-    if (!sender.alive || found == sender.links.end()) return;
+    if (!sender.alive || found == sender.links.end() || !found->second.connecting) return;
     Link& link = found->second;
     const Life to = listener(endpoint);
     const bool reached = to != 0 && passes(sender.node, processes_[to].node) &&
@@ -50,6 +50,15 @@ void Network::try_to_connect(Life from, const std::string& endpoint) {
     for (Payload& frame : std::exchange(link.waiting, {})) {
         put_on_wire(link.connection, std::move(frame));
     }
+    if (!std::exchange(link.was_connected, true)) expedite_dial(to, sender.endpoint);
+}
+
+/// Ends the backoff of a link whose peer has just connected for the first time, as
+/// StreamLinks::expedite_dial() does. The peer's offer and the new handshake take three delays.
+void Network::expedite_dial(Life from, const std::string& endpoint) {
+    const auto found = processes_[from].links.find(endpoint);
+    if (found != processes_[from].links.end() && found->second.connecting)
+        connect(from, endpoint, 3 * weather.delay_max);
 }
 
 bool Network::transmit(io::ConnectionId id, const std::string& endpoint, Payload frame,
