@@ -8,8 +8,8 @@
 
 namespace quorate::raft {
 
-/// A slow disk may delay a reply until its write ends, or until a later request finds the write
-/// overdue (disk_is_slow()). A smaller window would not shorten that delay.
+/// A follower of release 0.3.0 holds a reply until its slow write ends, or until a later request
+/// finds the write overdue. A smaller window would not shorten that delay.
 base::SendWindow::Limits Raft::catch_up_limits(const Progress& progress) const {
     return {base::transfer_delay(options_.election_min) +
                 std::min(progress.write_time, options_.heartbeat * 3 / 2),
