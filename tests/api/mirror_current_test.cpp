@@ -102,6 +102,23 @@ TEST_F(MirrorCurrent, TheNewLeaderBecomesCurrentWithoutWaitingForTheIsolatedOldL
     EXPECT_LT(plant.cluster.now() - elected, 5ms);
 }
 
+TEST_F(MirrorCurrent, ASuccessorDoesNotWaitForTheFailedLeaderAfterAFurtherHandOver) {
+    const Mirror first(plant.group(1), "pid", 16);
+    const Mirror second(plant.group(2), "pid", 16);
+    ASSERT_TRUE(active->publish(block));
+    ASSERT_TRUE(becomes_current(first) && becomes_current(second));
+    plant.cluster.isolate(plant.host(0));
+    ASSERT_TRUE(plant.await(
+        [&] { return plant.group(1).fencing_token() || plant.group(2).fencing_token(); }));
+    const std::size_t winner = plant.group(1).fencing_token() ? 1 : 2;
+    Group& successor = plant.group(3 - winner);
+    ASSERT_TRUE(plant.group(winner).transfer_leadership(successor.id()));
+    ASSERT_TRUE(plant.await([&] { return successor.fencing_token().has_value(); }));
+    const Duration elected = plant.cluster.now();
+    ASSERT_TRUE(becomes_current(winner == 1 ? second : first));
+    EXPECT_LT(plant.cluster.now() - elected, 5ms);
+}
+
 TEST(MirrorAmongTwenty, GetsTheBlockOfASingleHolderEvenIfTheLeaderHasNoMirror) {
     TableGroup plant{20};
     plant.start_all();

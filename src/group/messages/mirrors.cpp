@@ -81,6 +81,19 @@ Mirrors::OpenMirror* Mirrors::find(std::string_view name) {
     return found == mirrors_.end() ? nullptr : &*found;
 }
 
+/// Records that `id` no longer leads, and forgets each earlier leader unless it was replaced
+/// recently and has been silent since. Such a leader is kept because the winner of the election may
+/// hand over at once to a member of higher priority. Later, silence shows no failure: followers
+/// rarely talk.
+void Mirrors::note_former_leader(MemberId id) {
+    std::erase_if(former_leaders_, [this](const auto& former) {
+        const Peer* const peer = peers_.find(former.first);
+        return peer == nullptr || peer->heard_at > former.second ||
+               former.second + 4 * context_.timing().election_max < context_.now();
+    });
+    former_leaders_[id] = context_.now();
+}
+
 void Mirrors::on_turn() {
     follow_component();
     if (mirrors_.empty()) return;
@@ -90,7 +103,7 @@ void Mirrors::on_turn() {
         takes_part ? FencingToken{group_.epoch(), group_.term()} : FencingToken{};
     const bool leader_changed = token != token_ || group_.leader() != leader_;
     token_ = token;
-    if (leader_ && leader_changed) former_leader_ = leader_;
+    if (leader_ && leader_changed) note_former_leader(leader_);
     leader_ = group_.leader();
     if (!takes_part) return stop();
     for (OpenMirror& mirror : mirrors_) {
@@ -171,7 +184,7 @@ bool Mirrors::is_too_small(const OpenMirror& mirror) const {
 
 /// Returns whether the leader may assure its followers that `mirror` has the newest block
 /// (MirrorBlock::is_newest). That requires either a block of the current term, or a response from
-/// every voter that could have a newer block, except the former leader.
+/// every voter that could have a newer block, except the former leaders.
 ///
 /// `is_complete` alone is not enough, because a timeout also sets it. A voter that did not respond
 /// to the leader in time may have a newer block, which the followers could still fetch.
@@ -179,7 +192,8 @@ bool Mirrors::knows_newest(const OpenMirror& mirror) const {
     if (!mirror.is_complete || is_too_small(mirror)) return false;
     return newest_seen(mirror).token == token_ ||
            std::ranges::all_of(group_.roster(), [&](const MemberRecord& member) {
-               return !may_have_newer_block(mirror, member) || member.id == former_leader_ ||
+               return !may_have_newer_block(mirror, member) ||
+                      former_leaders_.contains(member.id) ||
                       !group_.raft->configuration().is_voter(member.id);
            });
 }
@@ -203,7 +217,7 @@ bool Mirrors::must_check(const OpenMirror& mirror, const MemberRecord& member) c
     // and the application may need this mirror to be current in order to take over. This shortcut
     // applies only to a mirror that has been up to date before.
     const Peer* const peer = peers_.find(member.id);
-    const bool has_failed = member.id == former_leader_ && peer != nullptr &&
+    const bool has_failed = former_leaders_.contains(member.id) && peer != nullptr &&
                             peer->heard_at + timing.election_min / 2 < context_.now();
     return is_voter && responds && !has_failed && waited < timing.election_min;
 }

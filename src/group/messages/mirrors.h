@@ -79,6 +79,7 @@ private:
     };
 
     void follow_component();
+    void note_former_leader(MemberId id);
     OpenMirror* find(std::string_view name);
     base::BlockVersion newest_seen(const OpenMirror& mirror) const;
     void subscribe(OpenMirror& mirror);
@@ -108,7 +109,8 @@ private:
     std::vector<OpenMirror> mirrors_;
     FencingToken token_;  ///< the epoch and term in the previous iteration; zero if not joined
     MemberId leader_;     ///< the leader in the previous iteration
-    MemberId former_leader_;
+    /// The leaders that note_former_leader() keeps, each with the time of its replacement.
+    std::map<MemberId, Nanos> former_leaders_;
 };
 
 }  // namespace quorate::group
