@@ -10,10 +10,10 @@ target_link_libraries(unit_codec PRIVATE quorate_schemas)
 if(QUORATE_OPENSSL_FOUND)
   target_compile_definitions(unit_net PRIVATE QUORATE_HAS_OPENSSL=1)
 endif()
-# The registry's reference model. Linking quorate_sim would make the `asan` part build the whole simulator.
+# The registry's reference model, and a file system that can lose power. Linking their libraries would make the `asan` part
+# build the whole simulator.
 target_sources(unit_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/sim/world/plain_registry.cpp)
-# The test kit provides a file system that can lose power.
-target_link_libraries(unit_storage PRIVATE quorate_testing)
+target_sources(unit_storage PRIVATE ${PROJECT_SOURCE_DIR}/src/testing/sim/cut_folder.cpp)
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   target_compile_definitions(unit_storage PRIVATE QUORATE_EMULATED)
 endif()
