@@ -1,8 +1,8 @@
-// Included before everything in the build of the fuzzers: Cap'n Proto 0.9's <capnp/blob.h> compares
-// a `const char*` with a kj::StringPtr, which C++20 as clang 16 reads it (P2468) finds no operator
-// for.
+// The fuzzers' build and script/lint include this first. Cap'n Proto 0.9's <capnp/blob.h> compares
+// a `const char*` with a kj::StringPtr, for which clang finds no operator in C++20 (P2468).
 #pragma once
 
+#if __cplusplus >= 202002L
 #include <kj/string.h>
 
 namespace kj {
@@ -15,3 +15,4 @@ inline bool operator!=(const char* text, const StringPtr& other) {
 }
 
 }  // namespace kj
+#endif
