@@ -46,6 +46,21 @@ protected:
         }
     }
 
+    /// Deletes the contents of the stopped member 2's files whose names start with `prefix`.
+    void empty_files(const std::string& prefix) {
+        for (const auto& file : fs::directory_iterator(directory(2))) {
+            if (file.path().filename().string().starts_with(prefix)) fs::resize_file(file, 0);
+        }
+    }
+    /// Expects that `recover` refuses member 2 with `advice`, and that member 0 then recovers.
+    void expect_recovery_from_another(const std::string& advice) {
+        const Ended refused = run({"recover", "--yes", "--data-dir", directory(2)});
+        EXPECT_EQ(refused.status, 73);
+        expect_text(refused.errors, {advice});
+        recover_from(0);
+        expect_history({"/before"});
+    }
+
     const Arguments both_choices_{
         "To discard this data and join that incarnation, run `quorate repair`",
         "To keep it and discard that incarnation's writes, stop all members"};
@@ -223,24 +238,29 @@ TEST_F(Recovery, AWitnessIsRefusedInFavourOfAFullMember) {
     for (const std::size_t i : {0, 2}) await_stored(i, index);
     await_one_to_spare(*members_[0]);
     for (auto& member : members_) member.reset();
-    const Ended refused = run({"recover", "--yes", "--data-dir", directory(2)});
-    EXPECT_EQ(refused.status, 73);
-    expect_text(refused.errors, {"recover from the directory of a full member"});
-    recover_from(0);
-    expect_history({"/before"});
+    expect_recovery_from_another("recover from the directory of a full member");
 }
 
 TEST_F(Recovery, ADirectoryWithoutASnapshotIsRefusedInFavourOfAnother) {
     start_with_data();
     for (auto& member : members_) member.reset();
-    for (const auto& file : fs::directory_iterator(directory(2))) {
-        if (file.path().filename().string().starts_with("state-")) fs::resize_file(file, 0);
-    }
-    const Ended refused = run({"recover", "--yes", "--data-dir", directory(2)});
-    EXPECT_EQ(refused.status, 73);
-    expect_text(refused.errors, {"no readable snapshot: recover from another member's directory"});
-    recover_from(0);
-    expect_history({"/before"});
+    empty_files("state-");
+    expect_recovery_from_another("no readable snapshot: recover from another member's directory");
+}
+
+TEST_F(Recovery, ADirectoryWithoutAnIdIsRefusedInFavourOfAnother) {
+    start_with_data();
+    for (auto& member : members_) member.reset();
+    empty_files("log-");
+    expect_recovery_from_another("the member's id: recover from another member's directory");
+}
+
+TEST_F(Recovery, TheDirectoryOfAMemberThatLeftIsRefusedInFavourOfAnother) {
+    start_with_data();
+    members_[2]->write_command("leave");
+    ASSERT_EQ(members_[2]->process.await_exit(), 0);
+    for (auto& member : members_) member.reset();
+    expect_recovery_from_another("or was evicted: recover from another member's directory");
 }
 
 TEST_F(Recovery, UndoBringsBackTheOnlyCopyOfTheData) {
