@@ -96,12 +96,6 @@ bool Raft::sends_state() const {
                        [](const auto& each) { return each.second.snapshot != nullptr; });
 }
 
-bool Raft::restores_somebody(Moment now) const {
-    return std::any_of(leading_.progress.begin(), leading_.progress.end(), [&](const auto& each) {
-        return each.second.states > 0 && answers(now, each.second);
-    });
-}
-
 bool Raft::answers(Moment now, const Progress& progress) const {
     return now.monotonic - progress.heard < 2 * options_.election_max;
 }
@@ -175,8 +169,8 @@ void Raft::on_install_snapshot(Moment now, MemberId from, const InstallSnapshot&
             // The log holds all that the state stands for (section 5.3).
             commit_index_ = offered.index;
         } else {
-            auto arrived =
-                following_.incoming.take(install, options_.max_snapshot_bytes, options_.read_state);
+            auto arrived = following_.incoming.take(from, install, options_.max_snapshot_bytes,
+                                                    options_.read_state);
             if (arrived.unreadable) return;
             if (!arrived.whole) {
                 const std::size_t received = following_.incoming.received(offered.index);

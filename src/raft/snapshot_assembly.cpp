@@ -4,42 +4,44 @@
 
 namespace quorate::raft {
 
-SnapshotAssembly::Arrived SnapshotAssembly::take(const InstallSnapshot& chunk,
+void SnapshotAssembly::switch_to(MemberId sender, const Snapshot& part,
+                                 const MakeStateReader& read) {
+    if (interrupted_.is_of(sender, part)) return std::swap(current_, interrupted_);
+    // A leader never returns to an earlier snapshot of its own.
+    if (interrupted_.sender == sender) interrupted_ = {};
+    if (current_.sender != sender && current_.received > interrupted_.received)
+        interrupted_ = std::move(current_);
+    current_ = {sender, part.index, part.term, 0, {}, read ? read() : nullptr};
+}
+
+SnapshotAssembly::Arrived SnapshotAssembly::take(MemberId sender, const InstallSnapshot& chunk,
                                                  std::size_t max_bytes,
                                                  const MakeStateReader& read) {
     const Snapshot& part = *chunk.snapshot;
     const bool at_once = chunk.offset == 0 && chunk.done;
     if (at_once) clear();
-    const bool same = chunk.term == leader_term_ && part.index == index_ && part.term == term_;
-    if (!same || at_once) {
-        if (chunk.term < leader_term_ || (chunk.term == leader_term_ && part.index < index_)) {
-            return {};
-        }
-        clear();
-        leader_term_ = chunk.term;
-        index_ = part.index;
-        term_ = part.term;
-        if (read) reader_ = read();
-    }
-    if (chunk.offset != received_) return {};
-    if (part.state.size() > max_bytes - received_) {
+    if (std::pair(chunk.term, part.index) < std::pair(leader_term_, current_.index)) return {};
+    leader_term_ = chunk.term;
+    if (!current_.is_of(sender, part)) switch_to(sender, part, read);
+    if (chunk.offset != current_.received) return {};
+    if (part.state.size() > max_bytes - current_.received) {
         clear();
         return {};
     }
-    if (at_once && !reader_) {  // nothing to put together
+    if (at_once && !current_.reader) {  // nothing to put together
         clear();
         return {chunk.snapshot};
     }
     const Payload bytes = part.state.read_all();
-    received_ += bytes.size();
-    const bool readable = !reader_ || reader_->add(bytes.view());
-    if (!reader_) state_.append(bytes.view());
+    current_.received += bytes.size();
+    const bool readable = !current_.reader || current_.reader->add(bytes.view());
+    if (!current_.reader) current_.state.append(bytes.view());
     if (readable && !chunk.done) return {};
-    const auto reader = std::exchange(reader_, nullptr);
-    std::string state = std::exchange(state_, {});
+    Partial complete = std::move(current_);
     clear();
     if (!readable) return {nullptr, true};
-    std::optional<State> whole = reader ? reader->finish(part) : State(Payload(std::move(state)));
+    std::optional<State> whole =
+        complete.reader ? complete.reader->finish(part) : State(Payload(std::move(complete.state)));
     if (!whole) return {nullptr, true};
     return {std::make_shared<Snapshot>(
         Snapshot{part.index, part.term, part.configuration, std::move(*whole), part.terms})};

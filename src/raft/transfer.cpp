@@ -10,8 +10,6 @@ namespace {
 /// Between two tries to hand on to the same preferred voter, in election timeouts.
 constexpr int shortest_pause = 10;
 constexpr int longest_pause = 2000;
-/// How long a preferred voter waits for others that are being given the state.
-constexpr int longest_restoring = 300;
 }  // namespace
 
 Result<> Raft::transfer_leadership(Moment now, MemberId target) {
@@ -60,7 +58,6 @@ Nanos Raft::transfer_timeout(MemberId target) const {
            (found == leading_.progress.end() ? Nanos{} : allowance_for(found->second.write_time));
 }
 
-/// Who has just started makes no promises yet, and may not campaign either.
 bool Raft::may_take_over(Moment now, MemberId id) const {
     const auto found = leading_.progress.find(id);
     return found != leading_.progress.end() && found->second.promises &&
@@ -104,10 +101,7 @@ void Raft::tick_transfer(Moment now) {
 /// that was handed on to and did not come to lead may never, and each try costs the group a moment:
 /// the pause before the next one doubles.
 ///
-/// Who needs the state gets it first, if that doesn't take too long: only this leader has kept the
-/// log that comes after it, so the next one would begin it anew.
-///
-/// While the leader declines, nobody acts: it waits for no state, and hardly between its tries.
+/// While the leader declines, no component acts, so it hardly waits between its tries.
 MemberId Raft::preferred(Moment now) const {
     MemberId best;
     const int own = wish_of(options_.self);
@@ -127,7 +121,6 @@ MemberId Raft::preferred(Moment now) const {
         const Nanos pause = declines_ ? 2 * options_.election_max : leading_.prefer_pause;
         due = std::max(due, leading_.preferred_at + pause);
     }
-    if (!declines_ && restores_somebody(now)) due += longest_restoring * options_.election_max;
     return now.monotonic >= due ? best : MemberId{};
 }
 

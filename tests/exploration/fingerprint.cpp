@@ -207,6 +207,7 @@ struct Fingerprinting {
         digest.add(raft.following_.incoming.leader_term());
         digest.add(raft.following_.incoming.index());
         digest.add(raft.following_.incoming.state());
+        digest.add(std::uint64_t{raft.following_.incoming.interrupted_bytes()});
         digest.add(raft.following_.successor_rank);
         digest.add(raft.following_.told.first);
         digest.elapsed(raft.following_.told.second);

@@ -122,7 +122,7 @@ void World::receive_as_newcomer(Node& it, const Letter& letter) {
     }
     const auto* install = std::get_if<raft::InstallSnapshot>(&letter.message);
     if (install == nullptr) return;
-    const auto whole = it.arriving.take(*install, options.max_snapshot_bytes).whole;
+    const auto whole = it.arriving.take(letter.from, *install, options.max_snapshot_bytes).whole;
     if (!whole) {
         const Index index = install->snapshot->index;
         post(it.id,

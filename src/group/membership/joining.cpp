@@ -216,9 +216,9 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
         arriving_from_ = from.incarnation;
     }
     const std::size_t before = received_bytes();
-    const auto arrived = arriving_.take(install, context_.options.max_state_bytes, [&] {
-        return std::make_shared<ReceivedStateReader>(context_, from.incarnation);
-    });
+    const auto arrived = arriving_.take(
+        from.sender, install, context_.options.max_state_bytes,
+        [&] { return std::make_shared<ReceivedStateReader>(context_, from.incarnation); });
     if (arrived.unreadable) return;
     if (!arrived.whole) {
         if (received_bytes() > before) {
