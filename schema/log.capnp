@@ -43,7 +43,7 @@ struct MemberRecord {
   endpoint @4 :Text;
   properties @5 :List(Property);  # sorted by name
   run @6 :UInt64;                 # start count of a durable member; 0 for a volatile member
-  level @7 :UInt16 = 1;           # newest protocol level that the member supports
+  level @7 :UInt16 = 1;           # newest protocol level that the member supports, but at most 6
   token @8 :UInt32;               # a random number for `run`; 0 if the member or its leader is below level 6
 }
 
@@ -74,6 +74,7 @@ struct GroupSpec {
     never @8 :Void;
     ns @9 :Int64;
   }
+  pair @10 :Bool;        # requires protocol level 7
 }
 
 struct Timing {
@@ -120,7 +121,8 @@ struct Command {
     expire @14 :Expire;
     openSession @15 :OpenSession;
     closeSession @16 :CloseSession;
-    # Proposed only by the leader. Raises the group's protocol level to this value.
+    # Proposed only by the leader. Raises the group's protocol level to this value. A level up to 6
+    # takes effect only if every record in the roster states it.
     moveOn @17 :UInt16;
     retime @18 :Retime;  # changes the group's timing; requires protocol level 3
     # Proposed only by the leader, once the leases granted under the former timing have expired.

@@ -90,7 +90,7 @@ struct Introduction {
   name @0 :Text;
   endpoint @1 :Text;
   role @2 :Log.Role;
-  level @3 :UInt16 = 1;         # newest protocol level that the member supports (Command.moveOn in log.capnp)
+  level @3 :UInt16 = 1;         # as MemberRecord.level in log.capnp
   # A hash of the sender's authorized keys; 0 without keys, and before version 0.4.0. Only a Hello or its reply has it,
   # because a beacon is not encrypted. It fills a gap in this struct, so it costs no bytes.
   keysDigest @4 :UInt32;
@@ -132,6 +132,9 @@ struct Standing {
   empty @17 :Bool;              # for a durable group: the sender has no application data
   # Set from version 0.4.0: in every reply, and in a Hello to a peer outside the sender's roster.
   seniority @18 :Seniority;
+  # The newest protocol level that the sender supports, if that exceeds Introduction.level. Otherwise 0.
+  newestLevel @19 :UInt16;
+  tieBreaker @20 :Bool;         # MemberOptions::tie_breaker
 }
 
 # Decides which incarnation survives a split (docs/internals/protocol.md, Split).
@@ -394,6 +397,7 @@ struct AppendReply {
   wall @15 :WallSample;         # set in the first reply after a Tick
   heldFor @16 :UInt16;          # the part of the time since sentNs that was not spent on the network,
                                 # in units of 100 us and rounded up; 0 if not reported
+  stopping @17 :Bool;           # the sender is a member of a pair, and is giving up its vote
 }
 
 struct InstallSnapshot {
@@ -537,6 +541,7 @@ struct Inspect {
   parts @7 :List(Log.RegistryPart);  # for `change`: the transaction to apply
   polls @8 :Bool;               # for `status`: return poll records instead; an older member returns its status
   paced @9 :Bool;               # for `registry`: the member may shorten pages to suit the link
+  continueAlone @10 :Bool;      # for `status`: call Group::continue_alone(); an older member returns its status
 
   enum Subject { status @0; elections @1; registry @2; change @3; }
 }
@@ -681,6 +686,7 @@ struct Status {
   protocolLevel @27 :UInt16;    # 0 if not reported
   oldestRelease @28 :Text;
   keysDiffer @29 :List(Text);   # names of members
+  pair @30 :Bool;
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;

@@ -445,6 +445,12 @@ int quorate_transfer_leadership(quorate_group* group, quorate_id member, quorate
 /// Changes this member's election priority (0 to 255). A leader transfers leadership to a member
 /// that has a higher value and keeps up with the log. Any thread; real-time.
 int quorate_set_priority(quorate_group* group, int priority, quorate_callback done, void* context);
+/// Reports whether the component can drive its output, as Group::set_ready() does. While `ready` is
+/// 0, this member holds no lease. `reason` may be NULL. Any thread.
+int quorate_set_ready(quorate_group* group, int ready, const char* reason, quorate_callback done, void* context);
+/// In a pair, states that the other member's machine is off, so that this member continues alone,
+/// as Group::continue_alone() does. Any thread; real-time.
+int quorate_continue_alone(quorate_group* group, quorate_callback done, void* context);
 
 /// The options of a vote or an action. A field that is 0 has its default. Later releases may append fields.
 typedef struct quorate_poll_options {
@@ -599,6 +605,10 @@ void quorate_replica_destroy(quorate_replica* replica);
 /// the state machine's reply in quorate_event.data. Any thread; real-time.
 int quorate_replica_submit(quorate_replica* replica, const void* data, size_t size, quorate_callback done,
                            void* context);
+/// Like quorate_replica_submit(), but fails with QUORATE_NOT_LEADER unless this member is the
+/// leader. Any thread; real-time.
+int quorate_replica_submit_as_leader(quorate_replica* replica, const void* data, size_t size, quorate_callback done,
+                                     void* context);
 /// Repeats a command after QUORATE_UNKNOWN_OUTCOME, without applying it twice. Take `request` from
 /// the event that reported that error. Any thread; real-time.
 int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_callback done, void* context);

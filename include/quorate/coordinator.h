@@ -73,6 +73,7 @@ struct CoordinatorOptions {
     /// directory. Both are created if they are missing. Volatile groups ignore it.
     std::string data_dir = {};
     bool registry_needs_key = MemberOptions{}.registry_needs_key;
+    bool tie_breaker = MemberOptions{}.tie_breaker;
 
     /// The same, as join_group() takes it. The result has no `data_dir`, because each group needs its own.
     MemberOptions member() const;

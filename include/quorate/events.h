@@ -121,6 +121,8 @@ struct Seats {
     std::uint32_t may_fail = 0;  ///< how many of them may die now without the group losing its quorum
     bool operator==(const Seats&) const = default;
 };
+/// Another incarnation of this group has a leader too, and one of the two will end. The ids are equal if both members
+/// of a pair have continued alone.
 struct Split { IncarnationId incarnation; IncarnationId other; };
 /// The event queue was full. Group::status() returns the current lease and members.
 struct EventsLost { std::uint64_t count = 0; };
@@ -352,6 +354,10 @@ struct GroupStatus {
     /// The names of the members whose authorized keys differ from this member's. A key that any member authorizes has
     /// access to the group. With more than 16 members, only the leader compares all. Members before 0.4.0 never appear.
     std::vector<std::string> keys_differ = {};
+    bool pair = false;  ///< GroupSpec::pair
+    /// In a pair: the other voter's name, if it has been silent for election_max and Group::continue_alone() would be
+    /// accepted. Otherwise empty. A component with a fence device switches that machine off, and then continues alone.
+    std::string silent_peer = {};
     bool operator==(const GroupStatus&) const = default;
 };
 

@@ -334,6 +334,28 @@ public:
     /// Changes MemberOptions::priority, until this member leaves.
     Request set_priority(std::uint8_t priority, Completion done = {});
 
+    /// Reports whether the component can drive its output, and if not, why (the first 150 bytes of `reason` are kept).
+    /// While it is not ready, this member holds no lease, and another one takes over. Done: the readiness is in effect.
+    /// Call it right after join_group(), and then whenever the readiness changes. It also applies after a rejoin.
+    ///
+    /// From the first call on, the component appears as a program in `quorate status`, the page and the metrics, and
+    /// follows `quorate switchover` and `quorate maintenance`. In a new volatile group, its first lease waits up to 2 s
+    /// plus election_max for those orders. It takes one of the member's 16 properties.
+    /// Further error: bad_argument on an observer, a witness or a tie-breaker.
+    ///
+    ///   if (device.is_connected() != was_connected) plant.set_ready(device.is_connected(), "no device");
+    Request set_ready(bool ready, std::string reason = {}, Completion done = {});
+
+    /// In a pair (GroupSpec::pair): states that the other member's machine is off, as a key switch or a fence device
+    /// ensures. This member waits until the other's lease has ended, and then continues alone with every acknowledged
+    /// write, under a higher epoch. Done: it is the only voter, and leads. The other member rejoins by itself.
+    ///
+    /// If the statement is false, both members can hold a lease. One of them then stops when they meet.
+    /// Further errors: bad_argument (the group is no pair, or this member is an observer); refused, if the other member
+    /// is still heard, or if this member may lack acknowledged writes. The latter holds from its start until it has
+    /// been a voter together with the other, and again once it has begun to give up its vote.
+    Request continue_alone(Completion done = {});
+
     /// Changes how many members the group is deployed with (GroupSpec::size), through the log.
     /// Done: the group has that size, status().size shows it, and members with the new size may
     /// join.

@@ -139,6 +139,9 @@ public:
     /// no_answer the change may have been made all the same. Further errors, for a transaction over its bounds:
     /// bad_argument, too_large.
     Result<RequestDone> change(const Transaction& parts);
+    /// Calls Group::continue_alone() on the member. If the member refuses, RequestDone::error has the reason. The
+    /// timeout should exceed twice the group's election_min. After no_answer the member may have continued.
+    Result<RequestDone> continue_alone();
 
 private:
     class Impl;

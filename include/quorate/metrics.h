@@ -148,6 +148,8 @@ struct GroupMetrics {
     bool other_leader = false;                  ///< true while GroupStatus::other_leader is set
     std::vector<TransferStatus> transfers = {};  ///< the transfers that this member is sending
     std::uint32_t keys_differ = 0;               ///< the size of GroupStatus::keys_differ
+    /// "starting", "ready", "active", "failed" or "maintenance"; empty if Group::set_ready() was never called.
+    std::string program_state = {};
 };
 
 }  // namespace quorate

@@ -91,6 +91,10 @@ struct GroupSpec {
     /// observers need none), so all of them may end and start again. Such a group gives its incarnation
     /// up only if nobody has said anything in it yet.
     bool durable = false;
+    /// Lets one of two members continue without the other: after the other has stopped cleanly, or after
+    /// Group::continue_alone(). Requires size 2, and excludes witnesses and tie-breakers. A founding needs both members.
+    /// A volatile pair keeps its state as with MemberOptions::keep_state_on_reset. A pair cannot be resized.
+    bool pair = false;
     bool operator==(const GroupSpec&) const = default;
 
     std::uint32_t seats() const { return size < max_voters ? size : max_voters; }  ///< how many may be voters
@@ -123,8 +127,7 @@ struct MemberOptions {
     /// Whether a refused connection proves that a process is dead. Turn it off where others than
     /// the member's own machine can refuse connections (rule 7).
     bool trust_refusals = true;
-    /// A leader hands leadership on to a member of greater priority that keeps up with the log. First it brings up
-    /// members that need the group's state, if that doesn't take too long.
+    /// A leader transfers leadership to a member of greater priority that keeps up with the log.
     std::uint8_t priority = 0;
     ActionClock clock = ActionClock::realtime;  ///< of timed actions; the same at all members
     /// The bound on that clock's error, in place of the kernel's (adjtimex(2)); at most 1 h. For
@@ -209,6 +212,10 @@ struct MemberOptions {
     std::size_t mailbox_bytes = 0;
     /// Without keys, this member refuses an Inspector's reads and changes of the registry. With keys, this has no effect.
     bool registry_needs_key = false;
+    /// For the third machine beside two controllers. This member has a seat and the data, but never holds the lease,
+    /// and is in no poll's electorate. Requires Role::member, and takes one of the member's 16 properties. The group
+    /// adopts protocol level 7 once all members support it. Until then, this member is still asked to vote in polls.
+    bool tie_breaker = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

@@ -123,8 +123,8 @@ struct ReplicatedOptions {
 /// name share one state. Not every member needs a replica. The machine works even if the leader has
 /// none.
 ///
-/// Any thread may call submit(), retry(), sync(), remove(), is_current(), common_version() and confirm_update().
-/// All other functions must be called on the component's thread. None of them blocks.
+/// Any thread may call submit(), submit_as_leader(), retry(), sync(), remove(), is_current(), common_version() and
+/// confirm_update(). All other functions must be called on the component's thread. None of them blocks.
 class Replicated {
 public:
     /// Starts the replica in the next dispatch. `machine` must be in its initial state, and must
@@ -158,6 +158,14 @@ public:
     template <ByteView Bytes>
     Request submit(const Bytes& command, Completion done = {}) {
         return submit_view(detail::view_of(command), std::move(done));
+    }
+    /// Like submit(), for commands that only the leader may submit. A member that does not lead is
+    /// refused with not_leader, where submit() would forward the command. A former leader's command
+    /// is thus never applied after a command of its successor. retry() repeats it as such.
+    Request submit_as_leader(std::string command, Completion done = {});
+    template <ByteView Bytes>
+    Request submit_as_leader(const Bytes& command, Completion done = {}) {
+        return submit_view_as_leader(detail::view_of(command), std::move(done));
     }
     /// Repeats a submit() that ended with unknown_outcome, like Group::retry(). The command is applied
     /// once, whether or not the first attempt was committed, and the request completes with its reply.
@@ -216,6 +224,7 @@ public:
 private:
     class Impl;
     Request submit_view(std::string_view command, Completion done);
+    Request submit_view_as_leader(std::string_view command, Completion done);
     std::unique_ptr<Impl> impl_;
 };
 

@@ -164,6 +164,12 @@ std::optional<Error> find_problem(const MemberOptions& options) {
     if (auto problem = find_problem_in_addresses(options)) return problem;
     if (auto problem = find_problem(options.security)) return problem;
     if (auto problem = find_problem(options.real_time)) return problem;
+    if (options.tie_breaker && options.role != Role::member) {
+        return Error{
+            ErrorCode::bad_argument,
+            "MemberOptions::tie_breaker requires the role member: an observer or a witness "
+            "never holds the lease anyway"};
+    }
     return find_problem_in_bounds(options);
 }
 

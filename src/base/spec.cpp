@@ -90,6 +90,12 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
                      "membership) has no "
                      "replicated state to store"};
     }
+    if (spec.pair && (spec.size != 2 || spec.seats() != 2 || spec.kind != Kind::coordinated)) {
+        return Error{ErrorCode::bad_argument,
+                     "GroupSpec::pair requires a coordinated group in which two members vote: set "
+                     "GroupSpec::size (" +
+                         std::to_string(spec.size) + ") to 2"};
+    }
     if (auto problem = find_problem(spec.timing)) return problem;
     if (spec.refound_after) return find_problem(*spec.refound_after, spec.timing);
     return std::nullopt;
@@ -114,6 +120,7 @@ std::optional<std::string> find_difference(const GroupSpec& theirs, const GroupS
     const Field fields[] = {
         {"GroupSpec::kind", kind_text(theirs.kind), kind_text(ours.kind)},
         {"GroupSpec::size", std::to_string(theirs.size), std::to_string(ours.size)},
+        {"GroupSpec::pair", theirs.pair ? "true" : "false", ours.pair ? "true" : "false"},
         {"GroupSpec::max_voters", voters_text(theirs), voters_text(ours)},
         {"Timing::heartbeat", text_of(t.heartbeat), text_of(o.heartbeat)},
         {"Timing::election_min", text_of(t.election_min), text_of(o.election_min)},

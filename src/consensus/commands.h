@@ -24,10 +24,13 @@ namespace quorate::consensus {
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
-///
-/// MemberRecord::level must never exceed 6. A leader of 0.3.0 that finds more in every record
-/// raises the group to that level and then refuses itself, so a rollback would stop the group.
-inline constexpr std::uint16_t newest_level = 6;
+inline constexpr std::uint16_t newest_level = 7;
+/// The limit of MemberRecord::level. A leader of 0.3.0 that finds more in every record raises the
+/// group to that level and then refuses itself, so a rollback would stop the group. Members
+/// announce later levels in their Hellos.
+inline constexpr std::uint16_t newest_roster_level = 6;
+/// The level that adds pairs, and removes tie-breakers from the electorate of polls.
+inline constexpr std::uint16_t level_of_pairs = 7;
 /// The level that adds a seat for every member, and RaiseEpoch.
 inline constexpr std::uint16_t level_of_fleets = 6;
 /// The level from which a member has start tokens. They need no level of the group.
@@ -42,7 +45,7 @@ inline constexpr std::uint16_t level_of_machines = 4;
 inline constexpr std::uint16_t level_of_machine_versions = 5;
 /// Returns the level that a group adopts by itself if all its members support `supported`. A group
 /// adopts the levels from level_of_machines on only when a command needs them, so that it otherwise
-/// keeps admitting older members. After a rollback, `supported` can exceed newest_level, because
+/// keeps admitting older members. After a rollback, `supported` can exceed this release's, because
 /// the roster still lists the levels of the newer release.
 constexpr std::uint16_t automatic_level(std::uint16_t supported) {
     return supported < level_of_machines ? supported : level_of_machines - 1;
@@ -56,12 +59,16 @@ struct MemberRecord {
     Role role = Role::member;
     std::vector<Property> properties = {};  ///< sorted by name
     std::uint64_t run = 0;  ///< the how many-th start of a durable member; 0: it is volatile
-    std::uint16_t level = newest_level;  ///< the newest that it understands
-    std::uint32_t token = 0;             ///< base::Start::token of `run`
+    std::uint16_t level = newest_roster_level;  ///< the newest that it understands
+    std::uint32_t token = 0;                    ///< base::Start::token of `run`
 
     base::Start start() const { return {run, token}; }
     bool operator==(const MemberRecord&) const = default;
 };
+/// Returns the property that marks a tie-breaker. Unlike a new field, it survives a snapshot or a
+/// Join that passes through release 0.3.0.
+Property tie_breaker_property();
+bool is_tie_breaker(const MemberRecord& member);
 inline constexpr std::size_t max_properties = 16;
 /// Within the limits of its name and value.
 bool is_property(const Property& property);
@@ -282,6 +289,8 @@ inline bool is_of_the_roster(const Command& command) {
 Payload encode(const Command& command);
 /// Refers to the payload's bytes instead of copying data. Errors: bad_argument.
 Result<Command> decode(const Payload& bytes);
+/// Returns whether `bytes` is a RaiseLevel to level_of_pairs or above.
+bool is_adoption_of_level_7(const Payload& bytes);
 /// The same by Cap'n Proto alone, also where there is a shorter way (ordered_bytes.h).
 Payload encode_by_schema(const Command& command);
 Result<Command> decode_by_schema(const Payload& bytes);

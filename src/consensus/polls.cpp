@@ -25,8 +25,8 @@ Payload keep(std::string topic) {
     return {*kept, kept};
 }
 
-bool has_vote(const MemberRecord& member) {
-    return member.role != Role::witness;
+bool has_vote(const MemberRecord& member, std::uint16_t level) {
+    return member.role != Role::witness && !(level >= level_of_pairs && is_tie_breaker(member));
 }
 
 }  // namespace
@@ -137,7 +137,7 @@ void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects
     poll.opened_at = index;
     poll.min_yes = command.min_yes;
     for (const MemberRecord& member : roster_) {
-        if (has_vote(member)) poll.electorate.emplace(member.id, Ballot{});
+        if (has_vote(member, level_)) poll.electorate.emplace(member.id, Ballot{});
     }
     const Poll& opened = polls_.emplace(poll.id, std::move(poll)).first->second;
     const auto outcome = opened.certain();

@@ -2,8 +2,27 @@
 #include <algorithm>
 
 #include "consensus/state_machine.h"
+#include "support/reserved_properties.h"
 
 namespace quorate::consensus {
+
+Property tie_breaker_property() {
+    return {support::tie_breaker_property, "true"};
+}
+
+bool is_tie_breaker(const MemberRecord& member) {
+    return std::ranges::count(member.properties, support::tie_breaker_property, &Property::name) >
+           0;
+}
+
+bool is_adoption_of_level_7(const Payload& bytes) {
+    // The entry has a few words. Decoding a longer command could allocate.
+    constexpr std::size_t max_bytes = 32;
+    if (bytes.size() > max_bytes) return false;
+    const Result<Command> command = decode(bytes);
+    const auto* raise = command ? std::get_if<RaiseLevel>(&*command) : nullptr;
+    return raise != nullptr && raise->level >= level_of_pairs;
+}
 
 const MemberRecord* StateMachine::find_member(MemberId id) const {
     const auto found = std::find_if(roster_.begin(), roster_.end(),
@@ -40,15 +59,16 @@ bool StateMachine::has_room_for(const MemberRecord& member) const {
 }
 
 std::uint16_t StateMachine::level_of_all() const {
-    std::uint16_t level = newest_level;
+    std::uint16_t level = newest_roster_level;
     if (!roster_.empty()) level = roster_.front().level;
     for (const MemberRecord& member : roster_) level = std::min(level, member.level);
     return level;
 }
 
 std::string_view StateMachine::oldest_release() const {
-    static_assert(newest_level == level_of_fleets, "add the first release of the new level");
+    static_assert(newest_level == level_of_pairs, "add the first release of the new level");
     if (level_ > newest_level) return {};
+    if (level_ >= level_of_pairs) return "0.4.0";
     // The roster counts as well as the group's level: a leader of 0.3.0 or earlier stops the group
     // if every record states a level above its own.
     const std::uint16_t needed = std::max(level_, level_of_all());
@@ -57,13 +77,15 @@ std::string_view StateMachine::oldest_release() const {
 }
 
 void StateMachine::take(std::uint64_t /*index*/, const RaiseLevel& command, Effects& /*effects*/) {
-    // One that understands less may have come in since this was proposed.
-    if (command.level <= level_of_all()) level_ = std::max(level_, command.level);
+    // One that understands less may have come in since this was proposed. The roster does not show
+    // support for later levels, so the leader alone checks that.
+    if (command.level <= level_of_all() || command.level > newest_roster_level)
+        level_ = std::max(level_, command.level);
 }
 
 void StateMachine::take(std::uint64_t index, const Join& command, Effects& effects) {
     const MemberRecord& member = command.member;
-    if (member.level < level_) return;
+    if (member.level < std::min(level_, newest_roster_level)) return;
     const auto known = std::find_if(roster_.begin(), roster_.end(), [&](const MemberRecord& other) {
         return other.id == member.id;
     });

@@ -98,6 +98,7 @@ void write_roster(capnp::List<schema_log::MemberRecord>::Builder builder,
 bool read_spec(schema_log::GroupSpec::Reader reader, GroupSpec& spec) {
     spec.size = reader.getSize();
     spec.max_voters = reader.getMaxVoters();
+    spec.pair = reader.getPair();
     spec.timing.heartbeat = Duration(reader.getHeartbeatNs());
     spec.timing.election_min = Duration(reader.getElectionMinNs());
     spec.timing.election_max = Duration(reader.getElectionMaxNs());
@@ -126,6 +127,7 @@ void write_spec(schema_log::GroupSpec::Builder builder, const GroupSpec& spec) {
     builder.setMaxVoters(base::exchanged_max_voters(spec));
     builder.setKind(to_schema<schema_log::Kind>(spec.kind));
     builder.setDurable(spec.durable);
+    builder.setPair(spec.pair);
     builder.setHeartbeatNs(spec.timing.heartbeat.count());
     builder.setElectionMinNs(spec.timing.election_min.count());
     builder.setElectionMaxNs(spec.timing.election_max.count());

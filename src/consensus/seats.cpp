@@ -160,9 +160,18 @@ void fill_seats(const StateMachine& machine, const SeatView& view, const Seating
 std::optional<SeatPlan> plan_seats(const StateMachine& machine, const SeatView& view) {
     Draft draft{{view.voters.begin(), view.voters.end()}, view.seats};
     const Seating seating(machine, view);
-    if (wanted_seats(machine, view) < view.seats) drop_seats(machine, view, seating, draft);
-    if (wanted_seats(machine, view) > view.seats) add_seats(machine, view, draft);
-    fill_seats(machine, view, seating, draft.voters);
+    if (machine.spec().pair) {
+        if (view.stopping) {
+            draft.voters = {view.leader};
+        } else {
+            fill_seats(machine, view, seating, draft.voters);
+        }
+        draft.seats = static_cast<std::uint32_t>(draft.voters.size());
+    } else {
+        if (wanted_seats(machine, view) < view.seats) drop_seats(machine, view, seating, draft);
+        if (wanted_seats(machine, view) > view.seats) add_seats(machine, view, draft);
+        fill_seats(machine, view, seating, draft.voters);
+    }
     const bool as_it_is = same_members(draft.voters, view.voters) && draft.seats == view.seats &&
                           are_seatless(view.learners, machine.roster(), draft.voters);
     if (as_it_is) return std::nullopt;

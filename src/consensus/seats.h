@@ -23,6 +23,8 @@ struct SeatView {
     /// The most seats that the group may have; 0 stands for the max_voters of its spec.
     std::uint32_t max_seats = 0;
     MemberId leader = {};
+    /// In a pair: the voter that is stopping and gives its vote to the leader, if there is one.
+    MemberId stopping = {};
 };
 
 struct SeatPlan {
@@ -45,6 +47,8 @@ struct SeatPlan {
 ///   once a majority of those that stay is alive;
 /// - where it is to become larger, the seats get more once as many voters are alive as will be
 ///   needed from then on.
+/// A pair has as many seats as voters: one after a member has given up its vote, and two again
+/// once a learner has caught up.
 /// If there are more seats than SeatView::max_seats, living voters other than the leader lose
 /// theirs too. Observers stay learners. At most half of the voters are witnesses: one that would be
 /// too many waits for another member to sit down. Several may move in one change. What is as it

@@ -19,6 +19,11 @@ std::uint32_t StateMachine::places() const {
 }
 
 std::optional<Error> StateMachine::find_problem_in(const Resize& command) const {
+    if (spec().pair && command.size != spec().size) {
+        return Error{ErrorCode::bad_argument,
+                     "cannot resize a pair to " + std::to_string(command.size) +
+                         ": found a new group of that size, and copy the data into it"};
+    }
     if (growing_ && command.size != spec().size && command.size != growing_->size) {
         return Error{ErrorCode::would_block,
                      "the group is already growing to " + std::to_string(growing_->size) +

@@ -27,6 +27,8 @@ StateMachine::StateMachine(Founding founding)
     founding_.spec.max_voters = base::exchanged_max_voters(spec());  // as a snapshot stores it
     if (founding_.all_vote && spec().size > base::max_explicit_voters)
         level_ = std::max(level_, level_of_fleets);
+    // A founder marks a tie-breaker only if all founders support the level.
+    if (spec().pair || std::ranges::any_of(roster_, is_tie_breaker)) level_ = level_of_pairs;
     for (const MemberRecord& member : roster_) begin_session(member.id);
 }
 

@@ -37,7 +37,7 @@ struct SendToGroup {
     RequestId request = 0;
     Payload data;
 };
-/// Group::send_ordered(), send_ordered_as_leader() and Replicated::submit().
+/// Group::send_ordered(), send_ordered_as_leader() and their counterparts in Replicated.
 struct SendOrdered {
     RequestId request = 0;
     Payload data;                 ///< its bytes may be freed once the outcome is reported
@@ -115,6 +115,16 @@ struct Resign {
 struct SetPriority {
     RequestId request = 0;
     std::uint8_t priority = 0;
+};
+/// Group::set_ready().
+struct SetReady {
+    RequestId request = 0;
+    bool ready = false;
+    std::string reason = {};
+};
+/// Group::continue_alone().
+struct ContinueAlone {
+    RequestId request = 0;
 };
 /// Group::retry(): an ordered message whose outcome stayed unknown, once more. It is applied once
 /// all the same.
@@ -194,7 +204,7 @@ using Command =
     std::variant<SendToGroup, SendOrdered, SendToLeader, SendToMember, StartPoll, SendVote,
                  TransferLeadership, LeaveGroup, RetryOrdered, RequestAction, CallOffAction,
                  ActionWoke, AskForSize, Sync, Ask, Answer, SendTransaction, Publish, Subscribe,
-                 SetProperty, Resign, SetPriority, AskForTiming>;
+                 SetProperty, Resign, SetPriority, AskForTiming, SetReady, ContinueAlone>;
 
 /// Whether the component gets it whatever else waits: it doesn't count against the bound.
 inline bool must_arrive(const Event& event) {

@@ -153,6 +153,14 @@ bool Log::is_voter_since(Index index, MemberId id) const {
            configuration_at(index).is_voter(id);
 }
 
+bool Log::keeps_vote_since(Index index, MemberId id) const {
+    const auto keeps_vote = [&](const Standing& each) {
+        return each.since <= index || is_among(id, each.configuration->voters);
+    };
+    return is_among(id, configuration_at(index).voters) &&
+           std::ranges::all_of(configurations_, keeps_vote);
+}
+
 Index Log::last_index_with_term_at_most(Term term, Index from) const {
     Index last = std::min(from, last_index());
     Index before = std::min(last, first_index() - 1);

@@ -43,6 +43,9 @@ public:
     Index configuration_index() const;
     /// The configuration in force at `index`, which must not lie before the snapshot.
     const Configuration& configuration_at(Index index) const;
+    /// Returns whether `id` is a voter at `index`, and no configuration from there on removes it or
+    /// begins to.
+    bool keeps_vote_since(Index index, MemberId id) const;
     /// Whether `id` is a voter by the configuration at `index` or by any later one.
     bool is_voter_since(Index index, MemberId id) const;
     /// The last index whose entry's term is at most `term`, at or before `from` (conflict

@@ -76,6 +76,32 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
     return log_.last_index();
 }
 
+bool Raft::continue_alone(Moment now, unsigned side, Payload command) {
+    const bool led = role_ == Role::leader;
+    if (led) become_follower(now, hard_state_.term, MemberId{});
+    if (led || withholding(now)) return false;
+    const Term next = hard_state_.term + 1;
+    hard_state_ = {next + (next + side) % 2, options_.self};
+    trigger_ = Trigger::leader_dead;
+    promise_to(now, options_.self);
+    become_leader(now);
+    // The configuration comes last. If a power cut tears this write, the member thus either still
+    // needs the other voter, or has the command too.
+    append_own(EntryKind::command, std::move(command), nullptr);
+    auto alone = std::make_shared<Configuration>();
+    alone->voters = {options_.self};
+    alone->learners = configuration().learners;
+    append_own(EntryKind::configuration, {}, std::move(alone));
+    leading_.first_own_index = log_.last_index();
+    sync_progress(Start::probe);
+    return true;
+}
+
+bool Raft::is_stopping(MemberId id) const {
+    const auto found = leading_.progress.find(id);
+    return found != leading_.progress.end() && found->second.stopping;
+}
+
 /// A follower's progress exists as long as it is in the latest configuration.
 void Raft::sync_progress(Start newcomers) {
     const Configuration& current = configuration();

@@ -186,6 +186,8 @@ public:
     /// member still supports its leader, but drops the messages that would have to wait for the
     /// disk.
     void set_disk_stalled(bool stalled) { disk_stalled_ = stalled; }
+    /// Reports to the leader that this member wants to give up its vote, and declines leadership.
+    void set_stopping(bool stopping) { stopping_ = stopping; }
     /// No TimeoutNow leaves before `until` (Moment::elapsed): the owner relies on its lease.
     void keep_lease_until(Nanos until) { lease_kept_until_ = until; }
     /// Campaign at once (the founder, right after a founding). Ignored unless a voter.
@@ -193,6 +195,15 @@ public:
     /// Leads the next term without an election. Only for a founder that alone has the state of its
     /// incarnation: the others get it from this leader, so none of them can campaign in its term.
     void lead_as_founder(Moment now);
+    /// Makes this member the leader and only voter without an election, and appends `command`
+    /// before the new configuration. The term's parity is that of `side`, so that two members with
+    /// different sides never continue in one term. The lease waits for the former leader's as
+    /// usual.
+    ///
+    /// Returns false if the caller must repeat the call later: during the startup wait, and on a
+    /// leader, which first steps down. The caller must know that the log holds every committed
+    /// entry, and that the other voters are not running (docs/internals/pairs.md).
+    bool continue_alone(Moment now, unsigned side, Payload command);
     /// This member's process seems to be gone for good: its farewell, its endpoint refused a
     /// connection, or another id answers there (rule 7). Lifts stickiness towards it; if it led,
     /// campaigns after its place in the order of succession.
@@ -285,6 +296,10 @@ public:
     }
     /// Returns whether the disk of `id` is stalled. Only a leader knows that of other members.
     bool is_disk_stalled(MemberId id) const;
+    /// On the leader, returns whether the follower `id` has called set_stopping().
+    bool is_stopping(MemberId id) const;
+    /// On the leader, returns whether `id` has promised recently, which ends its startup wait.
+    bool may_take_over(Moment now, MemberId id) const;
     /// Leader: how many reads wait for a quorum.
     std::size_t reads_waiting() const { return leading_.reads.size(); }
     /// Leader: match index of a follower.
@@ -432,8 +447,6 @@ private:
     bool flush_snapshot(Moment now, MemberId id, Progress& progress);
     std::size_t state_bytes_for(MemberId id, const Snapshot& snapshot) const;
     bool answers(Moment now, const Progress& progress) const;
-    /// Whether a member that answers is being sent the state, or the log that comes after it.
-    bool restores_somebody(Moment now) const;
     base::SendWindow::Limits snapshot_limits() const;
     void send_chunk(Moment now, MemberId id, Progress& progress, std::size_t max_bytes);
     void rewind_snapshot(Progress& progress, std::size_t offset) const;
@@ -453,7 +466,6 @@ private:
 
     // ---- transfer.cpp ----
     void on_timeout_now(Moment now, MemberId from, const TimeoutNow& order);
-    bool may_take_over(Moment now, MemberId id) const;
     Nanos transfer_timeout(MemberId target) const;
     /// How much a member wants to lead: its priority, or less than any if it declines.
     int wish_of(MemberId id) const;
@@ -519,6 +531,7 @@ private:
         std::uint8_t priority = 0;
         bool declines = false;
         bool disk_stalled = false;
+        bool stopping = false;
         Nanos write_time{};  ///< AppendReply::write_time
         struct InFlight {
             Index before = 0;
@@ -664,6 +677,7 @@ private:
     Nanos write_time_{};       ///< of the last write, or 0 if that took less than slow_write()
     Nanos last_write_took_{};  ///< the same, even if it was fast
     bool disk_stalled_ = false;
+    bool stopping_ = false;
 };
 
 }  // namespace quorate::raft

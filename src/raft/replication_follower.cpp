@@ -134,7 +134,8 @@ Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append) 
 /// request.
 void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer) {
     answer.priority = options_.priority;
-    answer.declines = declines_ || disk_stalled_;
+    answer.declines = declines_ || disk_stalled_ || stopping_;
+    answer.stopping = stopping_;
     answer.disk_stalled = disk_stalled_;
     answer.write_time = write_time_;
     answer.promise = !withholding(now);

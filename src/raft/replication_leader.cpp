@@ -312,6 +312,7 @@ void Raft::on_append_reply(Moment now, MemberId from, const AppendReply& reply) 
     progress.priority = reply.priority;
     progress.declines = reply.declines;
     progress.disk_stalled = reply.disk_stalled;
+    progress.stopping = reply.stopping;
     progress.write_time = reply.write_time;
     progress.promises = reply.promise;
     if (reply.promise && of_this_term && reply.sent >= progress.promised_sent) {

@@ -4,6 +4,7 @@
 
 #include "raft/log.h"
 #include "storage/file_names.h"
+#include "storage/metadata_file.h"
 #include "storage/side_files.h"
 
 namespace quorate::storage {
@@ -14,6 +15,9 @@ Result<> LogWriter::add(const io::LogStore::Write& write) {
     if (write.data_holders) {
         return journal_->log_state().is_frozen ? Done{}
                                                : write_data_holders(folder_, *write.data_holders);
+    }
+    if (write.needs_level_7) {
+        if (auto marked = mark_as_level_7(folder_); !marked) return marked;
     }
     if (write.incarnation) {
         if (auto recorded = journal_->record(write.incarnation); !recorded) return recorded;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <sstream>
+#include <utility>
 
 #include "storage/blocks.h"
 #include "storage/recovery.h"
@@ -12,10 +13,12 @@ namespace quorate::storage {
 namespace {
 
 constexpr const char* first_words = "quorate format";
+constexpr std::uint64_t format_of_level_7 = format_version + 1;
 
 std::string text_of(const Metadata& metadata) {
-    return std::string(first_words) + ' ' + std::to_string(format_version) + "\ngroup " +
-           metadata.group + "\nid " + metadata.owner.hex() + '\n';
+    const std::uint64_t format = metadata.needs_level_7 ? format_of_level_7 : format_version;
+    return std::string(first_words) + ' ' + std::to_string(format) + "\ngroup " + metadata.group +
+           "\nid " + metadata.owner.hex() + '\n';
 }
 
 std::optional<Metadata> parse_metadata(const std::string& text) {
@@ -30,6 +33,7 @@ std::optional<Metadata> parse_metadata(const std::string& text) {
     const auto owner = MemberId::from_hex(id.substr(hex));
     if (!owner) return std::nullopt;
     Metadata metadata{group.substr(name), *owner};
+    metadata.needs_level_7 = text_of(metadata) != text;
     if (text_of(metadata) != text) return std::nullopt;
     return metadata;
 }
@@ -41,7 +45,7 @@ std::optional<std::uint64_t> newer_format(const std::string& text) {
     std::string quorate, format;
     std::uint64_t version = 0;
     words >> quorate >> format >> version;
-    if (quorate + ' ' + format != first_words || version <= format_version) {
+    if (quorate + ' ' + format != first_words || version <= format_of_level_7) {
         return std::nullopt;
     }
     return version;
@@ -94,7 +98,7 @@ Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string&
     return unusable_directory(
         path, newer ? "it was written by a newer version of quorate (format " +
                           std::to_string(*newer) + "; this version supports format " +
-                          std::to_string(format_version) + ")"
+                          std::to_string(format_of_level_7) + ")"
                     : "the metadata file 'member' is damaged");
 }
 
@@ -111,6 +115,15 @@ Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path) {
 
 Result<> write_metadata(Folder& folder, const Metadata& metadata) {
     return replace_file(folder, metadata_name, text_of(metadata));
+}
+
+Result<> mark_as_level_7(Folder& folder) {
+    if (is_gone(folder, metadata_name)) return Done{};
+    const auto text = read_file(folder, metadata_name);
+    if (!text) return text.error();
+    std::optional<Metadata> metadata = parse_metadata(*text);
+    if (!metadata || std::exchange(metadata->needs_level_7, true)) return Done{};
+    return write_metadata(folder, *metadata);
 }
 
 Result<> mark_as_joining(Folder& folder) {

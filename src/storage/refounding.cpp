@@ -49,6 +49,8 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     founding.roster[0].id = random.id<MemberId>();
     founding.roster[0].run = 0;
     founding.roster[0].token = 0;
+    // The member sets this mark again if it is still a tie-breaker.
+    std::erase(founding.roster[0].properties, consensus::tie_breaker_property());
     return founding;
 }
 
@@ -102,7 +104,8 @@ Result<io::LogStore::Write> plan_incarnation(const consensus::StateMachine& mach
     return io::LogStore::Write{.self = self,
                                .hard_state = raft::HardState{term, {}},
                                .received = std::move(snapshot),
-                               .applied = last};
+                               .applied = last,
+                               .needs_level_7 = beginning.level() >= consensus::level_of_pairs};
 }
 
 }  // namespace quorate::storage

@@ -168,6 +168,8 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setEmpty(standing.empty);
     to.setCompany(standing.company);
     to.setOnlyJoins(standing.only_joins);
+    to.setNewestLevel(standing.newest_level);
+    to.setTieBreaker(standing.tie_breaker);
     if (standing.inheritance) {
         auto end = to.initInheritance();
         end.setEpoch(standing.inheritance->epoch);
@@ -328,6 +330,7 @@ struct RaftWriter {
         to.setDeclines(m.declines);
         to.setWriteTimeUs(in_microseconds(m.write_time));
         to.setDiskStalled(m.disk_stalled);
+        to.setStopping(m.stopping);
         to.setRawNs(frame.raw.count());
         if (frame.wall) write(to.initWall(), *frame.wall);
         constexpr base::Nanos unit = RaftFrame::held_for_unit;
@@ -493,9 +496,10 @@ struct Writer {
     void operator()(const Inspect& m) {
         auto to = body.initInspect();
         to.setNonce(m.nonce);
-        const bool polls = m.subject == Inspect::Subject::polls;
-        to.setPolls(polls);
-        if (!polls) to.setSubject(to_schema<capn::Inspect::Subject>(m.subject));
+        to.setPolls(m.subject == Inspect::Subject::polls);
+        to.setContinueAlone(m.subject == Inspect::Subject::continue_alone);
+        if (m.subject <= Inspect::Subject::change)
+            to.setSubject(to_schema<capn::Inspect::Subject>(m.subject));
         to.setReplyTo(as_text(m.reply_to));
         to.setPath(as_text(m.path));
         to.setLevels(m.levels);

@@ -49,7 +49,7 @@ struct Introduction {
     std::string name;
     std::string endpoint;
     Role role = Role::member;
-    std::uint16_t level = consensus::newest_level;  ///< MemberRecord::level
+    std::uint16_t level = consensus::newest_roster_level;  ///< MemberRecord::level
 };
 
 /// How far a member's log has come. The greater one holds all that was committed of the smaller.
@@ -113,6 +113,10 @@ struct Standing {
     /// Set from version 0.4.0: in every reply, and in a Hello to a peer outside the roster.
     std::optional<Seniority> seniority = {};
     std::uint64_t keys_digest = 0;  ///< io::Transport::keys_digest(); also set while outside
+    /// The newest protocol level that the sender supports, if that exceeds Introduction::level.
+    /// Otherwise 0. Also set while outside, like `tie_breaker`.
+    std::uint16_t newest_level = 0;
+    bool tie_breaker = false;  ///< MemberOptions::tie_breaker
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.
@@ -374,7 +378,8 @@ struct Inspect {
         elections,
         registry,
         change,
-        polls  ///< an older member takes it for `status`
+        polls,  ///< an older member takes this and the next for `status`
+        continue_alone
     } subject = Subject::status;
     std::uint64_t nonce = 0;  ///< comes back
     std::string reply_to;     ///< an endpoint

@@ -21,6 +21,8 @@ Inspect FrameReader::inspect(capn::Inspect::Reader source) const {
     if (read.subject == Inspect::Subject::status && source.getPolls()) {
         read.subject = Inspect::Subject::polls;
     }
+    if (read.subject == Inspect::Subject::status && source.getContinueAlone())
+        read.subject = Inspect::Subject::continue_alone;
     if (read.subject == Inspect::Subject::change) {
         require(consensus::read_parts(source.getParts(), Payload({}, owner_), read.parts),
                 "invalid transaction in an Inspect request");
@@ -132,6 +134,7 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.loop_lateness = {time(source.getLastLatenessNs()), time(source.getGreatestLatenessNs())};
     read.disk_full = source.getDiskFull();
     read.disk_stalled = source.getDiskStalled();
+    read.pair = source.getPair();
     if (source.getClockIsMeasured()) {
         read.clock_offset =
             std::clamp(Duration(source.getClockOffsetNs()), -base::never, base::never);

@@ -81,6 +81,8 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.recovered = source.getRecovered();
     read.empty = source.getEmpty();
     read.only_joins = source.getOnlyJoins();
+    read.newest_level = source.getNewestLevel();
+    read.tie_breaker = source.getTieBreaker();
     read.unused = source.getUnused();
     if (source.hasInheritance()) {
         const auto end = source.getInheritance();

@@ -133,6 +133,7 @@ raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) co
     read.declines = source.getDeclines();
     read.write_time = std::chrono::microseconds(source.getWriteTimeUs());
     read.disk_stalled = source.getDiskStalled();
+    read.stopping = source.getStopping();
     read.sent = time(source.getSentNs());
     return read;
 }

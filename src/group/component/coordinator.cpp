@@ -42,6 +42,12 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
                      "cannot use Role::witness in a leaderless group (kind membership), which has "
                      "no voters: use the role member or observer"};
     }
+    if (spec.pair && (options.role == Role::witness || options.tie_breaker)) {
+        return Error{
+            ErrorCode::bad_argument,
+            "GroupSpec::pair excludes witnesses and MemberOptions::tie_breaker, because each "
+            "member must be able to continue alone: for a third machine, use size 3"};
+    }
     if (options.peers < 2 * std::size_t{spec.size}) {
         return Error{ErrorCode::bad_argument,
                      "the option peers (" + std::to_string(options.peers) +
@@ -119,7 +125,8 @@ MemberOptions CoordinatorOptions::member() const {
             .join_only = join_only,
             .auto_repair = auto_repair,
             .mailbox_bytes = mailbox_bytes,
-            .registry_needs_key = registry_needs_key};
+            .registry_needs_key = registry_needs_key,
+            .tie_breaker = tie_breaker};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

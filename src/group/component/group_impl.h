@@ -162,8 +162,8 @@ public:
         Impl* group_;
     };
     std::shared_ptr<const Link> link() const { return link_; }
-    // Any thread may call these three. `command` is a consensus::AddressedCommand.
-    Request submit(Payload command, bool needs_versions, Completion done);
+    // Any thread may call these three. `command.data` is a consensus::AddressedCommand.
+    Request submit(io::SendOrdered command, Completion done);
     Request sync_replica(std::shared_ptr<const group::MachineReplica> replica, Completion done);
     void wake_worker();
     // These three belong to the component's thread.

@@ -414,6 +414,17 @@ Request Group::set_priority(std::uint8_t priority, Completion done) {
     return impl().issue(io::SetPriority{0, priority}, std::move(done));
 }
 
+Request Group::set_ready(bool ready, std::string reason, Completion done) {
+    // Even if JSON escapes every byte, the reason must fit into a property.
+    constexpr std::size_t longest_reason = 150;
+    reason.resize(ready ? 0 : std::min(reason.size(), longest_reason));
+    return impl().issue(io::SetReady{0, ready, std::move(reason)}, std::move(done));
+}
+
+Request Group::continue_alone(Completion done) {
+    return impl().issue(io::ContinueAlone{}, std::move(done));
+}
+
 Request Group::retry(RequestId request, Completion done) {
     return impl().retry(request, std::move(done));
 }
@@ -430,11 +441,9 @@ Request Group::Impl::retry(RequestId request, Completion done) {
     return send_to_worker(io::RetryOrdered{0, request}, accept(std::move(done)));
 }
 
-Request Group::Impl::submit(Payload command, bool needs_versions, Completion done) {
-    return issue(
-        io::SendOrdered{
-            .data = std::move(command), .for_machine = true, .needs_versions = needs_versions},
-        std::move(done));
+Request Group::Impl::submit(io::SendOrdered command, Completion done) {
+    command.for_machine = true;
+    return issue(std::move(command), std::move(done));
 }
 
 Request Group::Impl::sync_replica(std::shared_ptr<const group::MachineReplica> replica,

@@ -40,7 +40,7 @@ public:
         return issue(*group);
     }
 
-    Request submit(Group::Impl& group, std::string_view command, Completion done) {
+    Request submit(Group::Impl& group, std::string_view command, bool as_leader, Completion done) {
         if (replica_->signals().removed) {
             return Error{ErrorCode::lost, "cannot submit a command, because the state machine \"" +
                                               replica_->name() + "\" has been removed"};
@@ -51,16 +51,20 @@ public:
                              "\" has no valid state: wait until it is current"};
         }
         const consensus::AddressedCommand addressed{replica_->name(), command};
+        const auto send = [&](Payload data) {
+            return group.submit(
+                {.data = std::move(data), .as_leader = as_leader, .needs_versions = has_version_},
+                std::move(done));
+        };
         if (addressed.size() <= preallocated_message_bytes) {
             char bytes[preallocated_message_bytes];
             addressed.write(bytes);
-            return group.submit(Payload({bytes, addressed.size()}, nullptr), has_version_,
-                                std::move(done));
+            return send(Payload({bytes, addressed.size()}, nullptr));
         }
         auto bytes = base::shared_array_for_overwrite<char, std::allocator>(addressed.size());
         addressed.write(bytes.get());
         const std::string_view view(bytes.get(), addressed.size());
-        return group.submit(Payload(view, std::move(bytes)), has_version_, std::move(done));
+        return send(Payload(view, std::move(bytes)));
     }
     Request remove(Group::Impl& group, Completion done) {
         // If this replica's machine was already removed, a new machine may have taken its name. To
@@ -69,7 +73,8 @@ public:
         const consensus::AddressedCommand removal{"", name};
         std::string bytes(removal.size(), '\0');
         removal.write(bytes.data());
-        return group.submit(Payload(std::move(bytes)), true, std::move(done));
+        return group.submit({.data = Payload(std::move(bytes)), .needs_versions = true},
+                            std::move(done));
     }
     Request sync(Group::Impl& group, Completion done) {
         return group.sync_replica(replica_, std::move(done));
@@ -102,7 +107,17 @@ Request Replicated::submit(std::string command, Completion done) {
 Request Replicated::submit_view(std::string_view command, Completion done) {
     if (!impl_) return moved_replicated();
     return impl_->request(
-        [&](Group::Impl& group) { return impl_->submit(group, command, std::move(done)); });
+        [&](Group::Impl& group) { return impl_->submit(group, command, false, std::move(done)); });
+}
+
+Request Replicated::submit_as_leader(std::string command, Completion done) {
+    return submit_view_as_leader(command, std::move(done));
+}
+
+Request Replicated::submit_view_as_leader(std::string_view command, Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request(
+        [&](Group::Impl& group) { return impl_->submit(group, command, true, std::move(done)); });
 }
 
 Request Replicated::retry(RequestId request, Completion done) {

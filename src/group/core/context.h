@@ -35,6 +35,7 @@ struct Context {
     Context(LoopOptions its_options, io::Clock& its_clock, io::Mailbox& mailbox)
         : options(std::move(its_options)), clock(its_clock), outbox(mailbox), random(options.seed) {
         if (!options.retained) options.retained = std::make_shared<RetainedSettings>();
+        options.member.keep_state_on_reset |= options.spec.pair;
     }
 
     /// The member's options. spec.size and spec.timing are updated at run time.
@@ -79,6 +80,7 @@ struct Context {
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
     std::string other_leader;  ///< See GroupStatus::other_leader. Rivals maintains it.
     std::vector<std::string> keys_differ;  ///< See GroupStatus. KeyComparison maintains it.
+    std::string silent_peer;               ///< See GroupStatus. Pair maintains it.
     /// How late loop iterations started, relative to their deadlines: the last and the greatest
     /// delay.
     Lateness lateness;

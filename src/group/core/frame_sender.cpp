@@ -177,7 +177,7 @@ Origin FrameSender::origin_of(MemberId id) const {
 
 wire::Introduction FrameSender::introduction() const {
     return {context_.options.name, own_endpoint(), context_.options.member.role,
-            context_.options.level};
+            std::min(context_.options.level, consensus::newest_roster_level)};
 }
 
 void FrameSender::close_unless_reused(const std::string& endpoint) {

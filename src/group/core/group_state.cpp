@@ -1,4 +1,5 @@
 #include "group/core/group_state.h"
+#include "consensus/epochs.h"
 #include "group/core/peers.h"
 
 namespace quorate::group {
@@ -14,6 +15,16 @@ void GroupState::for_each_unapplied(
         if (entry.kind != raft::EntryKind::command) continue;
         if (const auto command = consensus::decode(entry.data)) visit(*command);
     }
+}
+
+std::uint64_t GroupState::latest_epoch() const {
+    std::uint64_t latest = epoch();
+    for_each_unapplied([&latest](const consensus::Command& command) {
+        const auto* raise = std::get_if<consensus::RaiseEpoch>(&command);
+        if (raise != nullptr && raise->epoch <= consensus::max_epoch)
+            latest = consensus::covering_epoch(latest, raise->epoch);
+    });
+    return latest;
 }
 
 bool supports_level(const GroupState& group, const Peers& peers, std::uint16_t needed) {

@@ -95,6 +95,9 @@ struct GroupState {
         return machine ? machine->founding().incarnation : IncarnationId{};
     }
     std::uint64_t epoch() const { return machine ? machine->epoch() : 0; }
+    /// Returns the epoch that applies once the whole log is applied. This member must be in an
+    /// incarnation.
+    std::uint64_t latest_epoch() const;
     raft::Term term() const { return raft ? raft->term() : 0; }
     MemberId leader() const { return raft ? raft->leader() : MemberId{}; }
     /// Returns whether this member is the Raft leader.

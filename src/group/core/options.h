@@ -72,6 +72,11 @@ inline CompactionLimits compaction_for(const MemberOptions& member) {
 struct RetainedSettings {
     std::set<std::string, std::less<>> topics;  ///< The subscribed topic prefixes.
     std::vector<Property> properties;           ///< Sorted by name.
+    struct Readiness {
+        bool ready = false;
+        std::string reason;  ///< why the component is not ready; may be empty
+    };
+    std::optional<Readiness> readiness = {};  ///< Empty until the first Group::set_ready().
 };
 
 struct LoopOptions {

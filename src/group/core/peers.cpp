@@ -35,8 +35,13 @@ Nanos Peers::heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint
     return std::exchange(peer.heard_at, now);
 }
 
-void Peers::set_keys_digest(MemberId id, std::uint64_t digest) {
-    if (Peer* peer = look_up(id)) peer->keys_digest = digest;
+void Peers::describes_itself(MemberId id, const wire::Introduction& intro,
+                             const wire::Standing& standing) {
+    Peer* peer = look_up(id);
+    if (peer == nullptr) return;
+    peer->keys_digest = standing.keys_digest;
+    peer->newest_level = std::max(intro.level, standing.newest_level);
+    peer->tie_breaker = standing.tie_breaker;
 }
 
 const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool same_spec,
@@ -98,6 +103,7 @@ void Peers::starts_again(MemberId id, base::Start start, Nanos now) {
     set_start(id, start);
     Peer& peer = at(id, now);
     peer.located = peer.sent_farewell = false;
+    peer.newest_level = 0;
     peer.run_known_at = now;
 }
 

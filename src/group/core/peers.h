@@ -70,8 +70,12 @@ struct Peer {
     bool located = true;
     /// The public key that the peer authenticated with; empty if the group uses no keys.
     base::PublicKey key;
-    std::uint64_t key_run = 0;        ///< The peer's run in its last frame with `key`.
-    std::uint64_t keys_digest = 0;    ///< From the peer's last Hello or HelloReply.
+    std::uint64_t key_run = 0;      ///< The peer's run in its last frame with `key`.
+    std::uint64_t keys_digest = 0;  ///< From the peer's last Hello or HelloReply.
+    /// The newest protocol level that the peer supports, from its last Hello or HelloReply. 0 if it
+    /// has sent none since it started.
+    std::uint16_t newest_level = 0;
+    bool tie_breaker = false;         ///< From the peer's last Hello or HelloReply.
     io::ConnectionId connection = 0;  ///< The connection of the peer's last frame.
     /// The peer's properties, in a leaderless group. They may arrive before the peer is a member.
     std::vector<Property> properties;
@@ -132,7 +136,9 @@ public:
     /// Records that a frame from `id` arrived. Returns the previous value of Peer::heard_at, or
     /// `now` if the peer was unknown.
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint64_t run = 0);
-    void set_keys_digest(MemberId id, std::uint64_t digest);
+    /// Records the options and the version that the peer states in a Hello or HelloReply.
+    void describes_itself(MemberId id, const wire::Introduction& intro,
+                          const wire::Standing& standing);
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
                          bool same_but_size, Nanos now, std::uint32_t size = 0,

@@ -36,7 +36,8 @@ void Leadership::on_turn() {
                                  "(component_timeout has expired)"
                                : "the component is responsive again");
     }
-    declines_ = hung_ || !replicas_ready_ || context_.now() < resigned_until_;
+    declines_ = hung_ || !replicas_ready_ || context_.now() < resigned_until_ ||
+                context_.options.member.tie_breaker;
     report_lease();  // The lease may have expired.
     update_raft();
 }
@@ -58,6 +59,7 @@ void Leadership::update_raft() const {
     // A leaving leader keeps its priority until the transfer has begun.
     const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
     group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
+    group_.raft->set_stopping(context_.leaving && context_.options.spec.pair);
     group_.raft->keep_lease_until(kept_until_);
 }
 

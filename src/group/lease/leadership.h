@@ -63,7 +63,8 @@ private:
     // (`replicas_ready_`) and to hold the lease (`replicas_current_`). See follow_replicas().
     bool replicas_ready_ = true;
     bool replicas_current_ = true;
-    /// True if the component is hung or has resigned, or if `replicas_ready_` is false.
+    /// True on a tie-breaker, if the component is hung or has resigned, or if `replicas_ready_` is
+    /// false.
     bool declines_ = false;
     /// When the pause that was passed to resign() ends (CLOCK_MONOTONIC).
     Nanos resigned_until_ = base::long_ago;

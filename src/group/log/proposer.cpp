@@ -248,8 +248,9 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     if (!group_.leader()) return no_leader();
     const bool leads = group_.leads();
     if (origin.as_leader && !leads) {
-        return Error{ErrorCode::not_leader,
-                     "cannot send the message as the leader: this member is not the leader"};
+        return Error{
+            ErrorCode::not_leader,
+            "cannot send the message or command as the leader: this member is not the leader"};
     }
     const Nanos deadline = std::min(origin.deadline, context_.now() + request_timeout);
     Requests::Pending pending{

@@ -5,6 +5,7 @@
 #include "consensus/ordered_bytes.h"
 #include "group/loop/loop_impl.h"
 #include "group/membership/discovery_rules.h"
+#include "support/reserved_properties.h"
 #include "wire/long_tail.h"
 
 namespace quorate::group {
@@ -35,13 +36,15 @@ bool needs_a_leader(const io::Command& command) {
 
 /// Returns whether `command` must be queued while this member joins the group for the first time.
 /// That applies to all commands that need a leader, with these exceptions: registry changes have
-/// their own queue in the Proposer, a retry refers to a request made after joining, and Resign and
-/// SetPriority are local.
+/// their own queue in the Proposer, a retry refers to a request made after joining, Resign,
+/// SetPriority and SetReady are local, and ContinueAlone must not outlast its statement.
 bool waits_for_join(const io::Command& command) {
     return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
            !std::holds_alternative<io::RetryOrdered>(command) &&
            !std::holds_alternative<io::Resign>(command) &&
-           !std::holds_alternative<io::SetPriority>(command);
+           !std::holds_alternative<io::SetPriority>(command) &&
+           !std::holds_alternative<io::SetReady>(command) &&
+           !std::holds_alternative<io::ContinueAlone>(command);
 }
 
 /// Returns the data of an unreplicated message, question or answer, which is put into a frame as it
@@ -247,6 +250,7 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::Resign& command) const {
+        if (loop.program_) loop.program_->on_planned_stop("the component resigned");
         loop.publisher_.withdraw_lease();
         loop.leadership_.resign(command.pause);
         context.done(command.request);
@@ -255,6 +259,24 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::SetPriority& command) const {
         context.options.member.priority = command.priority;
         context.done(command.request);
+    }
+
+    void operator()(io::SetReady& command) const {
+        if (!loop.may_hold_lease()) {
+            return context.failed(command.request, ErrorCode::bad_argument,
+                                  "cannot report readiness: an observer, a witness or a "
+                                  "tie-breaker never holds the lease");
+        }
+        context.options.retained->readiness = {command.ready, std::move(command.reason)};
+        loop.apply_readiness();
+        context.done(command.request);
+    }
+
+    void operator()(io::ContinueAlone& command) const {
+        loop.pair_.continue_alone(
+            [&context = context, request = command.request](std::optional<Error> error) {
+                error ? context.failed(request, std::move(*error)) : context.done(request);
+            });
     }
 
     void operator()(io::ActionWoke& command) const {
@@ -269,6 +291,7 @@ struct GroupLoop::Impl::Commands {
             context.done(command.request);
             return;
         }
+        if (loop.program_) loop.program_->on_planned_stop("the component was stopped");
         loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
         loop.messages_.flush();
         loop.drain_.begin(loop.messages_);
@@ -390,6 +413,26 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
         return;
     }
     std::visit(Commands{*this, staged.get()}, command);
+}
+
+bool GroupLoop::Impl::may_hold_lease() const {
+    const MemberOptions& member = context_.options.member;
+    return !context_.is_leaderless() && member.role == Role::member && !member.tie_breaker;
+}
+
+void GroupLoop::Impl::apply_readiness() {
+    if (!context_.options.retained->readiness) return;
+    if (!may_hold_lease()) {
+        // The component has rejoined in another role.
+        context_.options.retained->readiness.reset();
+        properties_.assign({support::program_property, ""});
+        return;
+    }
+    if (!program_) {
+        program_.emplace(context_, group_, leadership_, properties_, proposer_, messages_,
+                         publisher_);
+    }
+    program_->on_readiness();
 }
 
 /// Returns whether this member is likely to join the group soon for the first time, so that

@@ -149,8 +149,9 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         Impl& loop;
         const wire::Header& from;
         void operator()(const wire::Hello& m) {
-            loop.peers_.set_keys_digest(from.sender, m.standing.keys_digest);
+            loop.peers_.describes_itself(from.sender, m.self, m.standing);
             loop.discovery_.greeted(from, m);
+            if (m.self.role == Role::member) loop.pair_.note_epoch(from.sender, m.standing);
             loop.await_objection(from, m);
             // StuckLeaderWatch needs to know which voters have no leader. Most voters show that by
             // requesting votes, but a witness never does, so check each Hello as well.
@@ -162,7 +163,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
                 loop.inside_->rivals.note_epoch(from, m.standing);
         }
         void operator()(const wire::HelloReply& m) {
-            loop.peers_.set_keys_digest(from.sender, m.standing.keys_digest);
+            loop.peers_.describes_itself(from.sender, m.self, m.standing);
             loop.take_hello_reply(from, m);
         }
         void operator()(const wire::FoundingProposal& m) {
@@ -270,8 +271,28 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
         context_.wake_at(now());
     }
     if (!inside_ || !theirs.incarnation) return;
-    if (theirs.incarnation == group_.incarnation()) return inside_->ages.learn_from(*peer);
-    meet_rival(from, reply, *peer);
+    if (theirs.incarnation != group_.incarnation()) return meet_rival(from, reply, *peer);
+    if (pair_.is_rival(from.sender, *peer, discovery_.asked_at(reply))) {
+        if (pair_.yields_to(from.sender, *peer, inside_->ages.led_for()))
+            yield_to_other_continuation(from, *peer);
+    } else if (!pair_.is_sole_voter()) {
+        inside_->ages.learn_from(*peer);  // A sole voter must not adopt the seniority of a rival.
+    }
+}
+
+/// Ends this member's side of a pair in which both members have continued alone.
+void GroupLoop::Impl::yield_to_other_continuation(const wire::Header& from, const Peer& peer) {
+    const std::string why = "both members of the pair have run alone, and " + peer.intro.name +
+                            " at " + peer.intro.endpoint + " prevails";
+    if (store_ == nullptr) return give_up(why);
+    const std::string reason =
+        why +
+        ". This member's data is intact, and may include writes that the other member lacks. To "
+        "discard this data and rejoin, run `quorate repair` on this data directory. To keep it and "
+        "discard the other member's writes, stop that member, run `quorate recover` on this "
+        "directory and `quorate repair` on the other";
+    store_refusal({reason});
+    refuse(reason, from.sender);
 }
 
 /// Handles the reply of a member of another incarnation. If this member's incarnation loses, the
@@ -366,6 +387,10 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         if (!inside_) return;
     } else {
         if (inside_->stuck_leader.ignores(message, now())) return;
+        const bool is_reply = std::holds_alternative<raft::AppendReply>(message) ||
+                              std::holds_alternative<raft::SnapshotReply>(message);
+        // The sender is either outdated or has continued alone too, which its HelloReply shows.
+        if (!is_reply && pair_.is_sole_voter()) return ask_for_proof(from.sender);
         if (std::holds_alternative<raft::ElectionRequest>(message)) note_leaderless(from);
         diagnostics_.arrived(from.sender, message);
         watch_.on_raft_message(from.sender, message);

@@ -93,6 +93,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
       messages_(context_, group_, peers_, sender_,
                 [this](MemberId from, const wire::AppMessage& message) {
                     if (message.address == wire::AppMessage::Address::news) {
+                        if (program_) program_->on_news(message.data.view());
                         news_.arrived(from, message);
                     } else {
                         questions_.arrived(from, message);
@@ -114,8 +115,8 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
               const auto kept = inside_->client_sessions.asked(ask, inside_->driver.applied_term());
               if (kept) client_proxy_.kept(*kept);
           }),
-      inspections_(context_, group_, sender_, proposer_, diagnostics_.elections(), poll_recorder_,
-                   [this] { return publisher_.status(); }) {
+      inspections_(context_, group_, sender_, proposer_, pair_, diagnostics_.elections(),
+                   poll_recorder_, [this] { return publisher_.status(); }) {
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
     context_.lineage.run = stored.run;
@@ -144,6 +145,13 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         started_ = true;
         context_.outbox.post(Started{context_.self, context_.options.name, transport_.endpoint()});
         access_.warn_if_token_is_weak();
+        if (!context_.is_leaderless()) {
+            // The properties survive a rejoin, whose options may differ.
+            Property mark = consensus::tie_breaker_property();
+            if (!context_.options.member.tie_breaker) mark.value.clear();
+            properties_.assign(mark);
+        }
+        apply_readiness();
         if (stored_) recover(std::move(*stored_));
         stored_.reset();
         // Joining a leaderless group needs no peer. Join it before handling any request, so that a
@@ -243,6 +251,7 @@ void GroupLoop::Impl::settle() {
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
     if (finished_) return;
+    pair_.on_turn();
     notice_leader();
     if (inside_) {
         group_.leads() ? inside_->polls.on_turn() : inside_->polls.end_to_lead();
@@ -281,8 +290,10 @@ void GroupLoop::Impl::settle() {
     client_proxy_.publish();
     // Publish the machines before the lease, so that a new lease holder finds all commands there.
     publish_machines();
+    if (program_) program_->on_turn();
     publisher_.publish();
     if (!inside_) return;
+    pair_.complete_requests();
     persist_actions();
     inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
@@ -309,6 +320,11 @@ void GroupLoop::Impl::notice_leader() {
     if (const MemberId leader = watch_.report_leader()) {
         inside_->own_votes.send_all_again();
         inside_->leadership_transfer.follows(leader);
+        if (program_) {
+            program_->on_leader_elected(
+                {group_.epoch(), group_.term()},
+                diagnostics_.elections().why_elected(leader, group_.term()));
+        }
         // Request admission from the new leader at once, because a restarted member cannot propose
         // the component's requests until it is admitted.
         if (!context_.admitted) context_.wake_at(now());
@@ -386,11 +402,13 @@ void GroupLoop::Impl::on_heartbeat() {
         if (const auto why = watch_.check_quorum()) {
             group_.inheritance = inherit(context_, group_, peers_);
             give_up(*why);
-        } else if (!watch_.has_quorum() && !context_.options.spec.durable && watch_.why_overdue() &&
+        } else if (!watch_.has_quorum() && !context_.options.spec.durable &&
+                   !context_.options.spec.pair && watch_.why_overdue() &&
                    majority_has_crashed(group_, peers_)) {
             // A majority has crashed, so this incarnation is lost. But the group can be reset only
             // once enough members have restarted. Cancel the scheduled timed actions now, so that
-            // this member does not perform them alone in the meantime.
+            // this member does not perform them alone in the meantime. The survivor of a pair
+            // keeps them, because it may continue alone.
             armed_actions_.disarm_all(
                 "a majority of the voters crashed after the action was agreed");
             armed_actions_.release_outcomes();
@@ -467,10 +485,11 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
         return context_.outbox.empty() ? base::never : now() + context_.timing().heartbeat;
     }
     if (context_.copy_budget.is_spent()) return now();
-    Nanos next = std::min({context_.housekeeping_at, discovery_.next_deadline(),
-                           failure_detector_.next_deadline(), joining_.next_deadline(),
-                           leaving_.next_deadline(), questions_.next_deadline(),
-                           inspections_.next_deadline(), client_proxy_.next_deadline()});
+    Nanos next = std::min(
+        {context_.housekeeping_at, discovery_.next_deadline(), failure_detector_.next_deadline(),
+         joining_.next_deadline(), leaving_.next_deadline(), questions_.next_deadline(),
+         inspections_.next_deadline(), client_proxy_.next_deadline(), pair_.next_deadline()});
+    if (program_) next = std::min(next, program_->next_deadline());
     // While replayed messages (MemberOptions::replay_from) wait for mailbox space, wake up often,
     // because the component does not signal when it frees space.
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);

@@ -29,6 +29,9 @@ raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
     raft::Options options;
     options.self = context_.self;
     options.token = context_.start().token;
+    // An observer needs tokens to notice that it has followed the other continuation of a pair.
+    if (context_.options.spec.pair && options.token == 0)
+        options.token = static_cast<std::uint32_t>(context_.self.high) | 1;
     options.heartbeat = timing.heartbeat;
     options.election_min = timing.election_min;
     options.election_max = timing.election_max;
@@ -79,6 +82,12 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     // Events up to the persisted applied index are not redelivered, except as requested by
     // replay_from.
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
+    if (const bool is_pair = again.machine->spec().pair; is_pair != context_.options.spec.pair) {
+        return refuse(std::string("the data directory belongs to a group that was founded ") +
+                      (is_pair ? "with" : "without") +
+                      " GroupSpec::pair, which cannot change: start with the former setting, or "
+                      "found a new group in new directories and copy the data into it");
+    }
     context_.log_info("recovered from the data directory: this is run " +
                       std::to_string(context_.run) + ", applied index " +
                       std::to_string(stored.applied));
@@ -273,12 +282,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     const MemberId former = context_.self;
     // An unapplied RaiseEpoch may be committed, and inherit() applies it. If the next
     // incarnation had the same epoch, its change numbers could be below the inherited ones.
-    const auto note_epoch = [this](const consensus::Command& command) {
-        const auto* raise = std::get_if<consensus::RaiseEpoch>(&command);
-        if (raise != nullptr && raise->epoch <= consensus::max_epoch)
-            hold_off_.heard_of(raise->epoch);
-    };
-    group_.for_each_unapplied(note_epoch);
+    hold_off_.heard_of(group_.latest_epoch());
     leave_incarnation();
     group_.shows_last_registry = survives;
     reset_identity();
@@ -304,6 +308,7 @@ void GroupLoop::Impl::leave_incarnation() {
         std::min(group_.epoch() + (last >> consensus::change_index_bits), consensus::max_epoch));
     context_.set_join_problem({});
     poll_recorder_.will_give_up();
+    pair_.left();
     if (inside_) machine_publisher_.publish(inside_->driver.applied_index(), false);
     inside_.reset();
     group_.leave();

@@ -19,11 +19,13 @@
 #include "group/loop/group_loop.h"
 #include "group/loop/incarnation.h"
 #include "group/loop/links.h"
+#include "group/loop/program.h"
 #include "group/machines/machine_publisher.h"
 #include "group/membership/auto_repair.h"
 #include "group/membership/founding.h"
 #include "group/membership/leaderless_group.h"
 #include "group/membership/leaving.h"
+#include "group/membership/pair.h"
 #include "group/membership/peer_discovery.h"
 #include "group/membership/properties.h"
 #include "group/membership/restart_guard.h"
@@ -85,6 +87,7 @@ private:
     void dispatch_frame(const wire::Header& from, const wire::Body& body);
     void take_hello_reply(const wire::Header& from, const wire::HelloReply& reply);
     void meet_rival(const wire::Header& from, const wire::HelloReply& reply, const Peer& peer);
+    void yield_to_other_continuation(const wire::Header& from, const Peer& peer);
     void take_join_request(const wire::Header& from, const wire::JoinRequest& request);
     void take_sync_reply(const wire::Header& from, const wire::SyncReply& reply);
     void connection_closed(io::ConnectionId connection);
@@ -94,6 +97,10 @@ private:
     bool try_command(io::Command& command);
     void stage_if_long(io::Command& command);
     void on_command(io::Command& command, std::unique_ptr<StagedCopy> staged);
+    /// Applies RetainedSettings::readiness, unless that is empty or this member cannot hold the
+    /// lease.
+    void apply_readiness();
+    bool may_hold_lease() const;
     struct Commands;
     bool is_joining_first_group() const;
     bool must_queue(const io::Command& command) const;
@@ -208,6 +215,9 @@ private:
                              }};
     LeaderlessGroup leaderless_{context_, group_, peers_, sender_, failure_detector_};
     Leaving leaving_;
+    Pair pair_{context_, group_,
+               peers_,   failure_detector_,
+               watch_,   [this](const consensus::Command& command) { proposer_.propose(command); }};
     RestartGuard restart_guard_{
         context_,
         group_,
@@ -287,6 +297,7 @@ private:
     KeyComparison key_comparison_{context_,   group_,
                                   peers_,     sender_,
                                   transport_, [this](MemberId id) { return links_.measures(id); }};
+    std::optional<Program> program_;  ///< Empty until the component reports its readiness.
 
     Moment last_turn_{};
     Nanos next_deadline_{};

@@ -24,8 +24,8 @@ std::string outdated_level_message(const std::string& group) {
 }
 
 Admission::Admission(Context& context, const GroupState& group, FrameSender& sender,
-                     FailureDetector& failure_detector, const Peers& peers,
-                     const QuorumWatch& watch, ResizeTracker& sizes, Propose propose)
+                     FailureDetector& failure_detector, Peers& peers, const QuorumWatch& watch,
+                     ResizeTracker& sizes, Propose propose)
     : context_(context),
       group_(group),
       sender_(sender),
@@ -132,12 +132,19 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
-    if (request.self.level < group_.machine->level()) {
+    // Only a member that supports pairs can request that spec.
+    const bool checks_hello = requires_level_7() && !spec.pair;
+    const std::uint16_t announced = newest_level_of(context_, peers_, id);
+    if (request.self.level < std::min(group_.machine->level(), consensus::newest_roster_level) ||
+        (checks_hello && announced != 0 && announced < consensus::level_of_pairs)) {
         refuse(outdated_level_message(context_.options.group));
         context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
-    if (group_.has(id, start.run) || !group_.raft->established()) return;
+    // Until this leader is up to date, a predecessor may have raised the level unnoticed.
+    if (group_.has(id, start.run) || !group_.raft->is_up_to_date()) return;
+    if (checks_hello && announced == 0)
+        return peers_.greet_now(request.self.endpoint, context_.now());
     if (newcomers_.size() >= max_newcomers && !newcomers_.contains(id)) return;
     Newcomer& newcomer = newcomers_[id];
     if (newcomer.first_asked == Nanos{}) newcomer.first_asked = context_.now();
@@ -173,13 +180,14 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     if (context_.now() < newcomer.propose_at) return;
     newcomer.propose_at = context_.now() + context_.timing().election_max;
     context_.audit.record_join(sender_.origin_of(id), request.self.name);
-    propose_(consensus::Join{{id,
-                              request.self.name,
-                              request.self.endpoint,
-                              request.self.role,
-                              {},
-                              start.run,
-                              request.self.level,
+    // Mark a tie-breaker in its Join, so that no poll opens with it in the electorate.
+    std::vector<Property> properties;
+    if (is_tie_breaker(context_, peers_, id)) {
+        adopt_level_7();
+        properties = {consensus::tie_breaker_property()};
+    }
+    propose_(consensus::Join{{id, request.self.name, request.self.endpoint, request.self.role,
+                              std::move(properties), start.run, request.self.level,
                               token_of(context_, start)}});
 }
 
@@ -222,6 +230,7 @@ void Admission::on_heartbeat() {
     for (const MemberRecord& member : group_.roster()) update_record(member, repeats_tokens);
     keep_seats();
     raise_level();
+    if (std::ranges::any_of(group_.roster(), consensus::is_tie_breaker)) adopt_level_7();
     if (!group_.machine->growing()) return;
     if (const auto finish = sizes_.finish(may_seat_all())) propose_(*finish);
 }
@@ -270,6 +279,49 @@ void Admission::propose_level(std::uint16_t level) {
     propose_(consensus::RaiseLevel{level});
 }
 
+/// Returns whether the group is at protocol level 7, or this leader has proposed that level.
+bool Admission::requires_level_7() const {
+    return group_.machine->level() >= consensus::level_of_pairs ||
+           (group_.leads() && adopted_in_ == group_.term());
+}
+
+/// Proposes protocol level 7 if every member has announced it, and no absent voter is known to lack
+/// it. Sends a Hello to each member whose level is unknown. The entry applies unconditionally, so
+/// from then on consider() admits no older member.
+void Admission::adopt_level_7() {
+    if (group_.machine->level() >= consensus::level_of_pairs || !group_.raft->is_up_to_date())
+        return;
+    const bool may_query = context_.now() >= query_levels_at_;
+    if (may_query) query_levels_at_ = context_.now() + context_.timing().election_max;
+    bool is_supported = true;
+    const auto check = [&](const MemberRecord& member) {
+        const std::uint16_t level = newest_level_of(context_, peers_, member.id);
+        if (level == 0 && may_query) peers_.greet_now(sender_.endpoint_of(member), context_.now());
+        is_supported &= level >= consensus::level_of_pairs;
+    };
+    std::ranges::for_each(group_.roster(), check);
+    group_.for_each_unapplied([&](const consensus::Command& command) {
+        if (const auto* join = std::get_if<consensus::Join>(&command)) check(join->member);
+    });
+    for (const MemberId id : group_.raft->configuration().voters) {
+        const std::uint16_t level = newest_level_of(context_, peers_, id);
+        is_supported &= level == 0 || level >= consensus::level_of_pairs;
+    }
+    if (!is_supported) return;
+    // A proposal of a lower level must not delay this one, which has to precede the caller's Join.
+    if (std::exchange(adopted_in_, group_.term()) != group_.term())
+        raise_level_at_ = base::long_ago;
+    propose_level(consensus::level_of_pairs);
+}
+
+/// Returns the other voter of a pair if it is giving up its vote, and this leader is not stopping.
+MemberId Admission::stopping_voter() const {
+    const std::vector<MemberId>& voters = group_.raft->configuration().voters;
+    const auto found =
+        std::ranges::find_if(voters, [this](MemberId id) { return group_.raft->is_stopping(id); });
+    return found == voters.end() || context_.leaving ? MemberId{} : *found;
+}
+
 bool Admission::may_seat_all() const {
     return context_.all_vote && supports_level(group_, peers_, consensus::level_of_fleets);
 }
@@ -310,6 +362,10 @@ void Admission::keep_seats() {
     view.learners = configuration.learners;
     view.witnesses = configuration.witnesses;
     view.caught_up = [&](MemberId id) {
+        // A sole voter's lease would lapse if it needed the promise of a member that makes none.
+        if (context_.options.spec.pair &&
+            (raft.is_stopping(id) || !raft.may_take_over(context_.time, id)))
+            return false;
         return raft.caught_up(context_.time, id) && !peers_.is_dead(id);
     };
     view.seats = configuration.seats;
@@ -328,6 +384,7 @@ void Admission::keep_seats() {
     };
     view.max_seats = max_seats(view.alive);
     view.leader = context_.self;
+    if (context_.options.spec.pair) view.stopping = stopping_voter();
     if (const auto plan = consensus::plan_seats(*group_.machine, view)) {
         // Ignore the result: if Raft rejects the change, the next heartbeat plans it again.
         (void)raft.change_configuration(context_.time, plan->voters, plan->learners,

@@ -28,7 +28,7 @@ public:
     using Propose = std::function<void(const consensus::Command&)>;
     /// Starts the peer timeout of every member of the initial roster now.
     Admission(Context& context, const GroupState& group, FrameSender& sender,
-              FailureDetector& failure_detector, const Peers& peers, const QuorumWatch& watch,
+              FailureDetector& failure_detector, Peers& peers, const QuorumWatch& watch,
               ResizeTracker& sizes, Propose propose);
 
     /// Handles a JoinRequest and replies to it. The leader admits, defers or refuses the sender. A
@@ -56,6 +56,9 @@ private:
     std::uint32_t max_seats(const std::function<bool(MemberId)>& is_alive);
     void propose_level(std::uint16_t level);
     void raise_level();
+    bool requires_level_7() const;
+    void adopt_level_7();
+    MemberId stopping_voter() const;
 
     struct Newcomer {
         Nanos first_asked{};
@@ -67,11 +70,13 @@ private:
     const GroupState& group_;
     FrameSender& sender_;
     FailureDetector& failure_detector_;
-    const Peers& peers_;
+    Peers& peers_;
     const QuorumWatch& watch_;
     ResizeTracker& sizes_;
     Propose propose_;
     Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
+    raft::Term adopted_in_ = 0;  ///< The last term in which this member proposed level 7, or 0.
+    Nanos query_levels_at_ = base::long_ago;  ///< The earliest time for adopt_level_7()'s Hellos.
     /// True if the roster has had a member without support for start tokens since this member last
     /// repeated them.
     bool tokens_were_dropped_ = false;

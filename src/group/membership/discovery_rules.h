@@ -74,6 +74,20 @@ inline bool hears_older_peer(const Context& context, const Peers& peers) {
     });
 }
 
+/// Returns the newest protocol level that the member `id` supports, or 0 if that is unknown.
+inline std::uint16_t newest_level_of(const Context& context, const Peers& peers, MemberId id) {
+    if (id == context.self) return context.options.level;
+    const Peer* peer = peers.find(id);
+    return peer != nullptr ? peer->newest_level : 0;
+}
+
+/// Returns whether the member `id` is known to have MemberOptions::tie_breaker.
+inline bool is_tie_breaker(const Context& context, const Peers& peers, MemberId id) {
+    if (id == context.self) return context.options.member.tie_breaker;
+    const Peer* peer = peers.find(id);
+    return peer != nullptr && peer->tie_breaker;
+}
+
 /// Returns whether this member can take part in a founding.
 inline bool may_found(const Context& context) {
     return context.options.member.role != Role::observer && !context.only_joins;

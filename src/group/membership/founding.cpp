@@ -198,8 +198,8 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     own.sent = context_.time.elapsed;
     own.asked.insert(invited.begin(), invited.end());
     own.highest_epoch = hold_off_.highest_epoch();
-    own.accepted[self] = {self, options.name, sender_.own_endpoint(), options.member.role,
-                          {},   context_.run, options.level,          context_.start().token};
+    own.accepted[self] = {self, options.name, sender_.own_endpoint(),       options.member.role,
+                          {},   context_.run, sender_.introduction().level, context_.start().token};
     own.waiting[self] = hold_off_.withholds(context_.time);
     // The proposer accepts its own founding. Like every member that accepts, it must then support
     // no other founding or leader for election_min.
@@ -291,6 +291,19 @@ void Founding::on_turn() {
     }
 }
 
+/// Marks the tie-breakers among `founders`, which makes the group start at protocol level 7. Marks
+/// none if a founder lacks that level.
+void Founding::mark_tie_breakers(std::vector<MemberRecord>& founders) const {
+    const auto supports_level = [this](const MemberRecord& founder) {
+        return newest_level_of(context_, peers_, founder.id) >= consensus::level_of_pairs;
+    };
+    if (!std::ranges::all_of(founders, supports_level)) return;
+    for (MemberRecord& founder : founders) {
+        if (is_tie_breaker(context_, peers_, founder.id))
+            founder.properties = {consensus::tie_breaker_property()};
+    }
+}
+
 void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     wire::FoundingDone done;
     done.by_all = by_all;
@@ -298,6 +311,7 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     done.founding.epoch = consensus::epoch_after(
         own_->highest_epoch, median_time(context_.clock.realtime(), own_->wall_clocks));
     done.founding.spec = accepted_spec_;
+    mark_tie_breakers(roster);
     done.founding.roster = std::move(roster);
     const std::uint16_t level =
         std::ranges::min_element(done.founding.roster, {}, &MemberRecord::level)->level;

@@ -56,6 +56,8 @@ const Peer* Joining::find_best() const {
     };
     const Peer* best = nullptr;
     for (const auto& [id, peer] : peers_.all()) {
+        // An older leader would overlook GroupSpec::pair, and admit this member to another group.
+        if (context_.options.spec.pair && peer.newest_level < consensus::level_of_pairs) continue;
         if (decides(peer) && (best == nullptr || is_better(peer, *best))) best = &peer;
     }
     return best;

@@ -1,5 +1,7 @@
 #include "group/membership/leaving.h"
 
+#include <algorithm>
+
 namespace quorate::group {
 
 namespace {
@@ -11,7 +13,8 @@ void Leaving::begin(RequestId request, bool stays_member) {
     under_way_ = UnderWay{.request = request,
                           .stays_member = stays_member,
                           .deadline = context_.now() + longest_leave,
-                          .ask_at = context_.now()};
+                          .ask_at = context_.now(),
+                          .gives_up_vote = context_.options.spec.pair};
     context_.log_info(stays_member ? "stopping without giving up membership" : "leaving the group");
 }
 
@@ -31,7 +34,33 @@ bool Leaving::all_know() {
     return false;
 }
 
+/// Returns whether this member of a pair must still wait for the other one to become the sole
+/// voter (docs/internals/pairs.md). Only a leader removes a vote, and never its own, so a leader
+/// first transfers leadership.
+bool Leaving::is_giving_up_vote() {
+    if (!group_.raft || !watch_.is_possible() || context_.now() >= under_way_->deadline)
+        return false;
+    Raft& raft = *group_.raft;
+    const raft::Configuration& configuration = raft.configuration();
+    if (!configuration.is_voter(context_.self)) return false;
+    const bool is_sole_voter = !configuration.joint() && configuration.voters.size() == 1;
+    if (!group_.leads()) return !is_sole_voter && watch_.is_led();
+    if (raft.change_in_progress()) return true;
+    if (is_sole_voter) {
+        // Admission is about to give such a learner the second vote.
+        return std::ranges::any_of(group_.roster(), [&](const MemberRecord& member) {
+            return member.role == Role::member && raft.caught_up(context_.time, member.id) &&
+                   !raft.is_stopping(member.id) && watch_.is_alive(member.id);
+        });
+    }
+    const auto is_stopping = [&raft](MemberId id) { return raft.is_stopping(id); };
+    if (std::ranges::any_of(configuration.voters, is_stopping)) return false;
+    return raft.handing_on() || raft.transfer_leadership(context_.time).ok();
+}
+
 bool Leaving::on_turn() {
+    under_way_->gives_up_vote = under_way_->gives_up_vote && is_giving_up_vote();
+    if (under_way_->gives_up_vote) return false;
     const bool out_of_roster =
         (stays_member() && !needs_entry_) || !group_.raft || !group_.has(context_.self);
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&

@@ -28,9 +28,9 @@ public:
     /// it if peers may have missed this member's last messages. The entry carries the number of
     /// messages sent (Leave::sent), which the peers need to detect the loss.
     void require_entry() { needs_entry_ = true; }
-    /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
-    /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has
-    /// timed out.
+    /// Takes the next step of leaving: in a pair, gives up this member's vote; proposes Leave
+    /// unless this member stays in the roster; and then transfers leadership if it leads. Returns
+    /// true when that is done, is impossible, or has timed out.
     bool on_turn();
     /// Returns the request to complete once this member has left, or 0 if it is not leaving.
     RequestId request() const { return under_way_ ? under_way_->request : 0; }
@@ -39,6 +39,7 @@ public:
     bool stays_member() const { return under_way_ && under_way_->stays_member; }
 
 private:
+    bool is_giving_up_vote();
     bool all_know();
 
     struct UnderWay {
@@ -49,6 +50,9 @@ private:
         /// When the final commit index was broadcast; never if that has not happened yet.
         Moment told_at{.monotonic = base::never};
         Nanos hand_on_deadline = base::never;
+        /// True until is_giving_up_vote() first returns false. Two members that both stop would
+        /// otherwise pass leadership back and forth.
+        bool gives_up_vote = false;
     };
     Context& context_;
     const GroupState& group_;

@@ -77,6 +77,9 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
     standing.other_size = sizes_.other();
     standing.retimings = context_.retimed.count;
     standing.keys_digest = transport_.keys_digest();
+    if (context_.options.level > consensus::newest_roster_level)
+        standing.newest_level = context_.options.level;
+    standing.tie_breaker = context_.options.member.tie_breaker;
     standing.uptime_ms = 0;
     if (!group_.was_inside && started_at_ != base::never) {
         const std::int64_t uptime = (context_.now() - started_at_) / std::chrono::milliseconds(1);
@@ -91,7 +94,11 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
     standing.incarnation = group_.incarnation();
     standing.epoch = group_.machine->founding().epoch;
     standing.recovered = group_.machine->founding().is_recovery();
-    if (group_.raft->commit_index() > 0) standing.token_epoch = group_.epoch();
+    if (group_.raft->commit_index() > 0) {
+        // A restarted member of a pair may have issued tokens of an epoch that it has yet to apply.
+        const bool may_lag = context_.options.spec.pair && !group_.leads();
+        standing.token_epoch = may_lag ? group_.latest_epoch() : group_.epoch();
+    }
     standing.quorum = watch_.has_quorum();
     standing.unused = context_.options.spec.durable && watch_.is_unused();
     standing.leader = group_.leader();

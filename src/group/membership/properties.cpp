@@ -5,7 +5,13 @@
 namespace quorate::group {
 
 void Properties::set(const io::SetProperty& command) {
-    const Property& wanted = command.property;
+    if (assign(command.property)) return context_.done(command.request);
+    context_.failed(command.request, ErrorCode::too_large,
+                    "cannot set property \"" + command.property.name +
+                        "\": a member can have at most 16 properties");
+}
+
+bool Properties::assign(const Property& wanted) {
     const auto at = std::lower_bound(
         own_.begin(), own_.end(), wanted.name,
         [](const Property& each, const std::string& name) { return each.name < name; });
@@ -15,18 +21,13 @@ void Properties::set(const io::SetProperty& command) {
     } else if (known) {
         at->value = wanted.value;
     } else if (!wanted.value.empty()) {
-        if (own_.size() == consensus::max_properties) {
-            context_.failed(command.request, ErrorCode::too_large,
-                            "cannot set property \"" + wanted.name +
-                                "\": a member can have at most 16 properties");
-            return;
-        }
+        if (own_.size() == consensus::max_properties) return false;
         own_.insert(at, wanted);
     }
     again_at_ = base::long_ago;
     has_any_ = true;
     on_heartbeat();
-    context_.done(command.request);
+    return true;
 }
 
 void Properties::on_heartbeat() {

@@ -29,6 +29,9 @@ public:
           propose_(std::move(propose)) {}
 
     void set(const io::SetProperty& command);
+    /// Sets a property, or removes it if the value is empty. Returns false if that would exceed
+    /// consensus::max_properties.
+    bool assign(const Property& wanted);
     void on_heartbeat();
     void met(MemberId id) { send_own_to(id); }
 

@@ -317,8 +317,9 @@ std::optional<std::string> QuorumWatch::reason_to_refound() {
         // Too many voters were declared dead, but a firewall that refuses connections makes live
         // voters look dead too. So abandon the incarnation only if enough members are available to
         // found a new one, or if there is no state to lose. A witness stores no application data,
-        // so it must assume that there is state.
-        const bool is_empty = context_.options.member.role != Role::witness && !holds_state(group_);
+        // so it must assume that there is state. A member of a pair may yet continue alone.
+        const bool is_empty = context_.options.member.role != Role::witness &&
+                              !context_.options.spec.pair && !holds_state(group_);
         return founders.suffice || is_empty ? why : std::nullopt;
     }
     // This member abandons its incarnation only after enough founders have been available for the

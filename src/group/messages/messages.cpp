@@ -60,7 +60,7 @@ void Messages::send(MemberId to, wire::AppMessage::Address address, RequestId re
     }
     batch->bytes += data.size();
     context_.copy_budget.charge(data.size());
-    batch->requests.push_back(request);
+    if (request != 0) batch->requests.push_back(request);
     batch->messages.push_back({address, context_.message_time(), std::move(data)});
     if (batch->bytes >= batch_bytes) {
         flush(*batch);

@@ -36,7 +36,8 @@ public:
     /// Returns an error if `to` cannot receive a direct message, otherwise nullopt.
     std::optional<Error> check_receiver(MemberId to) const;
     /// Adds a message to the batch for `to`, or for the whole group if `to` is empty. `request`
-    /// completes when the batch is flushed, and fails if a receiver's send queue is full.
+    /// completes when the batch is flushed, and fails if a receiver's send queue is full. It is 0
+    /// if no request waits for the message.
     void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data);
     void flush();
     /// Sends `message` immediately in its own frame, after flushing the batch for `to`. Returns

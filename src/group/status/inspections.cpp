@@ -148,6 +148,8 @@ void Inspections::take_up(const Waiting& next) {
             return respond(read(next.from.sender, question, next.origin));
         case wire::Inspect::Subject::change:
             return change(next.from, question, next.origin);
+        case wire::Inspect::Subject::continue_alone:
+            return continue_alone(next.from, question, next.origin);
     }
 }
 
@@ -248,8 +250,9 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
     return page;
 }
 
-void Inspections::change(const wire::Header& from, const wire::Inspect& question,
-                         const Origin& origin) {
+/// Registers a request that must take effect at most once. Returns false if it is a duplicate, or
+/// cannot be registered.
+bool Inspections::is_new_change(const wire::Header& from, const wire::Inspect& question) {
     if (last_sweep_at_ + sweep_interval <= context_.now()) {
         last_sweep_at_ = context_.now();
         std::erase_if(change_requests_, [&](const auto& visitor) {
@@ -263,7 +266,7 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
     const std::uint64_t former = std::exchange(latest_[from.sender], question.nonce);
     const auto heard = change_requests_.find(former);
     if (former != question.nonce && heard != change_requests_.end()) heard->second.outcome.reset();
-    if (question.nonce == 0 || change_requests_.size() >= max_visitors) return;
+    if (question.nonce == 0 || change_requests_.size() >= max_visitors) return false;
     const auto [at, fresh] = change_requests_.try_emplace(
         question.nonce, ChangeRequest{from.sender, question.reply_to, context_.now(), {}});
     ChangeRequest& visitor = at->second;
@@ -272,8 +275,27 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
         // The request is a duplicate or a retry, so do not propose it again. Resend its result if
         // that is known.
         if (visitor.outcome) answer(visitor.id, visitor.reply_to, question.nonce, *visitor.outcome);
-        return;
     }
+    return fresh;
+}
+
+void Inspections::continue_alone(const wire::Header& from, const wire::Inspect& question,
+                                 const Origin& origin) {
+    if (!is_new_change(from, question)) return;
+    const auto respond = [this, origin, nonce = question.nonce](std::optional<Error> error) {
+        context_.audit.record(origin, error ? "did not continue alone" : "continued alone");
+        changed(nonce, RequestDone{0, std::move(error), 0, {}});
+    };
+    const MemberOptions& member = context_.options.member;
+    if (!member.registry_needs_key || member.security.enabled())
+        return pair_.continue_alone(respond);
+    respond(Error{ErrorCode::no_access,
+                  "the queried member accepts no order without a key: give its group keys"});
+}
+
+void Inspections::change(const wire::Header& from, const wire::Inspect& question,
+                         const Origin& origin) {
+    if (!is_new_change(from, question)) return;
     auto problem = check_registry_available();
     if (!problem) problem = proposer_.check_can_commit();
     if (!problem) {

@@ -15,6 +15,7 @@
 #include "base/send_window.h"
 #include "group/core/frame_sender.h"
 #include "group/log/proposer.h"
+#include "group/membership/pair.h"
 #include "group/status/election_recorder.h"
 #include "group/voting/recent_polls.h"
 
@@ -23,12 +24,13 @@ namespace quorate::group {
 class Inspections {
 public:
     Inspections(Context& context, const GroupState& group, FrameSender& sender, Proposer& proposer,
-                const ElectionRecorder& elections, const RecentPolls& polls,
+                Pair& pair, const ElectionRecorder& elections, const RecentPolls& polls,
                 std::function<GroupStatus()> status)
         : context_(context),
           group_(group),
           sender_(sender),
           proposer_(proposer),
+          pair_(pair),
           elections_(elections),
           polls_(polls),
           status_(std::move(status)) {}
@@ -49,8 +51,8 @@ public:
     const std::map<std::string, Nanos>& askers();
 
 private:
-    /// A client's request to change the registry. It is kept for a while after the response, so
-    /// that a duplicate is not applied twice.
+    /// A client's request to change the registry, or to continue alone. It is kept for a while
+    /// after the response, so that a duplicate is not applied twice.
     struct ChangeRequest {
         MemberId id;
         std::string reply_to;
@@ -79,12 +81,16 @@ private:
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                 decltype(wire::Inspection::answer) answer, const Origin& origin = {});
     wire::RegistryPage read(MemberId asker, const wire::Inspect& question, const Origin& origin);
+    bool is_new_change(const wire::Header& from, const wire::Inspect& question);
+    void continue_alone(const wire::Header& from, const wire::Inspect& question,
+                        const Origin& origin);
     void change(const wire::Header& from, const wire::Inspect& question, const Origin& origin);
 
     Context& context_;
     const GroupState& group_;
     FrameSender& sender_;
     Proposer& proposer_;
+    Pair& pair_;
     const ElectionRecorder& elections_;
     const RecentPolls& polls_;
     std::function<GroupStatus()> status_;

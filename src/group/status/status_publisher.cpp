@@ -29,7 +29,6 @@ GroupStatus StatusPublisher::status() const {
     return status;
 }
 
-/// Overwrites `status` in place, so that its vectors and strings reuse their memory.
 void StatusPublisher::write(GroupStatus& status) const {
     const Raft* raft = group_.raft.get();
     status.id = context_.self;
@@ -66,6 +65,8 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.waiting_for = waiting_for_();
     status.other_leader = context_.other_leader;
     status.keys_differ = context_.keys_differ;
+    status.pair = context_.options.spec.pair;
+    status.silent_peer = context_.silent_peer;
     status.protocol_level = group_.machine ? group_.machine->level() : std::uint16_t{0};
     status.oldest_release = group_.machine ? group_.machine->oldest_release() : std::string_view();
     status.may_fail = seats_.may_fail();

@@ -40,6 +40,8 @@ public:
           waiting_for_(std::move(waiting_for)) {}
 
     GroupStatus status() const;
+    /// Overwrites `status` in place, so that its vectors and strings reuse their memory.
+    void write(GroupStatus& status) const;
     void publish();
     /// Updates the number of tolerable failures if this member leads and its log has a new
     /// configuration. Call before Raft builds its outgoing messages, which carry that number.
@@ -48,7 +50,6 @@ public:
     void withdraw_lease(Nanos until = base::long_ago);
 
 private:
-    void write(GroupStatus& status) const;
     void notice_other_token();
     void show_registry();
     void show_lease(Nanos until);

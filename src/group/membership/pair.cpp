@@ -1,0 +1,221 @@
+#include "group/membership/pair.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "consensus/epochs.h"
+
+namespace quorate::group {
+
+namespace {
+
+/// Returns 0 for one member of a pair, and 1 for the other.
+unsigned side_of(MemberId self, MemberId other) {
+    return self < other ? 0 : 1;
+}
+
+/// Returns the next epoch after `highest` whose parity is that of `side`. Ignores the date, so that
+/// the epoch stays below that of a later founding by members that know no epoch.
+std::uint64_t next_epoch_of(unsigned side, std::uint64_t highest) {
+    const std::uint64_t next = consensus::epoch_after(highest, {});
+    return next % 2 == side ? next : consensus::epoch_after(next, {});
+}
+
+}  // namespace
+
+bool Pair::is_sole_voter() const {
+    if (!context_.options.spec.pair || !group_.raft) return false;
+    return group_.raft->is_voter() && !other_voter();
+}
+
+/// Returns a voter other than this member, or an empty id if there is none.
+MemberId Pair::other_voter() const {
+    const raft::Configuration& configuration = group_.raft->configuration();
+    for (const auto* half : {&configuration.voters, &configuration.outgoing}) {
+        for (const MemberId id : *half) {
+            if (id != context_.self) return id;
+        }
+    }
+    return {};
+}
+
+/// Returns whether this member's log is known to hold every committed entry. The entry at the
+/// applied index is no older than this process's Join, and has committed with this member as a
+/// voter. The other member cannot commit alone until this log removes the vote, unless it is told
+/// that this machine is off.
+bool Pair::holds_every_write() const {
+    if (!group_.raft || !context_.admitted) return false;
+    const raft::Index applied = group_.raft->handed_out();
+    return applied > 0 && group_.raft->log().keeps_vote_since(applied, context_.self);
+}
+
+bool Pair::holds_lease() const {
+    return context_.time.elapsed < group_.raft->lease_until();
+}
+
+/// Returns the time of the other voter's last frame, or the end of this member's last stall.
+Nanos Pair::silent_since() const {
+    return std::max(failure_detector_.last_heard_at(other_voter()), context_.stall_ended_at);
+}
+
+std::optional<Error> Pair::find_refusal() const {
+    if (!context_.options.spec.pair || context_.options.member.role != Role::member) {
+        return Error{ErrorCode::bad_argument,
+                     "only a full member of a pair can continue alone: this member is an observer, "
+                     "or its group lacks GroupSpec::pair"};
+    }
+    if (context_.leaving) return Error{ErrorCode::left, "this member is leaving the group"};
+    if (is_sole_voter() || holds_every_write()) return std::nullopt;
+    return Error{ErrorCode::refused,
+                 std::string("this member cannot continue alone, because it may lack acknowledged "
+                             "writes: it has not been a voter beside the other member since it "
+                             "started. Start the other member") +
+                     (context_.run > 0 ? ". Only if that member's data is permanently lost, see "
+                                         "`quorate recover --help`"
+                                       : "")};
+}
+
+void Pair::continue_alone(Completion done) {
+    if (auto refusal = find_refusal()) return done(std::move(refusal));
+    if (!pending_) pending_ = Pending{{}, context_.now(), is_sole_voter()};
+    pending_->completions.push_back(std::move(done));
+}
+
+void Pair::on_turn() {
+    if (!context_.options.spec.pair || !group_.raft) return;
+    if (pending_) advance(*pending_);
+    const raft::Index index = group_.raft->configuration_index();
+    if (std::exchange(configuration_index_, index) != index || configured_at_ == base::never)
+        configured_at_ = context_.now();
+    update_silent_peer();
+}
+
+void Pair::update_silent_peer() {
+    const bool is_silent = !context_.leaving && other_voter() &&
+                           silent_since() + context_.timing().election_max <= context_.now() &&
+                           holds_every_write();
+    const Peer* peer = is_silent ? peers_.find(other_voter()) : nullptr;
+    const std::string_view name = peer != nullptr ? peer->intro.name : std::string_view();
+    if (name == context_.silent_peer) return;
+    context_.silent_peer = name;
+    context_.status_changed();
+}
+
+void Pair::advance(Pending& pending) {
+    const Nanos now = context_.now();
+    if (now >= pending.since + request_timeout) {
+        return finish(pending.has_continued
+                          ? Error{ErrorCode::unknown_outcome,
+                                  "this member continues alone, but has no lease after about 5 s: "
+                                  "check its disk"}
+                          : Error{ErrorCode::timeout,
+                                  "the other member's lease has not ended after about 5 s: retry"});
+    }
+    // The other member may have given up its vote meanwhile.
+    pending.has_continued |= is_sole_voter();
+    if (pending.has_continued) return;
+    if (const auto refusal = find_refusal()) return finish(refusal);
+    const MemberId other = other_voter();
+    // A frame that was in transit during the call disproves nothing.
+    if (failure_detector_.last_heard_at(other) > pending.since + context_.timing().election_min) {
+        return finish(Error{ErrorCode::refused,
+                            "this member cannot continue alone, because the other member is "
+                            "running: stop it, or switch its machine off"});
+    }
+    if (now < silent_since() + context_.longest_lease()) return;
+    const unsigned side = side_of(context_.self, other);
+    const consensus::RaiseEpoch raise{next_epoch_of(side, group_.latest_epoch())};
+    pending.has_continued =
+        group_.raft->continue_alone(context_.time, side, consensus::encode(raise));
+    context_.wake_at(now + std::chrono::milliseconds(pending.has_continued ? 0 : 1));
+    if (!pending.has_continued) return;
+    context_.log_warning("continuing alone in epoch " + std::to_string(raise.epoch) +
+                         ", because the other member's machine is stated to be off");
+    failure_detector_.declare_dead(other, "its machine is stated to be off");
+}
+
+void Pair::complete_requests() {
+    if (pending_ && pending_->has_continued && group_.raft->is_up_to_date() && holds_lease() &&
+        watch_.has_confirmed_quorum())
+        finish(std::nullopt);
+}
+
+void Pair::finish(const std::optional<Error>& error) {
+    const std::vector<Completion> completions = std::move(pending_->completions);
+    pending_.reset();
+    for (const Completion& done : completions) done(error);
+}
+
+void Pair::left() {
+    context_.silent_peer.clear();
+    configured_at_ = base::never;
+    if (!pending_) return;
+    finish(Error{context_.leaving ? ErrorCode::left : ErrorCode::lost,
+                 "this member left its group or incarnation before it held the lease alone"});
+}
+
+Nanos Pair::next_deadline() const {
+    if (!context_.options.spec.pair || !group_.raft || !other_voter()) return base::never;
+    Nanos next = base::never;
+    const auto consider = [&](Nanos silence) {
+        const Nanos due = silent_since() + silence;
+        if (due > context_.now()) next = std::min(next, due);
+    };
+    consider(context_.timing().election_max);
+    if (pending_) consider(context_.longest_lease());
+    return next;
+}
+
+bool Pair::is_rival(MemberId id, const Peer& peer, Nanos asked_at) const {
+    if (!context_.options.spec.pair || !peer.standing.lease || peer.standing.leader != id)
+        return false;
+    // A reply from before the latest configuration may describe this member's own predecessor.
+    const Raft& raft = *group_.raft;
+    return raft.configuration_index() == configuration_index_ && asked_at >= configured_at_ &&
+           !raft.configuration().is_voter(id) && (is_sole_voter() || holds_lease());
+}
+
+bool Pair::yields_to(MemberId id, const Peer& rival, Nanos led_for) {
+    const Timing& timing = context_.timing();
+    if (std::exchange(reported_rival_, id) != id) {
+        context_.log_warning("split detected: " + rival.intro.name + " at " + rival.intro.endpoint +
+                             " holds a lease without this member, so one of the two must stop");
+        context_.outbox.post(Split{group_.incarnation(), group_.incarnation()});
+    }
+    if (HelloTarget* target = peers_.find_greeting(rival.intro.endpoint)) {
+        target->urgent = true;
+        target->next_at = std::min(target->next_at, target->sent_at + timing.heartbeat);
+    }
+    const std::uint64_t ours = group_.latest_epoch();
+    const std::uint64_t theirs = rival.standing.token_epoch;
+    if (!context_.admitted && !group_.leads()) {
+        // This process has not acted yet, so it must not displace a running member.
+        group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);
+        return ours <= theirs;
+    }
+    // The margin exceeds the age of a reply, so that at most one member counts as the senior.
+    const Nanos theirs_led_for = rival.standing.seniority.value_or(wire::Seniority{}).led_for;
+    const bool is_senior = led_for - timing.peer_timeout > theirs_led_for;
+    if (ours < theirs && !is_senior) return true;
+    if (ours <= theirs && (is_senior || context_.self < id)) raise_epoch_above(id, theirs);
+    return false;
+}
+
+void Pair::note_epoch(MemberId id, const wire::Standing& theirs) {
+    if (!context_.options.spec.pair || !group_.leads() || theirs.leader ||
+        theirs.incarnation != group_.incarnation() || group_.raft->configuration().is_voter(id))
+        return;
+    if (theirs.token_epoch > group_.latest_epoch()) raise_epoch_above(id, theirs.token_epoch);
+}
+
+void Pair::raise_epoch_above(MemberId rival, std::uint64_t epoch) {
+    const std::uint64_t ours = group_.latest_epoch();
+    const std::uint64_t raised =
+        next_epoch_of(side_of(context_.self, rival), consensus::covering_epoch(ours, epoch));
+    if (!group_.leads() || raised <= ours) return;
+    context_.log_info("raising the epoch to " + std::to_string(raised) +
+                      ", because the other member of the pair has also continued alone");
+    propose_(consensus::RaiseEpoch{raised});
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,88 @@
+// Lets a member of a pair continue alone, and decides which member yields if both have continued
+// (docs/internals/pairs.md). Leaving and Admission move the vote when a member stops or returns.
+//
+//   pair.continue_alone(done);   // the operator states that the other machine is off
+//   pair.on_turn();              // every loop iteration: continues once the other has been silent
+//   pair.complete_requests();    // after the lease has been published
+//
+// Outside a pair, it only refuses requests. Owned by a single GroupLoop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "group/membership/quorum_watch.h"
+
+namespace quorate::group {
+
+class Pair {
+public:
+    using Propose = std::function<void(const consensus::Command&)>;
+    /// Receives the outcome of continue_alone(): an error, or nullopt for success.
+    using Completion = std::function<void(std::optional<Error>)>;
+
+    Pair(Context& context, const GroupState& group, Peers& peers, FailureDetector& failure_detector,
+         const QuorumWatch& watch, Propose propose)
+        : context_(context),
+          group_(group),
+          peers_(peers),
+          failure_detector_(failure_detector),
+          watch_(watch),
+          propose_(std::move(propose)) {}
+
+    /// Implements Group::continue_alone(). Calls `done` exactly once, possibly before it returns.
+    void continue_alone(Completion done);
+    /// Advances the pending requests, and updates Context::silent_peer.
+    void on_turn();
+    /// Completes the pending requests if this member has continued and holds Raft's lease.
+    void complete_requests();
+    Nanos next_deadline() const;
+    /// Fails the pending requests. Call it when this member leaves its incarnation.
+    void left();
+
+    /// Returns whether this member is the only voter of a pair. Its log then holds acknowledged
+    /// writes that no other log may hold, so it must follow no other leader.
+    bool is_sole_voter() const;
+    /// Returns whether a HelloReply of this incarnation comes from another continuation. The Hello
+    /// was sent at `asked_at`.
+    bool is_rival(MemberId id, const Peer& peer, Nanos asked_at) const;
+    /// Handles a rival's reply. `led_for` is this member's AgeTracker::led_for(). Returns true if
+    /// this member must yield.
+    bool yields_to(MemberId id, const Peer& rival, Nanos led_for);
+    /// Raises the epoch if the member `id` has no lease, but has issued higher tokens.
+    void note_epoch(MemberId id, const wire::Standing& theirs);
+
+private:
+    /// The pending calls of continue_alone(). A later call shares the state of the first.
+    struct Pending {
+        std::vector<Completion> completions;
+        Nanos since{};
+        bool has_continued = false;
+    };
+
+    MemberId other_voter() const;
+    bool holds_every_write() const;
+    bool holds_lease() const;
+    Nanos silent_since() const;
+    std::optional<Error> find_refusal() const;
+    void update_silent_peer();
+    void advance(Pending& pending);
+    void finish(const std::optional<Error>& error);
+    void raise_epoch_above(MemberId rival, std::uint64_t epoch);
+
+    Context& context_;
+    const GroupState& group_;
+    Peers& peers_;
+    FailureDetector& failure_detector_;
+    const QuorumWatch& watch_;
+    Propose propose_;
+    std::optional<Pending> pending_;
+    /// The index of the latest configuration, and when on_turn() first saw it.
+    raft::Index configuration_index_ = 0;
+    Nanos configured_at_ = base::never;
+    MemberId reported_rival_;  ///< The last rival for which Split was posted.
+};
+
+}  // namespace quorate::group

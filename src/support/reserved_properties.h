@@ -1,0 +1,11 @@
+// The names of the member properties that Quorate itself sets.
+#pragma once
+
+namespace quorate::support {
+
+/// Present on a member with MemberOptions::tie_breaker.
+inline constexpr const char* tie_breaker_property = "quorate.tie_breaker";
+/// The state of the member's program (standby/program_status.h).
+inline constexpr const char* program_property = "quorate.program";
+
+}  // namespace quorate::support
