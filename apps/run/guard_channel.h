@@ -59,11 +59,14 @@ struct ProgramPlan {
     Duration health_interval{};
     std::string on_redundancy_lost;
     std::string on_redundancy_restored;
+    std::string fence;
+    Duration fence_delay{};
     Inheritance inheritance;
     // The member process fills in the following fields before it starts a guard:
     std::string group;
     std::string member;
     std::string endpoint;
+    std::string silent_peer;  ///< set only for a monitor that must run `fence` (fence.h)
     /// True if the previous guard died during an activation or the --on-standby command after it,
     /// so this guard must first run --on-standby.
     bool owes_standby = false;

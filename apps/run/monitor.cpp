@@ -37,6 +37,7 @@ public:
     Monitor(GuardChannel line, const ProgramPlan& plan) : line_(std::move(line)), plan_(plan) {}
 
     void run() {
+        if (fences()) start_hook("--fence", plan_.fence, {{"QUORATE_PEER", plan_.silent_peer}});
         while (line_.is_open()) {
             follow_check();
             follow_hook();
@@ -45,6 +46,8 @@ public:
     }
 
 private:
+    bool fences() const { return !plan_.silent_peer.empty(); }
+
     void follow_check() {
         const Duration now = boot_time();
         if (check_ && (check_->status || now >= check_due_)) {
@@ -72,6 +75,8 @@ private:
                     report_with(GuardReport::Kind::trouble,
                                 hook_problem(hook_option_, hook_->status, plan_.hook_timeout)));
                 hook_.reset();
+            } else if (fences()) {
+                line_.send_message(GuardReport{GuardReport::Kind::trouble});
             }
         }
         if (!order_ || hook_due_ != never) return;
@@ -80,10 +85,14 @@ private:
         const std::string& command =
             restored ? plan_.on_redundancy_restored : plan_.on_redundancy_lost;
         if (command.empty()) return;
-        start(hook_, command,
-              {{"QUORATE_REDUNDANCY", std::string(to_string(order.redundancy))},
-               {"QUORATE_PROBLEM", order.problem.data()}});
-        hook_option_ = restored ? "--on-redundancy-restored" : "--on-redundancy-lost";
+        start_hook(restored ? "--on-redundancy-restored" : "--on-redundancy-lost", command,
+                   {{"QUORATE_REDUNDANCY", std::string(to_string(order.redundancy))},
+                    {"QUORATE_PROBLEM", order.problem.data()}});
+    }
+
+    void start_hook(const char* option, const std::string& command, Job::Variables variables) {
+        start(hook_, command, std::move(variables));
+        hook_option_ = option;
         hook_due_ = boot_time() + plan_.hook_timeout;
     }
 

@@ -1,6 +1,6 @@
 // The monitor process of `quorate run`. It runs --health-check periodically, and the redundancy
 // hooks on request. These commands get their own process, because starting them from the member or
-// the guard could delay a lease renewal or a deadline.
+// the guard could delay a lease renewal or a deadline. Each run of --fence has a separate monitor.
 #pragma once
 
 #include <optional>
@@ -22,7 +22,8 @@ struct MonitorOrder {
 bool needs_monitor(const ProgramPlan& plan);
 
 /// Runs the monitor until the member closes `line`. Sends the GuardReports `health` and `trouble`.
-/// Throws std::system_error.
+/// If ProgramPlan::silent_peer is set, runs the fence command at once, and sends one `trouble` when
+/// it has ended. That message is empty if it succeeded. Throws std::system_error.
 void run_monitor(GuardChannel line, ProgramPlan plan);
 
 }  // namespace quorate::apps

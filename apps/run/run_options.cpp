@@ -17,6 +17,7 @@ OptionGroups run_options() {
 }
 
 constexpr Duration default_shutdown = std::chrono::seconds(5);
+constexpr Duration default_fence_delay = std::chrono::seconds(2);
 
 /// The options whose values are shell commands.
 constexpr std::pair<const char*, std::string ProgramPlan::*> command_options[] = {
@@ -24,6 +25,7 @@ constexpr std::pair<const char*, std::string ProgramPlan::*> command_options[] =
     {"on-standby", &ProgramPlan::on_standby},
     {"on-redundancy-lost", &ProgramPlan::on_redundancy_lost},
     {"on-redundancy-restored", &ProgramPlan::on_redundancy_restored},
+    {"fence", &ProgramPlan::fence},
     {"health-check", &ProgramPlan::health_check}};
 
 /// Returns the shell command given to `option`, or std::nullopt if there is none, and replaces it
@@ -83,6 +85,15 @@ void take_program(const Values& values, ProgramPlan& plan) {
     plan.start_within = milliseconds_in(values, "start-within");
 }
 
+void take_fence_delay(const Values& values, const GroupSpec& spec, ProgramPlan& plan) {
+    if (values.has("fence") && !spec.pair)
+        refuse("fence", "requires --pair: any other group continues with its majority");
+    plan.fence_delay = default_fence_delay;
+    if (!values.has("fence-delay")) return;
+    if (!values.has("fence")) refuse("fence-delay", "requires --fence");
+    plan.fence_delay = milliseconds_in(values, "fence-delay");
+}
+
 void fit_member(const Values& values, GroupOptions& group) {
     if (group.spec.kind != Kind::coordinated)
         refuse("kind", "must be coordinated: other kinds of group have no leader and no lease");
@@ -90,6 +101,11 @@ void fit_member(const Values& values, GroupOptions& group) {
     if (member.role != Role::member) {
         refuse("role",
                "must be member: an observer or witness never holds the lease; start it with "
+               "quorate member instead");
+    }
+    if (member.tie_breaker) {
+        refuse("tie-breaker",
+               "is not for quorate run: a tie-breaker never holds the lease; start it with "
                "quorate member instead");
     }
     // `quorate run` needs these minimums for its own requests, such as resigning or writing a full
@@ -141,6 +157,7 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
         if (auto text = take_command(own, std::string("--") + option))
             commands.emplace_back(command, std::move(*text));
     }
+    bool has_fence = false;
     MemberUsage usage = parse_member_options(
         own, run_options().together(), [&](const Values& values, GroupOptions& group) {
             if (values.map["clean-up"].as<bool>() && !options.only_cleans_up)
@@ -149,6 +166,8 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
                        "prevent the program from ever starting");
             fit_member(values, group);
             take_program(values, options.program);
+            take_fence_delay(values, group.spec, options.program);
+            has_fence = values.has("fence");
             take_stop_times(values, group.spec.timing, options);
             options.once = values.map["once"].as<bool>();
             options.preempt_after =
@@ -163,6 +182,9 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
                         " groups: choose one with --group"};
     options.program.group = options.member.groups.front().name();
     for (const auto& [command, text] : commands) options.program.*command = text;
+    // The shell reports success for an empty command, such as an unset variable.
+    if (has_fence && options.program.fence.find_first_not_of(" \t\n") == std::string::npos)
+        return BadUsage{"--fence is empty: give a command that switches the other machine off"};
     return options;
 }
 
@@ -196,6 +218,8 @@ Manual run_manual() {
              {"The environment of the redundancy hooks",
               "  QUORATE_REDUNDANCY             good, degraded, or down (no program is active)\n"
               "  QUORATE_PROBLEM                a description, such as \"no standby is ready\"\n"},
+             {"The environment of --fence",
+              "  QUORATE_PEER                   the --name of the member to switch off\n"},
              {"Examples",
               "  # Run a program in a group of one member. Ctrl-C stops it.\n"
               "  quorate run --group solo.A --size 1 -- sleep 3600\n"

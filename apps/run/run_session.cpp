@@ -59,6 +59,7 @@ int RunSession::run() {
         if (groups_.leaving()) exit();  // the group refused this member, or its disk failed
         reap_orphans();
         supervise_guard();
+        fence_.update(session().group());
         follow_group();
         supervise_monitor();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
@@ -74,11 +75,12 @@ int RunSession::run() {
 
 void RunSession::wait() {
     enum { from_signals, from_watchdog };
-    std::array<pollfd, 8> all{{{signals_, POLLIN, 0},
+    std::array<pollfd, 9> all{{{signals_, POLLIN, 0},
                                {manager_.watchdog(), POLLIN, 0},
                                {session().group().descriptor(), POLLIN, 0},
                                {guard_ && !draining_ ? guard_->descriptor() : -1, POLLIN, 0},
                                {monitor_.descriptor(), POLLIN, 0},
+                               {fence_.descriptor(), POLLIN, 0},
                                {output_.events().waits_for(), POLLOUT, 0},
                                {output_.errors().waits_for(), POLLOUT, 0},
                                {manager_.waits_for(), POLLOUT, 0}}};
@@ -97,6 +99,7 @@ void RunSession::wait() {
     const Duration now = boot_time();
     if (candidacy_.rests_until() > now) pause = std::min(pause, candidacy_.rests_until() - now);
     pause = std::clamp<Duration>(reporter_.next_update_at() - now, {}, pause);
+    pause = std::clamp<Duration>(fence_.next_update_at() - now, {}, pause);
     if (draining_ || (guard_ && !guard_->is_open())) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
@@ -127,6 +130,7 @@ void RunSession::take_events() {
 
 void RunSession::exit() {
     if (std::exchange(exits_, true)) return;
+    fence_.stop();
     if (guard_) guard_->send_message(GuardOrder{GuardOrder::Kind::exit});
     if (!may_act()) decline();
     if (state_ == LeaseState::granted && !planned_)

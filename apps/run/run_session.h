@@ -8,6 +8,7 @@
 #include "apps/member/member_groups.h"
 #include "apps/member/service_manager.h"
 #include "apps/run/connection_tracker.h"
+#include "apps/run/fence.h"
 #include "apps/run/processes.h"
 #include "apps/run/reporter.h"
 #include "apps/run/run_options.h"
@@ -86,6 +87,7 @@ private:
     Descendants descendants_;
     Candidacy candidacy_;
     Reporter reporter_;
+    Fence fence_{plan_, output_};
     std::optional<SharedState> shared_;     ///< set by join()
     std::optional<Succession> succession_;  ///< set by join()
 
