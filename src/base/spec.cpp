@@ -90,11 +90,15 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
                      "membership) has no "
                      "replicated state to store"};
     }
-    if (spec.pair && (spec.size != 2 || spec.seats() != 2 || spec.kind != Kind::coordinated)) {
+    if (spec.pair && spec.size != 2) {
         return Error{ErrorCode::bad_argument,
-                     "GroupSpec::pair requires a coordinated group in which two members vote: set "
-                     "GroupSpec::size (" +
+                     "GroupSpec::pair requires two members: set GroupSpec::size (" +
                          std::to_string(spec.size) + ") to 2"};
+    }
+    if (spec.pair && (spec.seats() != 2 || spec.kind != Kind::coordinated)) {
+        return Error{ErrorCode::bad_argument,
+                     "GroupSpec::pair requires that both members vote: leave GroupSpec::kind and "
+                     "GroupSpec::max_voters at their defaults"};
     }
     if (auto problem = find_problem(spec.timing)) return problem;
     if (spec.refound_after) return find_problem(*spec.refound_after, spec.timing);

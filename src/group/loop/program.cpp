@@ -12,6 +12,6 @@ void Program::on_news(std::string_view) {}
 void Program::on_leader_elected(FencingToken, ElectionTrigger) {}
 void Program::on_planned_stop(const char*) {}
 void Program::on_turn() {}
-Nanos Program::next_deadline() const { return never; }
+Nanos Program::next_deadline() const { return base::never; }
 
 }  // namespace quorate::group
