@@ -1,4 +1,4 @@
-# Checks the spin models of how members found and abandon incarnations.
+# Checks the spin models of how members found and abandon incarnations, and of pairs.
 function(model_test name)
   add_test(NAME model.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${ARGN})
   set_tests_properties(model.${name} PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
@@ -22,3 +22,17 @@ model_test(a_split_with_an_older_member verdicts holds -DOLD_MEMBER)
 model_test(two_rankings_can_end_both_sides verdicts one_survives -DEACH_DECIDES)
 model_test(a_hasty_new_leader_can_end_both_sides verdicts one_survives -DNO_WAIT)
 model_test(conceding_to_an_older_member_ends_both_sides verdicts one_survives -DOLD_MEMBER -DIGNORE_VERSIONS)
+
+model_test(a_pair_with_a_fence pairs holds -DEPOCHS=3 -DCLEAN_STOPS)
+model_test(a_pair_after_a_false_statement pairs holds -DEPOCHS=3 -DFALSE_STATEMENTS)
+function(broken_pair_test name property)
+  model_test(${name} pairs ${property} -DEPOCHS=3 -DPROPERTY=${property} ${ARGN})
+endfunction()
+broken_pair_test(continuing_after_a_restart_lets_an_outdated_member_lead leader_is_current -DTRUST_THE_DISK)
+broken_pair_test(continuing_after_giving_up_the_vote_loses_a_write writes_survive -DCLEAN_STOPS -DIGNORE_REMOVAL)
+broken_pair_test(taking_the_vote_in_one_step_allows_two_leases one_lease -DCLEAN_STOPS -DNO_JOINT_CONSENSUS)
+broken_pair_test(starting_without_the_other_ignores_the_last_voter last_voter_starts -DSTART_WITHOUT_THE_OTHER)
+broken_pair_test(a_leader_without_a_vote_ends_the_last_voter none_yields -DCLEAN_STOPS -DRIVAL_WITHOUT_A_VOTE)
+broken_pair_test(obeying_a_rival_overwrites_a_write writes_survive -DFALSE_STATEMENTS -DOBEY_A_RIVAL)
+broken_pair_test(continuations_in_one_epoch_share_tokens tokens_differ -DFALSE_STATEMENTS -DSAME_EPOCH)
+broken_pair_test(yielding_by_seniority_can_end_both_members one_survives -DFALSE_STATEMENTS -DJUNIOR_YIELDS)
