@@ -104,7 +104,9 @@ void PeerDiscovery::write_standing(wire::Standing& standing) const {
     standing.leader = group_.leader();
     if (standing.leader == context_.self) {
         standing.leader_endpoint = sender_.own_endpoint();
-        standing.lease = context_.time.elapsed < group_.raft->lease_until();
+        // A leader that is committing the removal of its own vote is no rival of the sole voter.
+        const bool is_retiring = context_.options.spec.pair && !group_.raft->is_voter();
+        standing.lease = !is_retiring && context_.time.elapsed < group_.raft->lease_until();
     } else if (standing.leader) {
         standing.leader_endpoint = sender_.endpoint_of(standing.leader);
     }
