@@ -37,6 +37,8 @@ constexpr Subcommand subcommand_table[] = {
      maintenance_command, maintenance_manual},
     {steering_heading, "history", "list the switch-overs and their causes", history_command,
      history_manual},
+    {steering_heading, "continue-alone", "let a pair's survivor continue once the other is off",
+     continue_alone_command, continue_alone_manual},
     {preparing_heading, "demo", "demonstrate elections, votes and failover on this machine",
      demo_command, demo_manual},
     {preparing_heading, "doctor", "check whether this machine and its network can run a member",

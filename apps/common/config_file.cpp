@@ -98,7 +98,8 @@ void ConfigFile::read_line(std::size_t number, const std::string& line) {
     if (line.empty() || is_comment(line)) return;
     // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
     const std::string plain = plain_name(line);
-    const bool is_command = plain.starts_with("on-") || plain.starts_with("health-check");
+    const bool is_command =
+        plain.starts_with("on-") || plain.starts_with("health-check") || plain.starts_with("fence");
     if (!is_command && holds_placeholder(line)) refuse(number, placeholder_sentence);
     if (line.find('\0') != std::string::npos)
         refuse(number, "unexpected NUL byte: expected a text file");

@@ -32,7 +32,7 @@ inline constexpr ExitStatus exit_statuses[] = {
     {exit_ok, "success; for a member: it left its group or was stopped"},
     {exit_not_seen,
      "a demo step, a doctor check or a registry request failed, a registry copy is incomplete, "
-     "or a switch-over or maintenance order was refused"},
+     "or a switchover, maintenance or continue-alone order was refused"},
     {exit_usage, "invalid usage or configuration, or a system limit or permission is insufficient"},
     {exit_no_answer,
      "cannot listen on an address, or the queried member or server was not found or did not "
@@ -68,6 +68,7 @@ int polls_command(const Arguments& arguments);
 int history_command(const Arguments& arguments);
 int switchover_command(const Arguments& arguments);
 int maintenance_command(const Arguments& arguments);
+int continue_alone_command(const Arguments& arguments);
 int page_command(const Arguments& arguments);
 int registry_command(const Arguments& arguments);
 int serve_command(const Arguments& arguments);
@@ -94,6 +95,7 @@ Manual polls_manual();
 Manual history_manual();
 Manual switchover_manual();
 Manual maintenance_manual();
+Manual continue_alone_manual();
 Manual page_manual();
 Manual registry_manual();
 Manual serve_manual();

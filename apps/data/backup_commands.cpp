@@ -123,6 +123,7 @@ int run_restore(const BackupOptions& options) {
         << "Restored the backup of " << time_of_backup(*backup) << ", up to entry "
         << backup->last_index << ", into " << options.directory << ".\n"
         << "Start one member there, with --group " << group << " --size " << backup->size
+        << (backup->size == 2 ? " (and --pair, if the group was a pair)" : "")
         << ". It leads alone until others join.\n"
         << (group == backup->group
                 ? "First stop all members of the old group, and run `quorate repair` on their "

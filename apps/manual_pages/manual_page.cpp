@@ -93,7 +93,7 @@ std::string overview_page() {
     for (const Subcommand& subcommand : subcommands()) {
         if (subcommand.heading != heading) page << ".SS " << plain(subcommand.heading) << '\n';
         heading = subcommand.heading;
-        page << ".TP\n.BR quorate\\-" << subcommand.name << " (1)\n"
+        page << ".TP\n.BR quorate\\-" << plain(std::string(subcommand.name)) << " (1)\n"
              << plain(subcommand.summary) << '\n';
     }
     describe(page, {std::begin(exit_statuses), std::end(exit_statuses)});

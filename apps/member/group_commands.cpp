@@ -141,6 +141,12 @@ void GroupSession::execute(const CommandName& name, const command::Resize& comma
 void GroupSession::execute(const CommandName& name, const command::Retime& command) {
     expect(name, group_.retime(command.timing));
 }
+void GroupSession::execute(const CommandName& name, const command::SetReady& command) {
+    expect(name, group_.set_ready(command.ready, command.reason));
+}
+void GroupSession::execute(const CommandName& name, const command::ContinueAlone&) {
+    expect(name, group_.continue_alone());
+}
 void GroupSession::execute(const CommandName& name, const command::Help&) {
     if (output_.style() == Style::readable) output_.write_text(command_help());
     Json reply = describe_success(name);

@@ -110,6 +110,8 @@ private:
     void execute(const CommandName& name, const command::Transfer& command);
     void execute(const CommandName& name, const command::Resize& command);
     void execute(const CommandName& name, const command::Retime& command);
+    void execute(const CommandName& name, const command::SetReady& command);
+    void execute(const CommandName& name, const command::ContinueAlone& command);
     void execute(const CommandName& name, const command::Sync& command);
     void execute(const CommandName& name, const command::Help& command);
     void execute(const CommandName& name, const command::Leave& command);

@@ -207,6 +207,14 @@ MemberCommand parse_retime(Words words) {
     return command::Retime{{*heartbeat, *election_min, *election_max, *peer_timeout}};
 }
 
+MemberCommand parse_ready(Words words) {
+    const std::string_view state = words.next();
+    auto reason = Words(words).at_end() ? std::string() : read_data(words);
+    if (state == "on" && words.at_end()) return command::SetReady{true, {}};
+    if (state != "off" || !reason) return command::Bad{"expects on, or off and an optional REASON"};
+    return command::SetReady{false, std::move(*reason)};
+}
+
 template <class Plain>
 MemberCommand parse_plain(Words words) {
     if (!words.at_end()) return command::Bad{"takes no arguments"};
@@ -268,6 +276,10 @@ constexpr Command command_table[] = {
     {{"retime", "HEARTBEAT ELECTION_MIN ELECTION_MAX PEER_TIMEOUT",
       "change the group's timing; all values are in ms"},
      parse_retime},
+    {{"ready", "on|off [REASON]", "report readiness; while off, this member holds no lease"},
+     parse_ready},
+    {{"continue-alone", "", "in a pair: state that the other machine is off, and continue"},
+     parse_plain<command::ContinueAlone>},
     {{"help", "", "list these commands"}, parse_plain<command::Help>},
     {{"leave", "", "leave the group, and exit unless still in another group"},
      parse_plain<command::Leave>},

@@ -125,6 +125,11 @@ struct Resize {
 struct Retime {
     Timing timing;
 };
+struct SetReady {
+    bool ready = false;
+    std::string reason;
+};
+struct ContinueAlone {};
 struct Sync {};
 struct Help {};
 struct Leave {};
@@ -134,15 +139,14 @@ struct Bad {
 };
 }  // namespace command
 
-using MemberCommand =
-    std::variant<command::Send, command::SendOrdered, command::SendToLeader, command::SendToMember,
-                 command::Ask, command::Answer, command::Publish, command::Subscribe,
-                 command::SetProperty, command::Create, command::Get, command::Set, command::Remove,
-                 command::RemoveAll, command::Transaction, command::View, command::Unview,
-                 command::Announce, command::Withdraw, command::Lock, command::Unlock,
-                 command::RequestVote, command::RequestAction, command::Cancel, command::Vote,
-                 command::Status, command::Sync, command::Transfer, command::Resize,
-                 command::Retime, command::Help, command::Leave, command::Bad>;
+using MemberCommand = std::variant<
+    command::Send, command::SendOrdered, command::SendToLeader, command::SendToMember, command::Ask,
+    command::Answer, command::Publish, command::Subscribe, command::SetProperty, command::Create,
+    command::Get, command::Set, command::Remove, command::RemoveAll, command::Transaction,
+    command::View, command::Unview, command::Announce, command::Withdraw, command::Lock,
+    command::Unlock, command::RequestVote, command::RequestAction, command::Cancel, command::Vote,
+    command::Status, command::Sync, command::Transfer, command::Resize, command::Retime,
+    command::SetReady, command::ContinueAlone, command::Help, command::Leave, command::Bad>;
 
 MemberCommand parse_command(const std::string& line);
 /// The line's first word, for its reply; cut where it is too long to be one.

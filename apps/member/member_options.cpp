@@ -28,10 +28,12 @@ OptionGroups member_options() {
         ("name", none(), "name that other members see, 1 to 64 characters (default: host name and process id)")
         ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
         ("size", text("3"), "planned number of members, whether running or not, 1 to 1000; observers do not count")
+        ("pair", po::bool_switch(), "let one of two members continue alone, after the other has stopped cleanly or after quorate continue-alone; implies --size 2")
         ("max-voters", text("all"), "number of members that vote: all, or an odd number from 1 to 15")
         ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding the group); or witness (a Raft voter that stores no application data and never leads)");
     all.add("Leadership").add_options()
         ("priority", none(), "leadership priority, 0 to 255; the leader hands over to an up-to-date member with a higher priority (default: 0, or 1 for quorate run)")
+        ("tie-breaker", po::bool_switch(), "for the third machine beside two controllers: a Raft voter that has the data, but never holds the lease and takes no part in polls")
         ("drop-stale-leader-messages", po::bool_switch(), "drop unordered messages that arrive from a leader after it has been replaced")
         ("keep-state-on-reset", po::bool_switch(), "carry the registry over to the next incarnation even if a majority has crashed; recent writes may be missing")
         ("join-only", po::bool_switch(), "join an existing group, but never found one; for spares and replacements")
@@ -125,6 +127,8 @@ void take_timing(const Values& values, Timing& timing) {
 
 void take_spec(const Values& values, GroupSpec& spec) {
     spec.size = static_cast<std::uint32_t>(number_in(values, "size", 1, 1000));
+    spec.pair = values.map["pair"].as<bool>();
+    if (spec.pair && values.map["size"].defaulted()) spec.size = 2;
     if (values.map["max-voters"].as<std::string>() != "all") {
         spec.max_voters = static_cast<std::uint32_t>(number_in(values, "max-voters", 1, 15));
     }
@@ -176,6 +180,7 @@ void take_leadership(const Values& values, MemberOptions& member) {
     if (values.has("priority")) {
         member.priority = static_cast<std::uint8_t>(number_in(values, "priority", 0, 255));
     }
+    member.tie_breaker = values.map["tie-breaker"].as<bool>();
     member.drop_stale_leader_messages = values.map["drop-stale-leader-messages"].as<bool>();
     member.keep_state_on_reset = values.map["keep-state-on-reset"].as<bool>();
     member.join_only = values.map["join-only"].as<bool>();

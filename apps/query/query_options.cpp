@@ -28,14 +28,17 @@ OptionGroups inspect_options(const std::string& name) {
         return po::value<std::string>()->default_value(shown);
     };
     const bool of_all = name == "groups";
+    // A member answers continue-alone within about 5 s, whatever the group's timing.
+    const bool of_survivor = name == "continue-alone";
     // clang-format off
     options.add_options()
         ("help,h", "print this help and exit")
         ("connect", po::value<std::string>(), of_all ? "same as --seed" : "address of the member to query, as tcp://HOST:PORT")
         ("group", po::value<std::string>(), of_all ? "list only this group, given as TYPE.INSTANCE (default: all groups)" :
+            of_survivor ? "the pair, as TYPE.INSTANCE; without --connect, exactly one running member must be discovered\n(default: the oldest group at the --connect address)" :
             "group to query, as TYPE.INSTANCE; without --connect, one of its members is discovered\n(default: the oldest group at the --connect address)")
         ("config", po::value<std::string>(), "a member's configuration file, which supplies the group, addresses and keys; the command line overrides it")
-        ("timeout-ms", text("2000"), "time to wait for a response, in ms, 1 to 600000");
+        ("timeout-ms", text(of_survivor ? "7000" : "2000"), "time to wait for a response, in ms, 1 to 600000");
     if (name == "page") {
         page::add_page_options(all.add("Web server"));
     } else {
@@ -263,6 +266,18 @@ InspectCommandOptions check(po::variables_map map) {
     return options;
 }
 
+InspectCommandOptions check_continue_alone(const po::variables_map& map) {
+    InspectCommandOptions options = check(map);
+    if (map.count("config") == 0 || map.count("connect") > 0) return options;
+    // The order must never reach another member in place of the configured one.
+    if (options.own_endpoint.empty()) {
+        throw Unusable{
+            "--config identifies the survivor only if the file has `listen` with a fixed port, and "
+            "no --seed is given: use --connect"};
+    }
+    return options;
+}
+
 InspectCommandOptions check_groups(po::variables_map map) {
     if (map.count("config") > 0) add_member_config(map);
     return check_any(map);
@@ -297,6 +312,8 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
         return parse_options<InspectCommandOptions>(arguments, described, check_groups);
     if (name == "page")
         return parse_options<InspectCommandOptions>(arguments, described, check_page);
+    if (name == "continue-alone")
+        return parse_options<InspectCommandOptions>(arguments, described, check_continue_alone);
     if (name != "registry" && name != "maintenance")
         return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
@@ -445,6 +462,31 @@ Manual maintenance_manual() {
         "  quorate maintenance on anna --group pump.A\n"
         "  quorate maintenance off anna --group pump.A\n");
     manual.words = {"on", "off"};
+    return manual;
+}
+
+Manual continue_alone_manual() {
+    Manual manual = standby_manual(
+        "continue-alone", "",
+        "States that the other machine of a pair (--pair) is off. The addressed member\n"
+        "waits until the other's lease has ended, and then continues alone with every\n"
+        "acknowledged write. The other member rejoins by itself. Switch that machine off\n"
+        "first: if it still runs, both members can be active.\n"
+        "\n"
+        "Address the survivor with --connect or with its configuration file. --group\n"
+        "suffices only if exactly one member is running.\n"
+        "\n"
+        "Exits with 0 once the member holds the lease alone. Exits with 1 if it still\n"
+        "hears the other member, or has not been a voter beside it since its own start.\n",
+        "");
+    manual.chapters = {
+        {"Examples",
+         "  # Start a pair in the background (stop it later with kill %1):\n"
+         "  quorate member --group pump.B --pair --name anna --hold >/dev/null &\n"
+         "  quorate member --group pump.B --pair --name bert --hold >/dev/null & sleep 3\n"
+         "  # Kill bert, and let anna continue:\n"
+         "  kill -9 $!\n"
+         "  quorate continue-alone --group pump.B\n"}};
     return manual;
 }
 

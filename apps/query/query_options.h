@@ -1,5 +1,5 @@
 // The options of `quorate status`, `members`, `watch`, `elections`, `history`, `page`, `registry`,
-// `groups`, `switchover` and `maintenance`.
+// `groups`, `switchover`, `maintenance` and `continue-alone`.
 #pragma once
 
 #include <cstdint>

@@ -189,4 +189,24 @@ Result<RequestDone> Inspector::change(const Transaction& parts) {
     return std::move(*done);
 }
 
+Result<RequestDone> Inspector::continue_alone() {
+    if (auto ready = impl_->get_ready(); !ready) return ready.error();
+    auto answer = impl_->ask({.subject = wire::Inspect::Subject::continue_alone, .reply_to = {}});
+    if (!answer) {
+        Error unknown = answer.error();
+        unknown.message += "; the member may still have continued alone";
+        return unknown;
+    }
+    // An older member takes the order for a status query.
+    if (std::holds_alternative<GroupStatus>(answer->response.answer)) {
+        const Error error{ErrorCode::bad_argument,
+                          "only a member of a pair can continue alone: this member is older than "
+                          "0.4.0, and does not support GroupSpec::pair"};
+        return RequestDone{0, error, 0, {}};
+    }
+    auto* done = std::get_if<RequestDone>(&answer->response.answer);
+    if (done == nullptr) return wrong_answer();
+    return std::move(*done);
+}
+
 }  // namespace quorate

@@ -53,7 +53,8 @@ TEST(ManualPages, have_every_option_and_every_subcommand) {
     const std::string overview = apps::overview_page();
     for (const apps::Subcommand& subcommand : apps::subcommands()) {
         const std::string name(subcommand.name);
-        EXPECT_NE(overview.find("quorate\\-" + name + " (1)"), std::string::npos) << name;
+        const std::string escaped = std::regex_replace("quorate-" + name, std::regex("-"), "\\-");
+        EXPECT_NE(overview.find(escaped + " (1)"), std::string::npos) << name;
         const std::string page = apps::manual_page(subcommand);
         const std::string help = run({name, "--help"}).output;
         std::size_t options = 0;

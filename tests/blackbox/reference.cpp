@@ -97,7 +97,7 @@ Options options_of(const std::string& subcommand) {
 
 TEST(Reference, documents_every_subcommand) {
     const std::string help = run({"--help"}).output;
-    static const std::regex subcommand(R"(\n  ([a-z]+)  )");
+    static const std::regex subcommand(R"(\n  ([a-z][a-z-]*)  )");
     Words all;
     for (std::sregex_iterator i(help.begin(), help.end(), subcommand), end; i != end; ++i) {
         all.insert((*i)[1]);
@@ -172,6 +172,9 @@ TEST(Reference, documents_every_option_and_its_default) {
         if (name == "page") all.erase("--json");
         EXPECT_EQ(options_of(name), all);
     }
+    Options of_survivor = documented_options("quorate continue-alone");
+    of_survivor.insert(asking.begin(), asking.end());
+    EXPECT_EQ(options_of("continue-alone"), of_survivor);
     Options registry = options_of("registry");
     registry.erase("--interval-ms");
     for (const auto& [option, value] : asking) EXPECT_EQ(registry.erase(option), 1u) << option;
@@ -344,8 +347,8 @@ TEST(Reference, documents_every_command_with_its_reply_fields) {
     EXPECT_EQ(forms, real_forms);
 
     std::map<std::string, Words> replies;
-    const auto take = [&](const std::string& line) {
-        const Json reply = group[0].ask(line);
+    const auto take_from = [&](Member& member, const std::string& line) {
+        const Json reply = member.ask(line);
         EXPECT_EQ(reply["ok"], true) << line << ": " << reply;
         Words& fields = replies[reply.value("command", "")];
         for (const auto& [field, value] : reply.items()) fields.insert(field);
@@ -354,6 +357,7 @@ TEST(Reference, documents_every_command_with_its_reply_fields) {
         }
         return reply;
     };
+    const auto take = [&](const std::string& line) { return take_from(group[0], line); };
     for (const char* line :
          {"send x", "send-ordered x", "send-leader x", "send-member m0 x", "status", "help", "sync",
           "resize 1", "retime 50 200 300 1000", "transfer m0"}) {
@@ -385,6 +389,11 @@ TEST(Reference, documents_every_command_with_its_reply_fields) {
     }
     const Json action = take("request-action majority 20000 60000 t");
     take("cancel " + action["poll"].get<std::string>().substr(0, 12));
+    take("ready on");
+    GroupOfMembers pair(2, {"--pair"});
+    ASSERT_EQ(pair[0].ask("sync")["ok"], true);
+    pair[1].process.kill();
+    take_from(pair[0], "continue-alone");
     take("leave");
     EXPECT_EQ(documented, replies);
 }

@@ -144,6 +144,10 @@ struct Spelling {
         }
         return line;
     }
+    std::string operator()(const command::SetReady& c) const {
+        return c.ready ? "ready on" : "ready off " + (c.reason.empty() ? "" : spell(c.reason));
+    }
+    std::string operator()(const command::ContinueAlone&) const { return "continue-alone"; }
     std::string operator()(const command::Help&) const { return "help"; }
     std::string operator()(const command::Leave&) const { return "leave"; }
     std::string operator()(const command::Bad& c) const {

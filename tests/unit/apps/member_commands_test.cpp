@@ -1,4 +1,4 @@
-// Parsing the registry commands of `quorate member`.
+// Parsing the commands of `quorate member`.
 #include "apps/member/member_commands.h"
 
 #include <gtest/gtest.h>
@@ -27,6 +27,16 @@ TEST(RegistryCommands, RemoveTakesEitherVersionOrRecursive) {
     EXPECT_TRUE(std::holds_alternative<command::RemoveAll>(parse_command("remove --recursive /q")));
     EXPECT_NE(problem_in("remove --recursive q"), "");
     EXPECT_NE(problem_in("remove --version 3 --recursive /q"), "");
+}
+
+TEST(ReadyCommand, TakesAReasonOnlyAfterOff) {
+    const auto off = std::get<command::SetReady>(parse_command("ready off no device"));
+    EXPECT_FALSE(off.ready);
+    EXPECT_EQ(off.reason, "no device");
+    EXPECT_EQ(std::get<command::SetReady>(parse_command("ready off ")).reason, "");
+    EXPECT_TRUE(std::get<command::SetReady>(parse_command("ready on")).ready);
+    for (const char* line : {"ready", "ready yes", "ready on again"})
+        EXPECT_EQ(problem_in(line), "ready expects on, or off and an optional REASON");
 }
 
 }  // namespace
