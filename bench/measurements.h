@@ -17,6 +17,8 @@ void measure_control_loop(const Profile& profile, const Report& report);
 void measure_failover_kill(const Profile& profile, const Report& report);
 void measure_failover_hang(const Profile& profile, const Report& report);
 void measure_standby(const Profile& profile, const Report& report);
+/// A part of measure_standby().
+void measure_standby_pair(const Profile& profile, const Report& report);
 void measure_election_cold(const Profile& profile, const Report& report);
 void measure_idle(const Profile& profile, const Report& report);
 void measure_members(const Profile& profile, const Report& report);

@@ -140,6 +140,8 @@ void Plant::take(const Turn& act) {
     const auto is_its = [&](const Turn& turn) {
         return turn.program == act.program && turn.token == act.token;
     };
+    if (!turns_.empty())
+        longest_gap_ns_ = std::max(longest_gap_ns_, act.first_ns - turns_.back().last_ns);
     if (turns_.empty() || !is_its(turns_.back())) {
         if (!turns_.empty() &&
             (act.token < turns_.back().token || std::ranges::any_of(turns_, is_its))) {

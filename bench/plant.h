@@ -14,6 +14,7 @@
 
 #include <array>
 #include <fstream>
+#include <utility>
 
 #include "bench/bench.h"
 #include "bench/hosts/network.h"
@@ -60,6 +61,9 @@ public:
     /// Reads new controller output from the shared file. Returns each period in which a controller
     /// was active, oldest first.
     const std::vector<Turn>& turns();
+    /// Returns the longest time between two consecutive outputs, in nanoseconds, among those that
+    /// turns() has read since the previous call.
+    std::int64_t take_longest_gap() { return std::exchange(longest_gap_ns_, 0); }
     /// Waits for a takeover, that is, until turns() has more than `known` elements.
     void await_turn(std::size_t known);
     /// Waits until every member reports that the group can tolerate one failure, and then until one
@@ -79,6 +83,7 @@ private:
     std::ifstream acts_;
     std::string line_;  ///< the last line of the file, while it is still incomplete
     std::vector<Turn> turns_;
+    std::int64_t longest_gap_ns_ = 0;
 };
 
 }  // namespace quorate::bench

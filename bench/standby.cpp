@@ -209,12 +209,14 @@ void measure_standby(const Profile& profile, const Report& report) {
                     [&] { return pair.gap_after(each.first); });
         }
     }
-    Pair pair(profile, true);
+    std::optional<Pair> pair(std::in_place, profile, true);
     const Figure alone{"", "none: keepalived replicates no data"};
     measure(alone, "back after 1 to 2 s, behind",
-            [&] { return pair.return_after(1s + some_of(1s)); });
+            [&] { return pair->return_after(1s + some_of(1s)); });
     measure(alone, "back after 3 to 4 s, behind",
-            [&] { return pair.return_after(3s + some_of(1s)); });
+            [&] { return pair->return_after(3s + some_of(1s)); });
+    pair.reset();
+    measure_standby_pair(profile, report);
 }
 
 }  // namespace quorate::bench
