@@ -25,6 +25,9 @@ set_target_properties(slewed_clock PROPERTIES CXX_VISIBILITY_PRESET default)
 target_link_libraries(slewed_clock PRIVATE ${CMAKE_DL_LIBS})
 target_compile_definitions(integration_netns_standby PRIVATE SLEWED_CLOCK="$<TARGET_FILE:slewed_clock>")
 add_dependencies(integration_netns_standby quorate_bench_cli slewed_clock)
+# A pair with a fence under random faults. The timeout is for the soak tests.
+quorate_test(integration_netns_pair SOURCES pair_faults_test.cpp LINK test_network quorate_bench LABELS netns.slow TIMEOUT 1800)
+add_dependencies(integration_netns_pair quorate_cli quorate_bench_cli)
 # Lossy and redundant LANs.
 quorate_test(integration_netns_plant SOURCES plant_networks_test.cpp LINK test_network quorate_bench LABELS netns.slow)
 add_dependencies(integration_netns_plant quorate_bench_cli)

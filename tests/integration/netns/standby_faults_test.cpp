@@ -14,36 +14,16 @@
 #include "bench/plant.h"
 #include "bench/samples.h"
 #include "bench/stopwatch.h"
+#include "random_faults.h"
 
 namespace quorate::bench {
 namespace {
 
 using namespace std::chrono_literals;
 
-unsigned long setting(const char* name, unsigned long otherwise) {
-    const char* text = std::getenv(name);
-    return text != nullptr ? std::stoul(text) : otherwise;
-}
-
-/// The --on-active hook. It logs the current set point, then increments it while the member is
-/// active. The set point equals its node's version, so a late write fails the version check.
-constexpr const char* raise_set_points = R"sh(
-    registry() { "$quorate" registry --connect "$QUORATE_ENDPOINT" "$@" 2>/dev/null; }
-    grep -q acknowledged "$notes" || registry create /setpoint 0
-    now=$(registry get /setpoint) || exit 1
-    echo "found $now" >>"$notes"
-    while :; do
-        registry set --version "$now" /setpoint $((now + 1)) && echo "acknowledged $((now + 1))" >>"$notes"
-        now=$(registry get /setpoint)
-    done >/dev/null &
-)sh";
-
 class FaultyPlant {
 public:
     FaultyPlant(bool warm, bool durable) : warm_(warm), durable_(durable) {
-        std::ofstream(file("notes")).close();
-        std::ofstream(file("on-active")) << "quorate='" QUORATE_EXECUTABLE "' notes='"
-                                         << file("notes") << "'" << raise_set_points;
         for (std::size_t host = 0; host < Plant::hosts; ++host) {
             std::filesystem::create_directory(disk(host));
             EXPECT_EQ(mount("tmpfs", disk(host).c_str(), "tmpfs", 0, "size=256m"), 0);
@@ -78,7 +58,7 @@ public:
             std::printf("%-28s %4zu times, gap: median %4.0f ms, longest %4.0f ms\n", fault.c_str(),
                         each.size(), each.median_us() / 1000, each.quantile_us(1) / 1000);
         }
-        expect_no_set_point_lost();
+        set_points_.expect_none_lost();
     }
 
 private:
@@ -91,8 +71,8 @@ private:
         setenv("SLEW_RATE", rates.at(random_() % rates.size()), 1);
         setenv("SLEW_FROM", std::to_string(monotonic_ns() / 1'000'000'000).c_str(), 1);
         setenv("LD_PRELOAD", SLEWED_CLOCK, 1);
-        plant_.start(host, "--alive-within 200 --start-within 5000 --on-active '. " +
-                               file("on-active") + "'" + (warm_ ? " --warm" : "") +
+        plant_.start(host, "--alive-within 200 --start-within 5000 " + set_points_.option() +
+                               (warm_ ? " --warm" : "") +
                                (durable_ ? " --data-dir " + disk(host) + "/data" : ""));
         unsetenv("LD_PRELOAD");
     }
@@ -228,21 +208,10 @@ private:
         std::filesystem::remove(filler);
     }
 
-    void expect_no_set_point_lost() const {
-        std::ifstream notes(file("notes"));
-        std::uint64_t acknowledged = 0;
-        std::uint64_t value = 0;
-        for (std::string what; notes >> what >> value;) {
-            EXPECT_GE(value, acknowledged) << what;
-            if (what == "acknowledged") acknowledged = value;
-        }
-        EXPECT_GT(acknowledged, 0U);
-        std::cout << acknowledged << " set points\n";
-    }
-
     const bool warm_;
     const bool durable_;
     Plant plant_{QUORATE_EXECUTABLE};
+    const SetPoints set_points_{plant_.folder()};
     std::mt19937_64 random_{setting("QUORATE_SEED", 1)};
     int disks_filled_ = 0;
     std::size_t known_ = 0;  ///< the number of activations before the current fault
