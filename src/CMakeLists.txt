@@ -24,7 +24,10 @@ if(QUORATE_OPENSSL_FOUND)
   endforeach()
   target_link_libraries(quorate_zookeeper PRIVATE ${quorate_tls})
 endif()
-quorate_module(group quorate_wire quorate_net quorate_storage)
+# The executable links this module too. It must not call into the rest of the library.
+quorate_module(standby)
+target_link_libraries(quorate_standby PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+quorate_module(group quorate_wire quorate_net quorate_storage quorate_standby)
 target_link_libraries(quorate_group PRIVATE PkgConfig::QUORATE_ZMQ PkgConfig::QUORATE_SODIUM Threads::Threads)
 target_include_directories(quorate_group SYSTEM PRIVATE ${QUORATE_CPPZMQ_HEADERS})
 # Lets a member serve ZooKeeper clients.
@@ -63,7 +66,8 @@ endif()
 quorate_module(testing quorate_group quorate_channel)
 
 # The modules that make up the main library, each listed before the modules that depend on it.
-set(quorate_modules schemas base raft registry consensus codec storage wire channel net group zookeeper serving recipes)
+set(quorate_modules schemas base raft registry consensus codec storage wire channel net standby group zookeeper
+                    serving recipes)
 set(quorate_modules ${quorate_modules} PARENT_SCOPE)
 
 # The targets that users link: either the static modules or, with BUILD_SHARED_LIBS, shared libraries made from them.

@@ -225,6 +225,8 @@ void find_risks(const View& view, bool has_actor, Findings& findings) {
     if (status.may_fail == 0 && status.size > 2) {
         findings.warning("One more failure can cost the group its quorum.");
     }
+    if (const auto pair = standby::assess_pair(status); pair && !pair->problem.empty())
+        findings.warning(as_text(pair->problem, max_message_length) + '.');
     if (has_actor && view.may_act() == false)
         findings.warning("The leader does not hold the lease, so it must not act.");
 }

@@ -12,8 +12,8 @@
 
 #include "apps/common/event_output.h"
 #include "apps/page/network_paths.h"
-#include "apps/standby/program_status.h"
 #include "quorate/inspector.h"
+#include "standby/program_status.h"
 
 namespace quorate::apps::page {
 

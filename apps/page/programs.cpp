@@ -38,6 +38,11 @@ void add_program_of(const MemberInfo& member, const GroupStatus& group, Json& de
 void find_program_outage(const standby::Assessment& assessment, Findings& findings) {
     if (assessment.redundancy != Redundancy::down) return;
     findings.critical("No program is active", "No program is active to drive the output.");
+    if (assessment.needs_tie_breaker) {
+        findings.critical("",
+                          "A member without a program holds the lease, although a program is "
+                          "ready. Set the option tie_breaker (--tie-breaker) on that member.");
+    }
 }
 
 void find_program_warnings(const standby::Assessment& assessment, const GroupStatus& group,

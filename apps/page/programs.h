@@ -1,12 +1,11 @@
-// Describes the programs of a standby group (apps/standby/program_status.h) for the page. All text
+// Describes the programs of a standby group (standby/program_status.h) for the page. All text
 // from members passes through as_text(). This code does no I/O.
 #pragma once
 
 #include <optional>
 
 #include "apps/page/findings.h"
-#include "apps/standby/program_status.h"
-#include "apps/standby/switchovers.h"
+#include "standby/json.h"
 
 namespace quorate::apps::page {
 

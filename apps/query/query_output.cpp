@@ -119,9 +119,15 @@ std::string readable_program(const standby::ProgramStatus& program, const Screen
     return screen.paint(colour, to_string(program.state)) + without_controls(details_of(program));
 }
 
-/// Returns the lines of `quorate status` about the programs, or nothing if there are none.
+/// Returns nullopt for a group that has no programs and is no pair.
+std::optional<standby::Assessment> assess_redundancy(const GroupStatus& status) {
+    const auto programs = standby::assess(status);
+    return programs ? programs : standby::assess_pair(status);
+}
+
+/// Returns the lines of `quorate status` about the redundancy and the programs, if there are any.
 std::string readable_standby(const GroupStatus& status, const Screen& screen) {
-    const auto assessed = standby::assess(status);
+    const auto assessed = assess_redundancy(status);
     if (!assessed) return "";
     const Colour colour = assessed->redundancy == standby::Redundancy::good   ? Colour::green
                           : assessed->redundancy == standby::Redundancy::down ? Colour::red
@@ -190,6 +196,7 @@ Json describe_status(const InspectedStatus& inspected) {
               {"endpoint", inspected.status.endpoint}};
     add_status(json, inspected.status);
     json["size"] = inspected.status.size;
+    json["pair"] = inspected.status.pair;
     if (!inspected.machines.empty()) json["machines"] = describe_machines(inspected.machines);
     json["leader_name"] = name_in(inspected.status.members, inspected.status.leader);
     if (!inspected.status.beacon_problem.empty()) {
@@ -204,8 +211,9 @@ Json describe_status(const InspectedStatus& inspected) {
     for (std::size_t i = 0; i < status.members.size(); ++i) {
         if (const auto program = standby::program_of(status.members[i], status))
             add_program(json["members"][i], *program);
+        if (standby::is_tie_breaker(status.members[i])) json["members"][i]["tie_breaker"] = true;
     }
-    if (const auto assessed = standby::assess(status)) {
+    if (const auto assessed = assess_redundancy(status)) {
         json["standby"] = {
             {"redundancy", to_string(assessed->redundancy)},
             {"problem", assessed->problem.empty() ? Json() : Json(assessed->problem)},
@@ -237,9 +245,12 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << readable_protocol_level("protocol     ", status) << "quorum       "
          << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
          << "may_fail     " << status.may_fail << '\n'
-         << "size         " << status.size << '\n'
+         << "size         " << status.size << (status.pair ? ", a pair" : "") << '\n'
          << "members      " << status.members.size() << '\n'
          << readable_standby(status, screen);
+    for (const MemberInfo& member : status.members) {
+        if (standby::is_tie_breaker(member)) text << "tie-breaker  " << member.name << '\n';
+    }
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
     // A member before version 0.4.0 reports only `join_problem`.
     const std::string& waiting =
@@ -313,6 +324,7 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
                        {"endpoint", endpoint_or_null(member)}});
         if (const auto program = standby::program_of(member, inspected.status))
             add_program(all.back(), *program);
+        if (standby::is_tie_breaker(member)) all.back()["tie_breaker"] = true;
     }
     return all;
 }
@@ -324,6 +336,7 @@ std::string readable_members(const InspectedStatus& inspected, const Screen& scr
     for (const MemberInfo& member : inspected.status.members) {
         text << member.id.hex() << "  " << member.name << "  " << to_string(member.role)
              << (member.voter ? ", voter" : "")
+             << (standby::is_tie_breaker(member) ? ", tie-breaker" : "")
              << (member.id == inspected.status.leader ? ", " + screen.paint(Colour::green, "leader")
                                                       : "")
              << (member.alive ? "" : ", " + screen.paint(Colour::red, "silent"))

@@ -5,8 +5,8 @@
 
 #include "apps/common/event_output.h"
 #include "apps/common/screen.h"
-#include "apps/standby/switchovers.h"
 #include "quorate/inspector.h"
+#include "standby/json.h"
 
 namespace quorate::apps {
 

@@ -13,6 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using standby::Cause;
+using standby::Ending;
 using standby::ProgramState;
 
 /// The interval between two starts begins at `between_starts`, and doubles with each consecutive
@@ -159,10 +160,8 @@ standby::ProgramStatus Candidacy::status(Duration now, Phase phase) const {
     if (phase == Phase::cleaning_up || (options_.warm && !started_at_))
         return with(ProgramState::starting, "returning to standby");
     if (!health_problem_) return with(ProgramState::starting, "waiting for the health check");
-    if (phase == Phase::no_quorum) return with(ProgramState::starting, "the member has no quorum");
-    if (phase == Phase::awaiting_orders)
-        return with(ProgramState::starting, "the group is new: waiting for maintenance orders");
-    if (phase == Phase::joining) return with(ProgramState::starting, "the member is joining");
+    if (const std::string_view reason = reason_to_wait(phase); !reason.empty())
+        return with(ProgramState::starting, std::string(reason));
     return with(ProgramState::ready);
 }
 

@@ -10,20 +10,14 @@
 #include <string>
 
 #include "apps/run/guard_channel.h"
-#include "apps/standby/switchovers.h"
+#include "standby/phase.h"
+#include "standby/switchovers.h"
 
 namespace quorate::apps {
 
 /// The default of --priority. It is higher than the default of `quorate member`, so that members
 /// with a program are preferred as leader.
 inline constexpr std::uint8_t priority_of_run = 1;
-
-/// Why an activation ended.
-struct Ending {
-    standby::Cause cause = standby::Cause::unknown;
-    std::string detail = {};
-    std::string key = {};  ///< as in standby::Switchover
-};
 
 class Candidacy {
 public:
@@ -44,7 +38,7 @@ public:
     void activation_began(Duration now);
     /// Records that the activation ended while the program was still allowed to act, and returns
     /// the cause. The member then rests for at least `heartbeat`, so that another can take over.
-    Ending activation_failed(Duration now, Duration heartbeat);
+    standby::Ending activation_failed(Duration now, Duration heartbeat);
     /// Records the health check's result: an empty string if it passed, or how it failed.
     void set_health(std::string problem) { health_problem_ = std::move(problem); }
     /// `key` is the key file behind the order, if there is one.
@@ -57,22 +51,12 @@ public:
 
     bool is_eligible(Duration now) const;
     /// Returns why an active program must stop although the lease is valid, or nullopt.
-    std::optional<Ending> reason_to_stop(bool standby_is_ready) const;
+    std::optional<standby::Ending> reason_to_stop(bool standby_is_ready) const;
     std::uint8_t priority(Duration now) const;
     /// Returns the earliest time at which the program may start again.
     Duration rests_until() const { return rests_until_; }
 
-    /// What the member is doing, apart from the state of its program.
-    enum class Phase : std::uint8_t {
-        no_quorum,
-        awaiting_orders,  ///< see SharedState::awaits_orders()
-        joining,          ///< the member cannot be elected yet
-        idle,
-        activating,  ///< the --on-active command runs
-        active,
-        stopping,     ///< a planned stop has begun, but the program may still act
-        cleaning_up,  ///< the guard is starting, or the --on-standby command runs
-    };
+    using Phase = standby::Phase;
     standby::ProgramStatus status(Duration now, Phase phase) const;
 
 private:
@@ -95,7 +79,7 @@ private:
     std::string last_exit_;
     Duration activated_at_{};
     /// The program's failure in the current activation, if any.
-    std::optional<Ending> failure_;
+    std::optional<standby::Ending> failure_;
 
     int failures_ = 0;  ///< the number of consecutive failures that count for the back-off
     Duration failed_at_{};

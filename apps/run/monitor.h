@@ -7,7 +7,7 @@
 #include <string>
 
 #include "apps/run/guard_channel.h"
-#include "apps/standby/program_status.h"
+#include "standby/program_status.h"
 
 namespace quorate::apps {
 

@@ -43,7 +43,8 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 
 std::optional<Error> RunSession::join() {
     if (auto problem = groups_.join_all()) return problem;
-    succession_.emplace(shared_.emplace(session().group(), session().options().spec));
+    host_.emplace(session().group());
+    succession_.emplace(shared_.emplace(*host_, session().options().spec));
     return std::nullopt;
 }
 
@@ -123,7 +124,7 @@ void RunSession::take_events() {
     const Duration limit = boot_time() + plan_.kill_within;
     while (const std::optional<Event> event = session().next_event()) {
         manager_.notice(session().group(), *event);
-        if (!shared_->notice(*event)) session().report(*event);
+        if (!pass_event(*event, *shared_)) session().report(*event);
         if (boot_time() >= limit) return;
     }
 }
@@ -327,7 +328,7 @@ void RunSession::take_end(const GuardReport& report) {
 
 /// Gives up the lease after an activation. `failed` is true if the program or --on-active ended it.
 void RunSession::take_release(bool failed) {
-    Ending ending{standby::Cause::partition, "the member lost its lease"};
+    standby::Ending ending{standby::Cause::partition, "the member lost its lease"};
     if (failed) {
         ending = candidacy_.activation_failed(boot_time(), timing_.heartbeat);
     } else if (planned_) {
@@ -376,7 +377,7 @@ void RunSession::follow_group() {
 
 void RunSession::follow_orders(Duration now, const GroupStatus& status) {
     shared_->update(now, status);
-    candidacy_.set_maintenance(shared_->control().maintenance.contains(shared_->name()),
+    candidacy_.set_maintenance(shared_->is_in_maintenance(),
                                shared_->control().key_behind(shared_->name()));
     const std::uint8_t priority = succession_->priority(candidacy_.priority(now));
     if (priority != priority_ && session().group().set_priority(priority)) priority_ = priority;
@@ -444,29 +445,18 @@ void RunSession::renew_activation(Duration now, const GroupStatus& status, Durat
                                 {"detail", planned_->detail}});
 }
 
-/// Returns `idle` only if the leader can transfer leadership to this member. That requires a seat,
-/// and the end of the member's startup wait, which the leader learns with a heartbeat's response.
-Candidacy::Phase RunSession::standby_phase(Duration now, const GroupStatus& status) {
-    using Phase = Candidacy::Phase;
-    const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
-    if (!status.quorum || self == status.members.end()) return Phase::no_quorum;
-    if (shared_->awaits_orders()) return Phase::awaiting_orders;
-    const bool awaits_seat = !self->voter && status.state != State::standby &&
-                             status.size <= session().options().spec.max_voters;
-    const bool is_new = now < started_at_ + timing_.election_min + 2 * timing_.heartbeat;
-    return awaits_seat || is_new ? Phase::joining : Phase::idle;
-}
-
 void RunSession::report_status(Duration now, const GroupStatus& status) {
     using Phase = Candidacy::Phase;
     const bool cleans_up =
         may_act() || state_ == LeaseState::released || state_ == LeaseState::no_guard || exits_;
+    const Phase waiting = standby::standby_phase(status, session().options().spec,
+                                                 now - started_at_, shared_->awaits_orders());
     const Phase phase = is_active_ && planned_ ? Phase::stopping
                         : is_active_           ? Phase::active
                         : is_activating_       ? Phase::activating
                         : cleans_up            ? Phase::cleaning_up
-                                               : standby_phase(now, status);
-    auto changed = reporter_.update(now, candidacy_.status(now, phase), status);
+                                               : waiting;
+    auto changed = reporter_.update(now, candidacy_.status(now, phase), status, *host_);
     if (!changed || exits_) return;
     Json line{{"event", "redundancy"}, {"state", to_string(changed->redundancy)}};
     if (!changed->problem.empty()) line["problem"] = changed->problem;

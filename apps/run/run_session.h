@@ -7,12 +7,14 @@
 
 #include "apps/member/member_groups.h"
 #include "apps/member/service_manager.h"
+#include "apps/run/candidacy.h"
 #include "apps/run/connection_tracker.h"
 #include "apps/run/fence.h"
+#include "apps/run/group_host.h"
 #include "apps/run/processes.h"
 #include "apps/run/reporter.h"
 #include "apps/run/run_options.h"
-#include "apps/run/succession.h"
+#include "standby/succession.h"
 
 namespace quorate::apps {
 
@@ -66,7 +68,6 @@ private:
     void renew_activation(Duration now, const GroupStatus& status, Duration left);
     void begin_activation(Duration now, const GroupStatus& status, Duration left);
     void follow_eligibility(Duration now);
-    Candidacy::Phase standby_phase(Duration now, const GroupStatus& status);
     void report_status(Duration now, const GroupStatus& status);
     void follow_timing(const Timing& timing, Duration lease_left);
     void decline();
@@ -88,8 +89,9 @@ private:
     Candidacy candidacy_;
     Reporter reporter_;
     Fence fence_{plan_, output_};
-    std::optional<SharedState> shared_;     ///< set by join()
-    std::optional<Succession> succession_;  ///< set by join()
+    std::optional<GroupHost> host_;                  ///< set by join()
+    std::optional<standby::SharedState> shared_;     ///< set by join()
+    std::optional<standby::Succession> succession_;  ///< set by join()
 
     GuardChannel monitor_;  ///< closed while there is no monitor process
     Duration next_monitor_at_{};
@@ -109,11 +111,12 @@ private:
     Duration started_at_{};
     Duration declined_at_{};
     Duration next_extension_at_{};
-    std::uint8_t priority_;          ///< the priority that the group was last given
-    bool start_ordered_ = false;     ///< the guard has been ordered to start a --warm program
-    bool is_active_ = false;         ///< the program has been activated, and has not stopped
-    bool is_activating_ = false;     ///< the activation has begun, but not the program's part in it
-    std::optional<Ending> planned_;  ///< set once a planned stop of this activation has begun
+    std::uint8_t priority_;       ///< the priority that the group was last given
+    bool start_ordered_ = false;  ///< the guard has been ordered to start a --warm program
+    bool is_active_ = false;      ///< the program has been activated, and has not stopped
+    bool is_activating_ = false;  ///< the activation has begun, but not the program's part in it
+    std::optional<standby::Ending>
+        planned_;                     ///< set once a planned stop of this activation has begun
     std::optional<int> once_status_;  ///< with --once, the exit status after the program has ended
     bool exits_ = false;
     bool hands_over_ = false;         ///< this activation ends by a planned leadership transfer

@@ -1,13 +1,13 @@
 // quorate switchover and quorate maintenance. Each stores an order in the group's registry
-// (control.h), and then waits until the members' published states show its effect.
+// (standby/control.h), and then waits until the members' published states show its effect.
 #include <algorithm>
 #include <iostream>
 #include <thread>
 
 #include "apps/common/encoding.h"
 #include "apps/query/query_runner.h"
-#include "apps/standby/control.h"
-#include "apps/standby/program_status.h"
+#include "standby/control.h"
+#include "standby/json.h"
 
 namespace quorate::apps {
 
@@ -173,7 +173,7 @@ std::string Steering::describe_all() const {
         if (standby::published_program(member))
             text += (text.empty() ? "" : "; ") + describe(member);
     }
-    return text.empty() ? "no member runs under quorate run" : text;
+    return text.empty() ? "no member runs under quorate run or has called set_ready()" : text;
 }
 
 void Steering::require_program(const std::string& name) const {

@@ -1,6 +1,9 @@
 #include "observe/metrics_text.h"
 
+#include <algorithm>
+
 #include "quorate/metrics_server.h"
+#include "standby/program_status.h"
 
 namespace quorate::observe {
 
@@ -161,6 +164,17 @@ void describe_leadership(Describer& to) {
     to.counter("auto_repairs_total",
                "Number of times that auto_repair has set the data directory aside.",
                [](const GroupMetrics& m) { return m.auto_repairs; });
+}
+
+void describe_programs(Describer& to) {
+    to.labelled("program_state", standby::program_state_help, MetricType::Gauge,
+                [](FamilyBuilder& family, const NamedMetrics& of) {
+                    if (of.metrics.program_state.empty()) return;
+                    for (const standby::ProgramState state : standby::program_states) {
+                        const std::string name(to_string(state));
+                        family.add(of, of.metrics.program_state == name ? 1 : 0, {{"state", name}});
+                    }
+                });
 }
 
 void describe_worker(Describer& to) {
@@ -329,6 +343,11 @@ std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all)
     Describer describer(all);
     describe_standing(describer);
     describe_leadership(describer);
+    // `quorate run` adds a family of the same name, and a family may appear only once.
+    const auto has_program = [](const NamedMetrics& of) {
+        return !of.metrics.program_state.empty();
+    };
+    if (std::ranges::any_of(all, has_program)) describe_programs(describer);
     describe_worker(describer);
     describe_peers(describer);
     describe_network_paths(describer);

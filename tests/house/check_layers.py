@@ -24,7 +24,9 @@ ALLOWED = {
     "channel": {"base"},
     "net": {"base", "io", "wire", "channel"},
     "storage": {"base", "io", "raft", "consensus", "codec"},
-    "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage"},
+    # The rules and formats of a standby group. The executable links it too.
+    "standby": set(),
+    "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage", "standby"},
     # The ZooKeeper protocol on top of an abstract store, and an implementation of that store backed by a group member.
     "zookeeper/server": {"base", "registry", "io"},
     "zookeeper/serving": {"base", "registry", "consensus", "io", "zookeeper/server", "group"},
@@ -37,7 +39,7 @@ ALLOWED = {
     # The C interface wraps the public headers.
     "c": set(),
     # Monitoring: queries remote members, and formats a Group's status and metrics.
-    "observe": {"base", "registry", "io", "wire", "net", "http"},
+    "observe": {"base", "registry", "io", "wire", "net", "http", "standby"},
     # Copies a tree of nodes from one ZooKeeper ensemble to another, as a client of both.
     "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
@@ -46,7 +48,7 @@ ROOMS = [{"core", "lock_free", "memory"}, {"lease"}, {"reconfiguration"},
          {"membership", "voting", "messages", "sessions"}, {"log"}, {"machines"}, {"status"}, {"loop"}, {"thread"},
          {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}
-PURE = {"base", "raft", "registry", "consensus", "channel", "zookeeper/server"}
+PURE = {"base", "raft", "registry", "consensus", "channel", "standby", "zookeeper/server"}
 # Pure modules may use threads, clocks, sockets, files, logging and randomness only through injected interfaces.
 IMPURE = re.compile(
     r"#include\s*<(thread|mutex|atomic|condition_variable|future|fstream|iostream|filesystem|"
@@ -111,7 +113,7 @@ def main(root: pathlib.Path) -> int:
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 include = INCLUDE.match(line)
                 target = module_of(include.group(1)) if include else None
-                if target in ALLOWED and (folder, target) not in {("apps", "support"), ("apps", "http")}:
+                if target in ALLOWED and not (folder == "apps" and target in {"support", "http", "standby"}):
                     problems.append(f"{path.relative_to(root)}:{number}: {folder} include only "
                                     f"include/quorate, not {include.group(1)}")
     if seen < 20:

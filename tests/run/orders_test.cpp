@@ -1,7 +1,7 @@
 // Tests when a member of a volatile standby group waits for orders that it may have missed.
 #include <gtest/gtest.h>
 
-#include "apps/run/shared_state.h"
+#include "apps/run/group_host.h"
 #include "quorate/testing.h"
 
 namespace quorate::apps {
@@ -28,7 +28,8 @@ protected:
     Coordinator& anna = add("anna");
     Coordinator& bert = add("bert");
     Group& group = *anna.get_group("pump", "A");
-    SharedState state{group, spec};
+    GroupHost group_host{group};
+    standby::SharedState state{group_host, spec};
 };
 
 TEST_F(WaitForOrders, BeginsAfterAResetUnlessTheLeaderWasKnownToBeDead) {

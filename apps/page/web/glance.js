@@ -1,6 +1,6 @@
 // Renders the summary at the top of the page: the group's health, leader, failure tolerance and members.
 import {el, figure, icon, moment} from "./elements.js";
-import {programStanding, programs, restarts} from "./standby.js";
+import {isTieBreakerMark, programStanding, programs, restarts} from "./standby.js";
 
 export function verdict({health, headline, problems}) {
   return [
@@ -43,7 +43,8 @@ export function figures(now) {
 /** Returns a member's colour class, icon name and status text. */
 function standing(member, leader, coordinated, isStandby) {
   if (isStandby && ["well", "unreachable"].includes(member.condition)) return programStanding(member);
-  const part = member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "non-voter";
+  const part = member.properties.some(isTieBreakerMark) ? "tie-breaker"
+    : member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "non-voter";
   switch (member.condition) {
     case "unknown": return ["unknown", "unknown", "unknown"];
     case "waiting": return ["warning", "none", "waiting for others"];
@@ -66,7 +67,7 @@ export function members(all, leader, coordinated, isStandby) {
                           a.name.localeCompare(b.name, "en", {numeric: true});
   return el(crowd ? "ul.crowd" : "ul", [...all].sort(order).map((member) => {
     const [tone, shape, words] = standing(member, leader, coordinated, isStandby);
-    const properties = member.properties.filter((property) => !isProgramStatus(property))
+    const properties = member.properties.filter((property) => !isProgramStatus(property) && !isTieBreakerMark(property))
       .map(({name, value}) => `${name}: ${value}`).join(" · ");
     const title = [member.name, words, member.endpoint, properties, member.clock && `clock ${member.clock}`]
       .filter(Boolean).join("\n");

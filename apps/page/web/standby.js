@@ -18,12 +18,15 @@ export function programs({active, ready, redundancy}) {
 const looks = {active: ["leads", "active"], ready: ["good", "good"], starting: ["warning", "none"],
                maintenance: ["warning", "none"], failed: ["critical", "critical"]};
 
+export const isTieBreakerMark = (property) => property.name === "quorate.tie_breaker";
+
 /** Returns the colour class, icon name and status text of a member that the group hears. Leadership is not shown,
  *  because a member without a program leads whenever no controller is eligible. */
 export function programStanding(member) {
   const [tone, shape, words] = member.program
     ? [...looks[member.program], member.program + (member.program_reason ? `: ${member.program_reason}` : "")]
-    : ["unknown", "none", member.voter ? "votes only, runs no program" : "runs no program"];
+    : ["unknown", "none", member.properties.some(isTieBreakerMark) ? "tie-breaker"
+      : member.voter ? "votes only, runs no program" : "runs no program"];
   return member.condition === "unreachable" ? ["warning", "warning", `${words}, unreachable`] : [tone, shape, words];
 }
 

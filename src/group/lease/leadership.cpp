@@ -29,6 +29,11 @@ void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std
     }
 }
 
+void Leadership::follow_program(const ProgramRules& rules) {
+    program_ = rules;
+    update_raft();
+}
+
 void Leadership::on_turn() {
     if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
         hung_ = hung;
@@ -58,13 +63,18 @@ void Leadership::update_raft() const {
     // A leaving member reports priority 0, so that its successor does not transfer leadership back.
     // A leaving leader keeps its priority until the transfer has begun.
     const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
-    group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
+    const std::uint8_t priority = program_ ? program_->priority : context_.options.member.priority;
+    group_.raft->set_wish(goes ? 0 : priority, declines());
     group_.raft->set_stopping(context_.leaving && context_.options.spec.pair);
-    group_.raft->keep_lease_until(kept_until_);
+    group_.raft->keep_lease_until(program_ && program_->is_active ? base::never : kept_until_);
 }
 
 Nanos Leadership::lease_until() const {
-    if (!group_.leads() || declines_ || !replicas_current_) return base::long_ago;
+    return program_ && !program_->is_active ? base::long_ago : offered_until();
+}
+
+Nanos Leadership::offered_until() const {
+    if (!group_.leads() || declines() || !replicas_current_) return base::long_ago;
     const Raft& raft = *group_.raft;
     // A leader must see the current registry before it acts. That requires being in the roster and
     // having applied everything that earlier leaders committed.
@@ -72,15 +82,18 @@ Nanos Leadership::lease_until() const {
     // With keeps_lease, a leadership transfer must wait until the published lease has expired. So
     // stop renewing the lease when a transfer is pending or about to begin. With waits_for_resign,
     // a running lease is renewed, which postpones a transfer to a preferred member until resign().
+    // An active program postpones that transfer too.
     const MemberOptions& member = context_.options.member;
-    const bool postpones = member.waits_for_resign && is_kept() && reported_.held;
+    const bool postpones = (member.waits_for_resign && is_kept() && reported_.held) ||
+                           (program_ && program_->is_active);
     const bool yields = member.keeps_lease && (context_.leaving || raft.handing_on() ||
                                                (!postpones && raft.preferred(context_.time)));
     return yields ? base::long_ago : raft.lease_until();
 }
 
 MemberId Leadership::successor() const {
-    if (!context_.options.member.waits_for_resign || !group_.leads() || declines_) return {};
+    if (!context_.options.member.waits_for_resign || !group_.leads() || declines()) return {};
+    if (program_ && program_->is_active && !program_->names_successor) return {};
     return group_.raft->preferred(context_.time);
 }
 
@@ -91,7 +104,7 @@ void Leadership::shown(Nanos until) {
 }
 
 void Leadership::report_lease() {
-    const bool held = context_.time.elapsed < shown_until_;
+    const bool held = is_held();
     if (held == reported_.held) return;
     reported_ = held ? LeaseChanged{true, group_.epoch(), group_.term()}
                      : LeaseChanged{false, reported_.epoch, reported_.term};

@@ -27,10 +27,22 @@ public:
     /// replica that caught up in an earlier generation may have missed commands, so it must catch
     /// up again before this member gets the lease.
     void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
+    /// The conditions that apply once the component has called Group::set_ready() (loop/program.h).
+    struct ProgramRules {
+        bool declines = false;
+        /// While false, the component gets no lease. While true, Raft does not transfer leadership.
+        bool is_active = false;
+        bool names_successor = false;  ///< True if the active component is asked to resign.
+        std::uint8_t priority = 0;     ///< Replaces MemberOptions::priority.
+    };
+    void follow_program(const ProgramRules& rules);
     void on_turn();
     Nanos next_deadline() const;
     /// Returns whether the component has exceeded component_timeout, as of on_turn().
     bool is_hung() const { return hung_; }
+    bool has_ready_replicas() const { return replicas_ready_; }
+    /// Returns whether this member declines leadership.
+    bool declines() const { return declines_ || (program_ && program_->declines); }
 
     /// Records that the component no longer relies on the lease that was published to it.
     void release();
@@ -40,7 +52,11 @@ public:
     /// Returns when the component's lease ends (Moment::elapsed), or long_ago if there is no lease.
     /// Invariant: the result is never later than Raft::lease_until().
     Nanos lease_until() const;
+    /// Like lease_until(), but also if the program is not active yet.
+    Nanos offered_until() const;
     void shown(Nanos until);
+    /// Returns whether the published lease is running.
+    bool is_held() const { return context_.time.elapsed < shown_until_; }
     /// Returns the value of GroupStatus::successor.
     MemberId successor() const;
     /// Returns whether the component may still rely on a published lease
@@ -73,6 +89,7 @@ private:
     /// after release(), and always without keeps_lease.
     Nanos kept_until_ = base::long_ago;
     LeaseChanged reported_;
+    std::optional<ProgramRules> program_;  ///< Empty until the component reports its readiness.
 };
 
 }  // namespace quorate::group

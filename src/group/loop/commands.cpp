@@ -267,6 +267,11 @@ struct GroupLoop::Impl::Commands {
                                   "cannot report readiness: an observer, a witness or a "
                                   "tie-breaker never holds the lease");
         }
+        if (!loop.program_ && !Program::reserve_property(loop.properties_)) {
+            return context.failed(command.request, ErrorCode::too_large,
+                                  "cannot report readiness: it takes a property, and this member "
+                                  "has the maximum of 16. Remove one with set_property()");
+        }
         context.options.retained->readiness = {command.ready, std::move(command.reason)};
         loop.apply_readiness();
         context.done(command.request);

@@ -24,6 +24,9 @@ public:
             StatusPublisher& publisher);
     ~Program();
 
+    /// Publishes the state `starting`. Returns false if the member has no room for that property.
+    [[nodiscard]] static bool reserve_property(Properties& properties);
+
     /// Applies RetainedSettings::readiness. Call it whenever that has changed.
     void on_readiness();
     /// Handles a published message, whose data begins with its topic and a zero byte.

@@ -111,12 +111,15 @@ void StatusPublisher::publish() {
     if (lease != lease_) show_lease(lease);
 }
 
-/// Publishes the registry's tree to the component, or an empty tree if this member has discarded
-/// the registry. Publishes nothing while a rejoining member replays old entries, because the
-/// component may already have read a newer tree.
+/// The tree is empty if this member has discarded the registry. It does not change while a
+/// rejoining member replays old entries, because the component may already have read a newer tree.
+const registry::Tree& StatusPublisher::current_registry() const {
+    if (group_.machine ? !context_.joined : group_.shows_last_registry) return registry_;
+    return group_.machine ? group_.machine->registry().tree() : empty_tree_;
+}
+
 void StatusPublisher::show_registry() {
-    if (group_.machine ? !context_.joined : group_.shows_last_registry) return;
-    const registry::Tree& tree = group_.machine ? group_.machine->registry().tree() : empty_tree_;
+    const registry::Tree& tree = current_registry();
     if (!(tree == registry_)) mailbox_.publish_registry(registry_ = tree);
 }
 

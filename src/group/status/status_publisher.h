@@ -42,6 +42,8 @@ public:
     GroupStatus status() const;
     /// Overwrites `status` in place, so that its vectors and strings reuse their memory.
     void write(GroupStatus& status) const;
+    /// Returns the registry's tree as the component sees it after the next publish().
+    const registry::Tree& current_registry() const;
     void publish();
     /// Updates the number of tolerable failures if this member leads and its log has a new
     /// configuration. Call before Raft builds its outgoing messages, which carry that number.

@@ -1,19 +1,20 @@
-#include "apps/run/succession.h"
+#include "standby/succession.h"
 
 #include <algorithm>
+#include <utility>
 
-namespace quorate::apps {
+namespace quorate::standby {
 
 namespace {
 
 constexpr std::uint8_t priority_of_chosen = 255;
-/// A successor that publishes no program may be a `quorate run` that has only just joined. It must
-/// wait this long, so that its status can arrive.
+/// A successor that publishes no program may have only just joined. It must wait this long, so that
+/// its status can arrive.
 constexpr Duration before_yielding_to_unknown = std::chrono::seconds(1);
 
 bool is_ready(const MemberInfo& member, const GroupStatus& status) {
-    const auto program = standby::program_of(member, status);
-    return program && program->state == standby::ProgramState::ready;
+    const auto program = program_of(member, status);
+    return program && program->state == ProgramState::ready;
 }
 
 }  // namespace
@@ -51,22 +52,21 @@ std::optional<Ending> Succession::reason_to_hand_over(Duration now, const GroupS
     if (std::exchange(successor_, status.successor) != status.successor) successor_since_ = now;
     if (is_chosen() || withdraws_choice(status)) return std::nullopt;
     const auto next = std::ranges::find(status.members, successor_, &MemberInfo::id);
-    const standby::Control& control = shared_.control();
+    const Control& control = shared_.control();
     if (next == status.members.end() || control.maintenance.contains(next->name))
         return std::nullopt;
-    const auto program = standby::program_of(*next, status);
-    if (program && program->state != standby::ProgramState::ready) {
+    const auto program = program_of(*next, status);
+    if (program && program->state != ProgramState::ready) {
         successor_since_ = now;
         return std::nullopt;
     }
     if (!control.chosen.empty()) {
         if (next->name != control.chosen) return std::nullopt;
-        return Ending{standby::Cause::planned, "quorate switchover",
-                      control.key_behind(control.chosen)};
+        return Ending{Cause::planned, "quorate switchover", control.key_behind(control.chosen)};
     }
     const Duration delay = program ? program->preempt_after : before_yielding_to_unknown;
     if (now < successor_since_ + delay) return std::nullopt;
-    return Ending{standby::Cause::preempted, next->name + " has a higher priority"};
+    return Ending{Cause::preempted, next->name + " has a higher priority"};
 }
 
-}  // namespace quorate::apps
+}  // namespace quorate::standby

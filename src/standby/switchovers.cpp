@@ -1,10 +1,12 @@
-#include "apps/standby/switchovers.h"
+#include "standby/switchovers.h"
 
 #include <algorithm>
 #include <array>
 #include <map>
 
-namespace quorate::apps::standby {
+#include "standby/json.h"
+
+namespace quorate::standby {
 
 namespace {
 
@@ -41,20 +43,6 @@ Cause cause_named(std::string_view name) {
                                       : static_cast<Cause>(found - cause_names.begin());
 }
 
-Json describe(const Switchover& entry) {
-    const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
-    Json json = {{"time_ms", entry.time_ms},
-                 {"from", or_null(entry.from)},
-                 {"to", entry.to},
-                 {"cause", to_string(entry.cause)},
-                 {"detail", or_null(entry.detail)},
-                 {"epoch", entry.token.epoch},
-                 {"term", entry.token.term},
-                 {"count", entry.count}};
-    if (!entry.key.empty()) json["key"] = entry.key;
-    return json;
-}
-
 std::string encode(const Switchovers& history) {
     Json entries = Json::array();
     for (const Switchover& entry : history) entries.push_back(describe(entry));
@@ -62,12 +50,11 @@ std::string encode(const Switchovers& history) {
 }
 
 Switchovers decode_switchovers(std::string_view data) {
-    constexpr std::int64_t latest_ms = 9'000'000'000'000;  // fits in 64 bits as nanoseconds
     Switchovers history;
     for (const Json& json : field_or(parse_object(data), "switchovers", Json::array())) {
         if (!json.is_object() || history.size() == kept_switchovers) continue;
         history.push_back({.time_ms = std::clamp<std::int64_t>(
-                               field_or<std::int64_t>(json, "time_ms", 0), 0, latest_ms),
+                               field_or<std::int64_t>(json, "time_ms", 0), 0, latest_time_ms),
                            .from = field_or<std::string>(json, "from", ""),
                            .to = field_or<std::string>(json, "to", ""),
                            .cause = cause_named(field_or<std::string>(json, "cause", "")),
@@ -95,4 +82,4 @@ void append(Switchovers& history, Switchover entry) {
     history.push_back(std::move(entry));
 }
 
-}  // namespace quorate::apps::standby
+}  // namespace quorate::standby

@@ -1,14 +1,16 @@
-#include "apps/run/shared_state.h"
+#include "standby/shared_state.h"
 
-namespace quorate::apps {
+#include <algorithm>
+#include <utility>
+
+#include "standby/json.h"
+
+namespace quorate::standby {
 
 namespace {
 
 using namespace std::chrono_literals;
-using standby::Cause;
-using standby::field_or;
 
-constexpr const char* ending_topic = "quorate.run.ended";
 /// The history is written this long after an activation, so that the write does not compete with
 /// the program's start.
 constexpr Duration before_recording = 20ms;
@@ -38,7 +40,7 @@ Ending ending_by(ElectionTrigger trigger) {
         case ElectionTrigger::timeout:
             return {Cause::partition, "the member stopped responding"};
         case ElectionTrigger::leader_dead:
-            return {Cause::crash, "quorate run died"};
+            return {Cause::crash, "the member's process died"};
         case ElectionTrigger::founding:
             return {Cause::partition, "the group lost its quorum"};
         default:
@@ -48,35 +50,24 @@ Ending ending_by(ElectionTrigger trigger) {
 
 }  // namespace
 
-SharedState::SharedState(Group& group, const GroupSpec& spec)
-    : group_(group),
+SharedState::SharedState(Host& host, const GroupSpec& spec)
+    : host_(host),
       may_lose_orders_(!spec.durable && spec.size > 1),
-      awaits_orders_(may_lose_orders_) {
-    (void)group_.subscribe(ending_topic);
+      awaits_orders_(may_lose_orders_) {}
+
+void SharedState::on_leader_elected(FencingToken token, ElectionTrigger trigger) {
+    if (leadership_ && *leadership_ != token) remember(*leadership_, ending_by(trigger), false);
+    leadership_ = token;
 }
 
-bool SharedState::notice(const Event& event) {
-    if (const auto* started = std::get_if<Started>(&event)) name_ = started->name;
-    if (const auto* elected = std::get_if<LeaderElected>(&event)) {
-        const FencingToken token{elected->epoch, elected->term};
-        if (leadership_ && *leadership_ != token)
-            remember(*leadership_, ending_by(elected->trigger), false);
-        leadership_ = token;
-    }
-    if (const auto* changed = std::get_if<MemberChanged>(&event)) {
-        return std::ranges::count(changed->properties, standby::program_property, &Property::name) >
-               0;
-    }
-    const auto* news = std::get_if<News>(&event);
-    if (news == nullptr || news->topic != ending_topic) return false;
-    const Json json = standby::parse_object(news->data.view());
+void SharedState::on_ending(std::string_view data) {
+    const Json json = parse_object(data);
     constexpr std::size_t longest_detail = 200;
     remember({field_or<std::uint64_t>(json, "epoch", 0), field_or<std::uint64_t>(json, "term", 0)},
-             {standby::cause_named(field_or<std::string>(json, "cause", "")),
+             {cause_named(field_or<std::string>(json, "cause", "")),
               field_or<std::string>(json, "detail", "").substr(0, longest_detail),
               field_or<std::string>(json, "key", "").substr(0, longest_detail)},
              true);
-    return true;
 }
 
 void SharedState::remember(FencingToken token, const Ending& ending, bool overwrites) {
@@ -86,26 +77,26 @@ void SharedState::remember(FencingToken token, const Ending& ending, bool overwr
 
 void SharedState::announce(FencingToken token, const Ending& ending) {
     remember(token, ending, true);
-    (void)group_.publish(std::string(ending_topic),
-                         standby::serialize({{"epoch", token.epoch},
-                                             {"term", token.term},
-                                             {"cause", to_string(ending.cause)},
-                                             {"detail", ending.detail},
-                                             {"key", ending.key}}));
+    host_.publish(ending_topic, serialize({{"epoch", token.epoch},
+                                           {"term", token.term},
+                                           {"cause", to_string(ending.cause)},
+                                           {"detail", ending.detail},
+                                           {"key", ending.key}}));
 }
 
 void SharedState::record_activation(Duration now, FencingToken token) {
-    if (unrecorded_.size() >= standby::kept_switchovers) return;
-    const auto time = std::chrono::system_clock::now().time_since_epoch();
+    if (unrecorded_.size() >= kept_switchovers) return;
+    // Clamp the time as the decoder does, so that needs_no_record() finds the stored entry.
+    const auto time_ms = std::clamp<std::int64_t>(host_.wall_clock_ms(), 0, latest_time_ms);
     unrecorded_.push_back(
-        {{.time_ms = time / 1ms, .to = name_, .token = token}, now + before_recording});
+        {{.time_ms = time_ms, .to = name_, .token = token}, now + before_recording});
 }
 
 /// Returns true if the node's data is new.
 bool SharedState::read(KnownNode& node) {
-    const Node found = group_.registry().find(node.path);
-    node.version = found ? std::optional(found.version()) : std::nullopt;
-    if (found && found.changed_at() == node.changed_at) return false;
+    const std::optional<Host::StoredNode> found = host_.find(node.path);
+    node.version = found ? std::optional(found->version) : std::nullopt;
+    if (found && found->changed_at == node.changed_at) return false;
     if (!found) {
         node.is_outdated = !node.data.empty();
         return false;
@@ -115,38 +106,38 @@ bool SharedState::read(KnownNode& node) {
     //
     // If the node was recreated (`created_at` differs), it can count as older only if a member
     // wrote it from its own cache (`is_copy`). A direct write by the operator is accepted.
-    const auto ordered_at = field_or<std::uint64_t>(standby::parse_object(found.data()),
-                                                    ordered_at_field, found.changed_at());
-    const bool is_copy = ordered_at != found.changed_at();
-    node.is_outdated = found.created_at() == node.created_at
-                           ? std::pair(ordered_at, found.changed_at()) <
-                                 std::pair(node.ordered_at, node.changed_at)
-                           : is_copy && ordered_at < node.ordered_at;
+    const auto ordered_at =
+        field_or<std::uint64_t>(parse_object(found->data), ordered_at_field, found->changed_at);
+    const bool is_copy = ordered_at != found->changed_at;
+    node.is_outdated =
+        found->created_at == node.created_at
+            ? std::pair(ordered_at, found->changed_at) < std::pair(node.ordered_at, node.changed_at)
+            : is_copy && ordered_at < node.ordered_at;
     if (node.is_outdated) return false;
     node.ordered_at = ordered_at;
-    node.created_at = found.created_at();
-    node.changed_at = found.changed_at();
-    node.data = found.data();
+    node.created_at = found->created_at;
+    node.changed_at = found->changed_at;
+    node.data = found->data;
     return true;
 }
 
 /// After a reset, a member that has just started may create the history before this member restores
 /// it. The remembered entries of earlier epochs then go in front of the new ones.
 void SharedState::merge_history() {
-    const standby::Switchovers stored = standby::decode_switchovers(history_node_.data);
-    standby::Switchovers merged = std::exchange(history_, stored);
-    const auto has_remembered_epoch = [&](const standby::Switchover& entry) {
+    const Switchovers stored = decode_switchovers(history_node_.data);
+    Switchovers merged = std::exchange(history_, stored);
+    const auto has_remembered_epoch = [&](const Switchover& entry) {
         return entry.token.epoch == merged.front().token.epoch;
     };
     history_node_.is_outdated = !stored.empty() && !merged.empty() &&
                                 stored.front().cause == Cause::start &&
                                 std::ranges::none_of(stored, has_remembered_epoch);
     if (!history_node_.is_outdated) return;
-    std::erase_if(merged, [&](const standby::Switchover& entry) {
+    std::erase_if(merged, [&](const Switchover& entry) {
         return entry.token.epoch == stored.front().token.epoch;
     });
-    for (const standby::Switchover& entry : stored) standby::append(merged, entry);
-    history_node_.data = standby::encode(merged);
+    for (const Switchover& entry : stored) append(merged, entry);
+    history_node_.data = encode(merged);
     history_ = std::move(merged);
 }
 
@@ -208,42 +199,51 @@ void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status, b
 
 void SharedState::update(Duration now, const GroupStatus& status) {
     const bool has_new_control = read(control_node_);
-    if (has_new_control) control_ = standby::decode_control(control_node_.data);
+    if (has_new_control) control_ = decode_control(control_node_.data);
     const bool has_new_history = read(history_node_);
     if (has_new_history) merge_history();
     if (may_lose_orders_) begin_wait_for_orders(now, status);
     if (awaits_orders_) end_wait_for_orders(now, status, has_new_control || has_new_history);
-    if (is_writing_ || now < next_write_at_ || !status.quorum || !status.leader) return;
+    // The last write has either succeeded or lost its compare-and-set.
+    if (has_new_control || has_new_history) next_write_at_ = {};
+    while (!unrecorded_.empty() && needs_no_record(unrecorded_.front().entry))
+        unrecorded_.pop_front();
+    if (now < next_write_at_ || !status.quorum || !status.leader) return;
     if (control_node_.is_outdated) {
-        rewrite_control(control_node_.data);
+        rewrite_control(now, control_node_.data);
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
-        rewrite_control(standby::encode(standby::Control{control_.maintenance, {}, control_.keys}));
+        rewrite_control(now, encode(Control{control_.maintenance, {}, control_.keys}));
     } else if (history_node_.is_outdated) {
-        write(history_node_, history_node_.data);
+        write(now, history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
-        write_activation();
+        write_activation(now);
     }
 }
 
-void SharedState::rewrite_control(std::string_view data) {
-    Json json = standby::parse_object(data);
+void SharedState::rewrite_control(Duration now, std::string_view data) {
+    Json json = parse_object(data);
     if (may_lose_orders_) json[ordered_at_field] = control_node_.ordered_at;
-    write(control_node_, standby::serialize(json));
+    write(now, control_node_, serialize(json));
 }
 
-void SharedState::write_activation() {
-    standby::Switchovers history = history_;
-    standby::Switchover entry = unrecorded_.front().entry;
+/// Returns true if the history has `entry`, or if this member was partitioned and its successor has
+/// overtaken it. Epochs need not be comparable with those of an imported history, so only the terms
+/// of one epoch are compared.
+bool SharedState::needs_no_record(const Switchover& entry) const {
+    if (history_.empty()) return false;
+    const FencingToken last = history_.back().token;
+    return (last.epoch == entry.token.epoch && last.term > entry.token.term) ||
+           std::ranges::any_of(history_, [&](const Switchover& stored) {
+               return stored.token == entry.token && stored.time_ms == entry.time_ms;
+           });
+}
+
+void SharedState::write_activation(Duration now) {
+    Switchovers history = history_;
+    Switchover entry = unrecorded_.front().entry;
     entry.cause = Cause::start;
     if (!history.empty()) {
-        const standby::Switchover& last = history.back();
-        // An earlier write with an unknown outcome may have succeeded, and a member that was
-        // partitioned may have been overtaken by its successor. Epochs need not be comparable with
-        // those of an imported history, so only the terms of one epoch are compared.
-        const bool is_recorded = last.token == entry.token && last.time_ms == entry.time_ms;
-        if (is_recorded ||
-            (last.token.epoch == entry.token.epoch && last.token.term > entry.token.term))
-            return unrecorded_.pop_front();
+        const Switchover& last = history.back();
         const auto known = endings_.find(last.token);
         const Ending ending = known != endings_.end() ? known->second : Ending{};
         entry.from = last.to;
@@ -251,22 +251,13 @@ void SharedState::write_activation() {
         entry.detail = ending.detail;
         entry.key = ending.key;
     }
-    standby::append(history, std::move(entry));
-    write(history_node_, standby::encode(history), [this] { unrecorded_.pop_front(); });
+    append(history, std::move(entry));
+    write(now, history_node_, encode(history));
 }
 
-void SharedState::write(const KnownNode& node, std::string data, std::function<void()> on_success) {
-    const auto on_done = [this, on_success = std::move(on_success)](const RequestDone& done) {
-        is_writing_ = false;
-        if (!done.ok()) return;
-        next_write_at_ = {};
-        if (on_success) on_success();
-    };
-    next_write_at_ = boot_time() + before_retry;
-    is_writing_ =
-        group_.registry()
-            .commit(standby::compare_and_set(node.path, std::move(data), node.version), on_done)
-            .ok();
+void SharedState::write(Duration now, const KnownNode& node, std::string data) {
+    next_write_at_ = now + before_retry;
+    host_.store(node.path, std::move(data), node.version);
 }
 
-}  // namespace quorate::apps
+}  // namespace quorate::standby

@@ -1,8 +1,8 @@
-#include "apps/standby/control.h"
+#include "standby/control.h"
 
-#include "apps/standby/program_status.h"
+#include "standby/json.h"
 
-namespace quorate::apps::standby {
+namespace quorate::standby {
 
 std::string Control::key_behind(const std::string& name) const {
     const auto found = keys.find(name);
@@ -25,12 +25,4 @@ std::string encode(const Control& control) {
     return serialize(json);
 }
 
-Transaction compare_and_set(const char* path, std::string data,
-                            std::optional<std::uint32_t> version) {
-    Transaction change;
-    version ? change.set(path, std::move(data), *version)
-            : change.create(path, std::move(data), {.make_parents = true});
-    return change;
-}
-
-}  // namespace quorate::apps::standby
+}  // namespace quorate::standby

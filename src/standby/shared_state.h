@@ -1,4 +1,4 @@
-// Reads and writes, without blocking, the two registry nodes that `quorate run` members share:
+// Reads and writes, without blocking, the two registry nodes that the programs of a group share:
 // - The operator's "orders": the settings of `quorate maintenance` and `quorate switchover`
 //   (standby/control.h).
 // - The history of switch-overs (standby/switchovers.h).
@@ -12,25 +12,32 @@
 #include <deque>
 #include <map>
 
-#include "apps/run/candidacy.h"
-#include "apps/standby/control.h"
+#include "standby/control.h"
+#include "standby/host.h"
+#include "standby/switchovers.h"
 
-namespace quorate::apps {
+namespace quorate::standby {
+
+/// The topic on which a member announces why its activation has ended.
+inline constexpr std::string_view ending_topic = "quorate.run.ended";
 
 class SharedState {
 public:
-    /// Subscribes to the other members' announce() calls. `group` must outlive this object, and
-    /// must deliver no events after this object's destruction.
-    SharedState(Group& group, const GroupSpec& spec);
+    /// `host` must outlive this object.
+    SharedState(Host& host, const GroupSpec& spec);
 
-    /// Takes note of `event`. Returns true if it is internal to `quorate run` and is not printed.
-    bool notice(const Event& event);
-    /// Reads the nodes as of the group's last event, and sends a write if one is due.
+    void set_name(std::string name) { name_ = std::move(name); }
+    void on_leader_elected(FencingToken token, ElectionTrigger trigger);
+    /// Handles the data of another member's message on `ending_topic`.
+    void on_ending(std::string_view data);
+    /// Reads the nodes, and sends a write if one is due. A write is repeated until the registry
+    /// shows it. Allocates nothing while the nodes stay the same.
     void update(Duration now, const GroupStatus& status);
 
-    /// Returns this member's name, or an empty string before the event Started.
+    /// Returns this member's name, or an empty string before set_name().
     const std::string& name() const { return name_; }
-    const standby::Control& control() const { return control_; }
+    const Control& control() const { return control_; }
+    bool is_in_maintenance() const { return control_.maintenance.contains(name_); }
     /// Returns true while a volatile group is so new that another member may still join it and
     /// restore the orders from before a reset. The program must not be activated meanwhile.
     bool awaits_orders() const { return awaits_orders_; }
@@ -61,7 +68,7 @@ private:
         bool is_outdated = false;
     };
     struct Activation {
-        standby::Switchover entry;
+        Switchover entry;
         Duration due{};
     };
 
@@ -69,17 +76,18 @@ private:
     void merge_history();
     void begin_wait_for_orders(Duration now, const GroupStatus& status);
     void end_wait_for_orders(Duration now, const GroupStatus& status, bool has_new_data);
-    void rewrite_control(std::string_view data);
-    void write(const KnownNode& node, std::string data, std::function<void()> on_success = {});
-    void write_activation();
+    void rewrite_control(Duration now, std::string_view data);
+    void write(Duration now, const KnownNode& node, std::string data);
+    bool needs_no_record(const Switchover& entry) const;
+    void write_activation(Duration now);
     void remember(FencingToken token, const Ending& ending, bool overwrites);
 
-    Group& group_;
+    Host& host_;
     std::string name_;
-    KnownNode control_node_{standby::control_path};
-    KnownNode history_node_{standby::switchovers_path};
-    standby::Control control_;
-    standby::Switchovers history_;
+    KnownNode control_node_{control_path};
+    KnownNode history_node_{switchovers_path};
+    Control control_;
+    Switchovers history_;
     std::optional<std::uint64_t> withdrawn_revision_;
     const bool may_lose_orders_;
     bool awaits_orders_;
@@ -97,8 +105,7 @@ private:
     std::optional<FencingToken> leadership_;  ///< the token of the latest known leader
     std::map<FencingToken, Ending> endings_;  ///< why recent activations or leaderships ended
     std::deque<Activation> unrecorded_;
-    bool is_writing_ = false;
     Duration next_write_at_{};
 };
 
-}  // namespace quorate::apps
+}  // namespace quorate::standby

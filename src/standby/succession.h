@@ -1,17 +1,16 @@
-// Decides when the active member of `quorate run` hands over to another member, and applies the
-// choice of `quorate switchover`. This class does no I/O.
+// Decides when the active program hands over to another member, and applies the choice of
+// `quorate switchover`.
 //
 // Raft names the eligible member of highest priority as GroupStatus::successor, but transfers
-// leadership only once the active member resigns (MemberOptions::waits_for_resign). The active
-// member thus enforces --preempt-after itself, which a successor with a flapping link could not do.
+// leadership only once the active member lets it. The active member thus enforces --preempt-after
+// itself, which a successor with a flapping link could not do.
 #pragma once
 
 #include <optional>
 
-#include "apps/run/candidacy.h"
-#include "apps/run/shared_state.h"
+#include "standby/shared_state.h"
 
-namespace quorate::apps {
+namespace quorate::standby {
 
 class Succession {
 public:
@@ -39,4 +38,4 @@ private:
     Duration successor_since_{};
 };
 
-}  // namespace quorate::apps
+}  // namespace quorate::standby

@@ -1,16 +1,16 @@
 // The operator's orders to a standby group. `quorate switchover` and `quorate maintenance` store
-// them as the JSON data of one registry node, and each `quorate run` follows that node. This code
-// does no I/O.
+// them as the JSON data of one registry node, and each program's member follows that node.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "quorate/registry.h"
 
-namespace quorate::apps::standby {
+namespace quorate::standby {
 
 inline constexpr const char* control_path = "/quorate-run/control";
 
@@ -34,7 +34,14 @@ std::string encode(const Control& control);
 
 /// Returns a transaction that stores `data` at `path` unless the node has changed since it was
 /// read. `version` is the version that was read, or nullopt if the node was missing.
-Transaction compare_and_set(const char* path, std::string data,
-                            std::optional<std::uint32_t> version);
+///
+/// It is inline so that this module links without the rest of the library.
+inline Transaction compare_and_set(const char* path, std::string data,
+                                   std::optional<std::uint32_t> version) {
+    Transaction change;
+    version ? change.set(path, std::move(data), *version)
+            : change.create(path, std::move(data), {.make_parents = true});
+    return change;
+}
 
-}  // namespace quorate::apps::standby
+}  // namespace quorate::standby

@@ -1,29 +1,42 @@
-#include "apps/standby/program_status.h"
+#include "standby/program_status.h"
 
 #include <algorithm>
 
-namespace quorate::apps::standby {
+#include "standby/json.h"
 
-std::string_view to_string(ProgramState state) {
-    constexpr std::array names{"starting", "ready", "active", "failed", "maintenance"};
-    return names.at(static_cast<std::size_t>(state));
+namespace quorate::standby {
+
+namespace {
+
+/// Returns the leader if it runs no program and may hold the lease, or else null.
+const MemberInfo* find_lease_holder_without_program(const GroupStatus& group) {
+    const auto leader = std::ranges::find(group.members, group.leader, &MemberInfo::id);
+    const bool is_found = leader != group.members.end() && leader->alive &&
+                          !is_tie_breaker(*leader) && !published_program(*leader);
+    return is_found ? &*leader : nullptr;
 }
+
+/// Sets the problem of a group in which no program is active.
+void explain_outage(const GroupStatus& group, Assessment& assessment) {
+    assessment.problem = "no program is active";
+    if (!group.quorum) {
+        assessment.problem += ": there is no quorum";
+        return;
+    }
+    const MemberInfo* holder = find_lease_holder_without_program(group);
+    if (holder == nullptr || assessment.ready.empty() || group.pair) return;
+    assessment.needs_tie_breaker = true;
+    assessment.problem += ": " + holder->name + " holds the lease without a program, although " +
+                          assessment.ready.front() +
+                          " is ready. Set the option tie_breaker (--tie-breaker) on " +
+                          holder->name;
+}
+
+}  // namespace
 
 std::string_view to_string(Redundancy redundancy) {
     constexpr std::array names{"good", "degraded", "down"};
     return names.at(static_cast<std::size_t>(redundancy));
-}
-
-Json parse_object(std::string_view text) {
-    // Copying a value is recursive, so deep nesting could overflow the stack.
-    constexpr int deepest = 4;
-    const auto is_shallow = [](int depth, Json::parse_event_t, Json&) { return depth <= deepest; };
-    const Json parsed = Json::parse(text, is_shallow, false);
-    return parsed.is_object() ? parsed : Json::object();
-}
-
-std::string serialize(const Json& json) {
-    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
 std::string encode(const ProgramStatus& program) {
@@ -72,12 +85,9 @@ std::optional<ProgramStatus> program_of(const MemberInfo& member, const GroupSta
     return program;
 }
 
-void add_program(Json& member, const ProgramStatus& program) {
-    const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
-    member["program"] = to_string(program.state);
-    member["restarts"] = program.restarts;
-    member["last_exit"] = or_null(program.last_exit);
-    member["program_reason"] = or_null(program.reason);
+bool is_tie_breaker(const MemberInfo& member) {
+    return std::ranges::count(member.properties, support::tie_breaker_property, &Property::name) >
+           0;
 }
 
 std::string details_of(const ProgramStatus& program) {
@@ -114,12 +124,14 @@ std::optional<Assessment> assess(const GroupStatus& group) {
     }
     if (!has_program) return std::nullopt;
     if (result.active.empty()) {
-        result.problem =
-            group.quorum ? "no program is active" : "no program is active: there is no quorum";
+        explain_outage(group, result);
         return result;
     }
+    const std::optional<Assessment> pair = assess_pair(group);
     if (!group.other_leader.empty()) {
         result.problem = "another group with this name has a leader: " + group.other_leader;
+    } else if (pair && pair->redundancy == Redundancy::degraded) {
+        result.problem = "no standby is ready: " + pair->problem;
     } else if (expects_standby && result.ready.empty()) {
         result.problem = "no standby is ready";
     } else if (expects_standby && group.size > 2 && group.may_fail == 0) {
@@ -129,4 +141,23 @@ std::optional<Assessment> assess(const GroupStatus& group) {
     return result;
 }
 
-}  // namespace quorate::apps::standby
+std::optional<Assessment> assess_pair(const GroupStatus& group) {
+    if (!group.pair) return std::nullopt;
+    const auto is_live_voter = [](const MemberInfo& member) {
+        return member.voter && member.alive;
+    };
+    const auto voters = std::ranges::count_if(group.members, is_live_voter);
+    Assessment result;
+    if (!group.quorum || voters == 0) {
+        result.problem = "there is no quorum";
+    } else if (voters == 1) {
+        result.redundancy = Redundancy::degraded;
+        result.problem = std::ranges::find_if(group.members, is_live_voter)->name +
+                         " runs alone, so writes are stored on one machine";
+    } else {
+        result.redundancy = Redundancy::good;
+    }
+    return result;
+}
+
+}  // namespace quorate::standby

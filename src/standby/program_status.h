@@ -1,6 +1,5 @@
-// The state of the programs in a *standby group*, which is a group with members under
-// `quorate run`. Each such member publishes a ProgramStatus as a member property, so every member
-// and every Inspector sees all of them. This code does no I/O.
+// The state of the programs in a standby group. Each member with a program publishes a
+// ProgramStatus as a member property, so every member and every Inspector sees all of them.
 #pragma once
 
 #include <array>
@@ -10,23 +9,30 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/common/event_output.h"
+#include "quorate/events.h"
+#include "support/reserved_properties.h"
 
-namespace quorate::apps::standby {
+namespace quorate::standby {
 
-inline constexpr const char* program_property = "quorate.program";
+using support::program_property;
 
 enum class ProgramState : std::uint8_t {
     starting,     ///< the program or a hook is starting or stopping
     ready,        ///< the member can take over
     active,       ///< the program drives the output
-    failed,       ///< the program or the health check fails
+    failed,       ///< the program or the health check fails, or the component is not ready
     maintenance,  ///< an operator has excluded the member, and its program no longer acts
 };
 inline constexpr std::array program_states{ProgramState::starting, ProgramState::ready,
                                            ProgramState::active, ProgramState::failed,
                                            ProgramState::maintenance};
-std::string_view to_string(ProgramState state);
+constexpr std::string_view to_string(ProgramState state) {
+    constexpr std::array names{"starting", "ready", "active", "failed", "maintenance"};
+    return names.at(static_cast<std::size_t>(state));
+}
+/// The help text of the metric quorate_program_state.
+inline constexpr const char* program_state_help =
+    "1 for the current state of this member's program, 0 for the others.";
 
 struct ProgramStatus {
     ProgramState state = ProgramState::starting;
@@ -37,7 +43,7 @@ struct ProgramStatus {
     /// True if this member expects another member to run a standby copy of the program. assess()
     /// then reports a missing standby as a problem. False in a group of one. Becomes false after a
     /// grace period if all members have joined and no other runs a program, for example because
-    /// they are witnesses. Reporter::expects_standby() computes the value.
+    /// they are witnesses. ProgramPublisher computes the value.
     bool expects_standby = false;
     bool operator==(const ProgramStatus&) const = default;
 };
@@ -51,9 +57,9 @@ std::optional<ProgramStatus> published_program(const MemberInfo& member);
 /// respond counts as failed, and a program is active only if its member leads a quorum.
 std::optional<ProgramStatus> program_of(const MemberInfo& member, const GroupStatus& group);
 
-/// Adds the fields `program`, `restarts`, `last_exit` and `program_reason` to a member's JSON
-/// object. The last two are null if they are empty.
-void add_program(Json& member, const ProgramStatus& program);
+/// Returns whether `member` was started with MemberOptions::tie_breaker.
+bool is_tie_breaker(const MemberInfo& member);
+
 /// Returns the text that follows the state's name, such as ", 2 restarts, last exit: exit status
 /// 3". It is empty if there is nothing to add.
 std::string details_of(const ProgramStatus& program);
@@ -70,6 +76,8 @@ struct Assessment {
     std::string problem;             ///< such as "no standby is ready"; empty if `good`
     std::string active;              ///< the name of the active member, or empty
     std::vector<std::string> ready;  ///< the names of the members that can take over
+    /// True if a member without a program holds the lease although a program is ready.
+    bool needs_tie_breaker = false;
 };
 /// Returns true if all planned members have joined, but at most one has announced a program by
 /// publishing a ProgramStatus. Such a group is probably deployed without a standby.
@@ -77,20 +85,7 @@ bool seems_to_have_one_program(const GroupStatus& group);
 /// Assesses a standby group from one member's status. Returns nullopt if no member in the roster
 /// runs a program. A member that is missing from the roster is assumed to be a standby.
 std::optional<Assessment> assess(const GroupStatus& group);
+/// Assesses a pair (GroupSpec::pair) by its voters alone. Returns nullopt for any other group.
+std::optional<Assessment> assess_pair(const GroupStatus& group);
 
-/// Returns the field `name` of `object`, or `otherwise` if it is missing or has another type. Any
-/// member or client can write a property or a node, so the decoders must accept any JSON.
-template <class Value>
-Value field_or(const Json& object, const char* name, Value otherwise) {
-    try {
-        return object.value(name, otherwise);
-    } catch (const Json::exception&) {
-        return otherwise;
-    }
-}
-/// Parses `text`. Returns an empty object if it is not a JSON object, or is nested too deeply.
-Json parse_object(std::string_view text);
-/// Serializes `json`, replacing invalid UTF-8.
-std::string serialize(const Json& json);
-
-}  // namespace quorate::apps::standby
+}  // namespace quorate::standby
