@@ -349,6 +349,7 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
 
 void GroupLoop::Impl::continue_leaving() {
     go_on_with_requests();  // Requests that waited for the first leader must precede the Leave.
+    messages_.flush();
     if (drain_.on_turn()) {
         const bool all_read = drain_.is_complete() && messages_.evicted_receivers().empty();
         if (inside_ && !all_read && watch_.has_quorum() &&
