@@ -212,6 +212,8 @@ public:
     /// more is pipelined to it until it answers; if it leads, this member's patience is the
     /// shortest.
     void suspect(MemberId id);
+    /// Reports that the durable member `id` has restarted.
+    void on_restart_of(MemberId id) { following_.incoming.discard_from(id); }
     /// The owner's loop was late by `late`: a leader or candidate that was late by election_min or
     /// more steps down; a follower gives the others one full election timeout (rule 10).
     void stalled(Moment now, Nanos late);

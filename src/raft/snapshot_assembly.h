@@ -28,6 +28,13 @@ public:
     std::size_t received(Index index) const {
         return index == current_.index ? current_.received : 0;
     }
+    /// Discards the chunks of `sender`, which may encode the same snapshot differently after a
+    /// restart.
+    void discard_from(MemberId sender) {
+        for (Partial* each : {&current_, &interrupted_}) {
+            if (each->sender == sender) *each = {};
+        }
+    }
     void clear() { *this = {}; }
     Term leader_term() const { return leader_term_; }
     Index index() const { return current_.index; }

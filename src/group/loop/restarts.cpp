@@ -104,6 +104,8 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     failure_detector_.starts_again(id, start);
     messages_.starts_again(id);
     sender_.forget(id);
+    joining_.on_restart_of(id);
+    if (group_.raft) group_.raft->on_restart_of(id);
 }
 
 /// Handles a HelloReply whose sender is not the accepted start for its member id. Usually the reply

@@ -101,6 +101,7 @@ public:
 
     // ---- Raft messages from an incarnation that has admitted this member, before it enters ----
     void take_state(const wire::Header& from, const raft::InstallSnapshot& install);
+    void on_restart_of(MemberId id) { arriving_.discard_from(id); }
     /// Returns whether a snapshot has made progress within peer_timeout. Its incarnation then
     /// lives and holds the group's state, so this member must take part in no other founding.
     bool receives_state() const;

@@ -58,7 +58,7 @@ TEST(Priority, WhoLagsBehindIsNotPreferred) {
     EXPECT_EQ(solo.count<TimeoutNow>(3), 0u);
 }
 
-TEST(Priority, WaitsForAMemberThatIsBeingGivenTheState) {
+TEST(Priority, DoesNotWaitForAnotherMembersSnapshot) {
     Options options = timing(1);
     options.snapshot_chunk_bytes = 10;
     Solo solo(options);
@@ -68,22 +68,14 @@ TEST(Priority, WaitsForAMemberThatIsBeingGivenTheState) {
     outside.needs_snapshot = true;
     outside.sent = solo.last<Append>(2)->sent;
     solo.hear(2, outside);
-    const auto go_on = [&] {
+    const Nanos end = solo.now.monotonic + 4 * options.election_max;
+    while (solo.now.monotonic < end && solo.count<TimeoutNow>(3) == 0) {
         solo.wait_for_timer();
         acknowledge_with_priority(solo, 3, 9);
-    };
-    const Nanos end = solo.now.monotonic + 6 * options.election_max;
-    while (solo.now.monotonic < end) {
-        go_on();
         solo.hear(2, SnapshotReply{solo.raft.term(), 1, 50, solo.last<InstallSnapshot>(2)->sent});
     }
-    EXPECT_EQ(solo.count<TimeoutNow>(3), 0u);
-    AppendReply has_it = solo.acknowledgement(2);
-    has_it.match = solo.raft.commit_index();
-    solo.hear(2, has_it);
-    while (solo.now.monotonic < end + 4 * options.election_max && solo.count<TimeoutNow>(3) == 0)
-        go_on();
     EXPECT_EQ(solo.count<TimeoutNow>(3), 1u);
+    EXPECT_TRUE(solo.raft.sends_state());
 }
 
 TEST(Priority, UnderLoadWhoIsAlwaysAFewEntriesBehindKeepsUp) {

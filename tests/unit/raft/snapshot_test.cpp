@@ -268,6 +268,33 @@ TEST(Snapshot, OfTwoLeadersIsNotMixed) {
     EXPECT_EQ(solo.restored->state.read_all().view(), "newest");
 }
 
+TEST(Snapshot, ResumesWhenItsSenderLeadsAgain) {
+    const auto chunk = [&](Term term, std::string text, std::uint64_t offset, bool done) {
+        auto part = std::make_shared<Snapshot>(*state_at(10, 3));
+        part->state = Payload(std::move(text));
+        return InstallSnapshot{term, part, 7s, offset, done};
+    };
+    Solo solo;
+    solo.hear(2, chunk(4, "longer", 0, false));
+    solo.hear(3, chunk(5, "new", 0, false));
+    solo.hear(2, chunk(6, "lon", 0, false));
+    EXPECT_EQ(solo.last<SnapshotReply>(2)->received, 6U);
+    solo.hear(2, chunk(6, " one", 6, true));
+    ASSERT_NE(solo.restored, nullptr);
+    EXPECT_EQ(solo.restored->state.read_all().view(), "longer one");
+}
+
+TEST(Snapshot, BeginsAgainIfItsSenderHasRestarted) {
+    const auto part = std::make_shared<Snapshot>(*state_at(10, 3));
+    Solo solo;
+    solo.hear(2, InstallSnapshot{4, part, 7s, 0, false});
+    ASSERT_GT(solo.last<SnapshotReply>(2)->received, 0U);
+    solo.raft.on_restart_of(member(2));
+    solo.hear(2, InstallSnapshot{5, part, 7s, part->state.size(), true});
+    EXPECT_EQ(solo.restored, nullptr);
+    EXPECT_EQ(solo.last<SnapshotReply>(2)->received, 0U);
+}
+
 /// Reads any state, and marks it; none without a mark.
 struct Reading final : StateReader {
     explicit Reading(std::string its_mark) : mark(std::move(its_mark)) {}
