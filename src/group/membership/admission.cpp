@@ -285,8 +285,8 @@ bool Admission::requires_level_7() const {
            (group_.leads() && adopted_in_ == group_.term());
 }
 
-/// Proposes protocol level 7 if every member has announced it, and no absent voter is known to lack
-/// it. Sends a Hello to each member whose level is unknown. The entry applies unconditionally, so
+/// Proposes protocol level 7 if every member has announced it, and no voter is absent.
+/// Sends a Hello to each member whose level is unknown. The entry applies unconditionally, so
 /// from then on consider() admits no older member.
 void Admission::adopt_level_7() {
     if (group_.machine->level() >= consensus::level_of_pairs || !group_.raft->is_up_to_date())
@@ -303,10 +303,8 @@ void Admission::adopt_level_7() {
     group_.for_each_unapplied([&](const consensus::Command& command) {
         if (const auto* join = std::get_if<consensus::Join>(&command)) check(join->member);
     });
-    for (const MemberId id : group_.raft->configuration().voters) {
-        const std::uint16_t level = newest_level_of(context_, peers_, id);
-        is_supported &= level == 0 || level >= consensus::level_of_pairs;
-    }
+    // An absent voter receives entries before it is admitted, and may return with an older release.
+    for (const MemberId id : group_.raft->configuration().voters) is_supported &= group_.has(id);
     if (!is_supported) return;
     // A proposal of a lower level must not delay this one, which has to precede the caller's Join.
     if (std::exchange(adopted_in_, group_.term()) != group_.term())
