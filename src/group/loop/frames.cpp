@@ -273,7 +273,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (!inside_ || !theirs.incarnation) return;
     if (theirs.incarnation != group_.incarnation()) return meet_rival(from, reply, *peer);
     if (pair_.is_rival(from.sender, *peer, discovery_.asked_at(reply))) {
-        if (pair_.yields_to(from.sender, *peer, inside_->ages.led_for()))
+        if (pair_.settle_rivalry(from.sender, *peer, inside_->ages.led_for()))
             yield_to_other_continuation(from, *peer);
     } else if (!pair_.is_sole_voter()) {
         inside_->ages.learn_from(*peer);  // A sole voter must not adopt the seniority of a rival.

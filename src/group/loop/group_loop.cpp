@@ -251,7 +251,7 @@ void GroupLoop::Impl::settle() {
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
     if (finished_) return;
-    pair_.on_turn();
+    pair_.on_turn(disk_.is_full());
     notice_leader();
     if (inside_) {
         group_.leads() ? inside_->polls.on_turn() : inside_->polls.end_to_lead();

@@ -14,7 +14,8 @@ void Leaving::begin(RequestId request, bool stays_member) {
                           .stays_member = stays_member,
                           .deadline = context_.now() + longest_leave,
                           .ask_at = context_.now(),
-                          .gives_up_vote = context_.options.spec.pair};
+                          .gives_up_vote = context_.options.spec.pair &&
+                                           context_.options.member.role == Role::member};
     context_.log_info(stays_member ? "stopping without giving up membership" : "leaving the group");
 }
 
@@ -35,14 +36,18 @@ bool Leaving::all_know() {
 }
 
 /// Returns whether this member of a pair must still wait for the other one to become the sole
-/// voter (docs/internals/pairs.md). Only a leader removes a vote, and never its own, so a leader
-/// first transfers leadership.
+/// voter (docs/internals/pairs.md). A leader first transfers leadership, because only the other
+/// member begins the removal.
 bool Leaving::is_giving_up_vote() {
     if (!group_.raft || !watch_.is_possible() || context_.now() >= under_way_->deadline)
         return false;
     Raft& raft = *group_.raft;
     const raft::Configuration& configuration = raft.configuration();
-    if (!configuration.is_voter(context_.self)) return false;
+    if (!configuration.is_voter(context_.self)) {
+        // Until the next AppendReply reports the stop, the leader may still promote this learner.
+        const Nanos began = under_way_->deadline - longest_leave;
+        return watch_.is_led() && context_.now() < began + 2 * context_.timing().heartbeat;
+    }
     const bool is_sole_voter = !configuration.joint() && configuration.voters.size() == 1;
     if (!group_.leads()) return !is_sole_voter && watch_.is_led();
     if (raft.change_in_progress()) return true;

@@ -77,25 +77,37 @@ std::optional<Error> Pair::find_refusal() const {
 
 void Pair::continue_alone(Completion done) {
     if (auto refusal = find_refusal()) return done(std::move(refusal));
-    if (!pending_) pending_ = Pending{{}, context_.now(), is_sole_voter()};
+    if (!pending_)
+        pending_ = Pending{{}, context_.now(), peers_.start_of(other_voter()), is_sole_voter()};
     pending_->completions.push_back(std::move(done));
 }
 
-void Pair::on_turn() {
+void Pair::on_turn(bool is_disk_full) {
     if (!context_.options.spec.pair || !group_.raft) return;
     if (pending_) advance(*pending_);
     const raft::Index index = group_.raft->configuration_index();
     if (std::exchange(configuration_index_, index) != index || configured_at_ == base::never)
         configured_at_ = context_.now();
-    update_silent_peer();
+    update_silent_peer(is_disk_full);
 }
 
-void Pair::update_silent_peer() {
-    const bool is_silent = !context_.leaving && other_voter() &&
-                           silent_since() + context_.timing().election_max <= context_.now() &&
-                           holds_every_write();
-    const Peer* peer = is_silent ? peers_.find(other_voter()) : nullptr;
-    const std::string_view name = peer != nullptr ? peer->intro.name : std::string_view();
+/// Returns whether the other voter has no leader and sends no Raft messages, as with a full disk.
+/// It then blocks the pair like a dead member, although it replies to Hellos.
+bool Pair::is_mute(const Peer& peer) const {
+    const Timing& timing = context_.timing();
+    const Nanos since = std::max({peer.raft_heard_at, context_.stall_ended_at, configured_at_});
+    return !peer.standing.leader &&
+           since + timing.peer_timeout + 2 * timing.election_max <= context_.now();
+}
+
+void Pair::update_silent_peer(bool is_disk_full) {
+    const Peer* peer = context_.leaving ? nullptr : peers_.find(other_voter());
+    // A member with a full disk would gain nothing by a fence.
+    const bool is_silent =
+        peer != nullptr && !is_disk_full &&
+        (silent_since() + context_.timing().election_max <= context_.now() || is_mute(*peer)) &&
+        holds_every_write();
+    const std::string_view name = is_silent ? peer->intro.name : std::string_view();
     if (name == context_.silent_peer) return;
     context_.silent_peer = name;
     context_.status_changed();
@@ -116,8 +128,9 @@ void Pair::advance(Pending& pending) {
     if (pending.has_continued) return;
     if (const auto refusal = find_refusal()) return finish(refusal);
     const MemberId other = other_voter();
-    // A frame that was in transit during the call disproves nothing.
-    if (failure_detector_.last_heard_at(other) > pending.since + context_.timing().election_min) {
+    // A frame that was in transit during the call disproves nothing, but a restart does.
+    if (failure_detector_.last_heard_at(other) > pending.since + context_.timing().election_min ||
+        peers_.start_of(other).run != pending.other_start.run) {
         return finish(Error{ErrorCode::refused,
                             "this member cannot continue alone, because the other member is "
                             "running: stop it, or switch its machine off"});
@@ -175,7 +188,7 @@ bool Pair::is_rival(MemberId id, const Peer& peer, Nanos asked_at) const {
            !raft.configuration().is_voter(id) && (is_sole_voter() || holds_lease());
 }
 
-bool Pair::yields_to(MemberId id, const Peer& rival, Nanos led_for) {
+bool Pair::settle_rivalry(MemberId id, const Peer& rival, Nanos led_for) {
     const Timing& timing = context_.timing();
     if (std::exchange(reported_rival_, id) != id) {
         context_.log_warning("split detected: " + rival.intro.name + " at " + rival.intro.endpoint +

@@ -2,7 +2,7 @@
 // (docs/internals/pairs.md). Leaving and Admission move the vote when a member stops or returns.
 //
 //   pair.continue_alone(done);   // the operator states that the other machine is off
-//   pair.on_turn();              // every loop iteration: continues once the other has been silent
+//   pair.on_turn(false);         // every loop iteration: continues once the other has been silent
 //   pair.complete_requests();    // after the lease has been published
 //
 // Outside a pair, it only refuses requests. Owned by a single GroupLoop.
@@ -35,7 +35,7 @@ public:
     /// Implements Group::continue_alone(). Calls `done` exactly once, possibly before it returns.
     void continue_alone(Completion done);
     /// Advances the pending requests, and updates Context::silent_peer.
-    void on_turn();
+    void on_turn(bool is_disk_full);
     /// Completes the pending requests if this member has continued and holds Raft's lease.
     void complete_requests();
     Nanos next_deadline() const;
@@ -50,7 +50,7 @@ public:
     bool is_rival(MemberId id, const Peer& peer, Nanos asked_at) const;
     /// Handles a rival's reply. `led_for` is this member's AgeTracker::led_for(). Returns true if
     /// this member must yield.
-    bool yields_to(MemberId id, const Peer& rival, Nanos led_for);
+    bool settle_rivalry(MemberId id, const Peer& rival, Nanos led_for);
     /// Raises the epoch if the member `id` has no lease, but has issued higher tokens.
     void note_epoch(MemberId id, const wire::Standing& theirs);
 
@@ -59,6 +59,7 @@ private:
     struct Pending {
         std::vector<Completion> completions;
         Nanos since{};
+        base::Start other_start;  ///< The other voter's start at `since`.
         bool has_continued = false;
     };
 
@@ -67,7 +68,8 @@ private:
     bool holds_lease() const;
     Nanos silent_since() const;
     std::optional<Error> find_refusal() const;
-    void update_silent_peer();
+    bool is_mute(const Peer& peer) const;
+    void update_silent_peer(bool is_disk_full);
     void advance(Pending& pending);
     void finish(const std::optional<Error>& error);
     void raise_epoch_above(MemberId rival, std::uint64_t epoch);

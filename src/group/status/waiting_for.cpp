@@ -49,8 +49,8 @@ std::string waiting_for(const Context& context, const GroupState& group, const P
         return context.joined ? "" : "for the leader's log, to complete this member's join";
     if (!context.silent_peer.empty()) {
         return "for " + context.silent_peer +
-               ", the other member of the pair: start or reconnect it. Only if its machine is off, "
-               "run `quorate continue-alone` on this one";
+               ", the other member of the pair: start it, reconnect it or free its disk. Only if "
+               "its machine is off, run `quorate continue-alone` on this one";
     }
     if (is_led_elsewhere(context, group, peers))
         return "for the leader, which other members report: check the network to it";
