@@ -177,8 +177,8 @@ struct MemberOptions {
     /// A hung component also loses its registry locks, and queues for them again when it resumes.
     Duration component_timeout = {};
     /// For a component that needs time to stop acting. No other member gets the lease before the last
-    /// GroupStatus::lease_until, unless this component resigns or leaves. So LeaseChanged warns of a
-    /// hand-over, and Group::resign() lets it go on.
+    /// GroupStatus::lease_until, unless this component resigns, leaves or reports that it is not ready. So LeaseChanged
+    /// warns of a hand-over, and Group::resign() lets it go on.
     bool keeps_lease = false;
     /// For a durable group whose size changes while members are started. A member that finds the group full waits
     /// for a place, and is not refused. It takes the group's size, whatever its own GroupSpec::size is.
@@ -213,8 +213,8 @@ struct MemberOptions {
     /// Without keys, this member refuses an Inspector's reads and changes of the registry. With keys, this has no effect.
     bool registry_needs_key = false;
     /// For the third machine beside two controllers. This member has a seat and the data, but never holds the lease,
-    /// and is in no poll's electorate. Requires Role::member, and takes one of the member's 16 properties. The group
-    /// adopts protocol level 7 once all members support it. Until then, this member is still asked to vote in polls.
+    /// and takes no part in polls and timed actions. Requires Role::member, and takes one of its 16 properties. The group
+    /// adopts protocol level 7 once all voters are present and support it. Until then, this member is in the electorate.
     bool tie_breaker = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);

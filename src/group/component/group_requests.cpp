@@ -303,6 +303,10 @@ Request Group::unsubscribe(std::string topic, Completion done) {
 
 Request Group::set_property(std::string name, std::string value, Completion done) {
     Property property{std::move(name), std::move(value)};
+    if (property.name == consensus::tie_breaker_property().name) {
+        return Error{ErrorCode::bad_argument, "the property \"" + property.name +
+                                                  "\" is reserved: set MemberOptions::tie_breaker"};
+    }
     if (!consensus::is_property(property)) {
         return Error{ErrorCode::bad_argument,
                      "invalid property: expected a name of 1 to 64 printable characters (got " +
