@@ -318,5 +318,10 @@ TEST(Commands, OfLevel6AreReadAsWritten) {
     expect_read_as_meant("6/commands.txt", {RaiseEpoch{1'800'000'000}, annotation});
 }
 
+TEST(Commands, OfLevel7AreReadAsWritten) {
+    Join join{{member(3), "box", "tcp://10.0.0.3:1", Role::member, {tie_breaker_property()}}};
+    expect_read_as_meant("7/commands.txt", {RaiseLevel{level_of_pairs}, join});
+}
+
 }  // namespace
 }  // namespace quorate::consensus

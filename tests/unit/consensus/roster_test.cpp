@@ -138,7 +138,6 @@ Join joining(std::uint64_t number, std::uint16_t level) {
 /// The level of a group of current members that uses no state machine.
 constexpr std::uint16_t usual_level = 3;
 constexpr std::uint16_t next_level = newest_level + 1;
-constexpr std::uint16_t level_after_next = newest_level + 2;
 
 TEST(Levels, AGroupBeginsWithWhatAllItsFoundersUnderstand) {
     Founding founding = founded_by(3, {.size = 3});
@@ -170,39 +169,58 @@ TEST(Levels, TheOldestReleaseSupportsTheGroupAndItsOldestMember) {
     EXPECT_EQ(group.machine.oldest_release(), "");
 }
 
-TEST(Levels, AGroupMovesOnWithItsSlowestMember) {
+/// Returns a group at the usual level whose only member supports levels up to `level`.
+GroupStory group_of_one_at(std::uint16_t level) {
     GroupStory group(1, {.size = 3});
-    group.apply(joining(2, level_after_next));
-    group.apply(RaiseLevel{level_after_next});
-    EXPECT_EQ(group.machine.level(), usual_level) << "member 1 doesn't understand that";
+    group.apply(joining(2, level));
     group.leave(1);
-    group.apply(RaiseLevel{level_after_next});
-    EXPECT_EQ(group.machine.level(), level_after_next);
-    group.apply(RaiseLevel{next_level});
-    EXPECT_EQ(group.machine.level(), level_after_next) << "never back";
-    EXPECT_EQ(StateMachine::restore(group.machine.serialize())->level(), level_after_next);
+    return group;
+}
+
+TEST(Levels, AGroupMovesOnWithItsSlowestMember) {
+    GroupStory group = group_of_one_at(4);
+    group.apply(joining(3, 6));
+    group.apply(RaiseLevel{6});
+    EXPECT_EQ(group.machine.level(), usual_level) << "member 2 doesn't understand that";
+    group.leave(2);
+    group.apply(RaiseLevel{6});
+    EXPECT_EQ(group.machine.level(), 6);
+    group.apply(RaiseLevel{5});
+    EXPECT_EQ(group.machine.level(), 6) << "never back";
+    EXPECT_EQ(StateMachine::restore(group.machine.serialize())->level(), 6);
 }
 
 TEST(Levels, WhoDoesNotUnderstandTheGroupStaysOut) {
-    GroupStory group(1, {.size = 3});
-    group.apply(joining(2, next_level));
-    group.leave(1);
-    group.apply(RaiseLevel{next_level});
-    EXPECT_TRUE(group.apply(joining(3, newest_level)).empty());
+    GroupStory group = group_of_one_at(5);
+    group.apply(RaiseLevel{5});
+    EXPECT_TRUE(group.apply(joining(3, 4)).empty());
     EXPECT_EQ(group.machine.find_member(member(3)), nullptr);
-    EXPECT_FALSE(group.apply(joining(3, next_level)).empty());
+    EXPECT_FALSE(group.apply(joining(3, 5)).empty());
 }
 
 /// Started again with an older version, a member is held to what it understands now.
 TEST(Levels, AMemberMayGoBackWhileItsGroupHasNotMovedOn) {
-    GroupStory group(1, {.size = 3});
-    group.apply(joining(2, next_level));
-    group.leave(1);
-    Join again = joining(2, newest_level);
+    GroupStory group = group_of_one_at(6);
+    Join again = joining(2, 5);
     again.member.run = 1;
     group.apply(again);
-    group.apply(RaiseLevel{next_level});
+    group.apply(RaiseLevel{6});
     EXPECT_EQ(group.machine.level(), usual_level);
+}
+
+TEST(Levels, Level7AppliesAlthoughTheRosterStatesAtMost6) {
+    GroupStory group = group_of_one_at(newest_roster_level);
+    group.apply(RaiseLevel{level_of_pairs});
+    EXPECT_EQ(group.machine.level(), level_of_pairs);
+    EXPECT_EQ(group.machine.oldest_release(), "0.4.0");
+    EXPECT_FALSE(group.apply(joining(3, newest_roster_level)).empty());
+    EXPECT_EQ(StateMachine::restore(group.machine.serialize())->level(), level_of_pairs);
+}
+
+TEST(Levels, RecognisesTheEntryThatAdoptsLevel7) {
+    EXPECT_TRUE(is_adoption_of_level_7(encode(RaiseLevel{7})));
+    EXPECT_FALSE(is_adoption_of_level_7(encode(RaiseLevel{6})));
+    EXPECT_FALSE(is_adoption_of_level_7(encode(RaiseEpoch{7})));
 }
 
 }  // namespace

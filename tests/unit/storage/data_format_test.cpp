@@ -216,12 +216,18 @@ struct Relabelled : Copy {
 };
 
 TEST(DataFormat, RejectsANewerVersion) {
-    const Relabelled newer([](std::string& label) { ++label[label.find('\n') - 1]; });
+    const Relabelled newer([](std::string& label) { label[label.find('\n') - 1] = '3'; });
     const auto opened = newer.open("plant.A");
     ASSERT_FALSE(opened);
     EXPECT_NE(opened.error().message.find("newer version"), std::string::npos);
     EXPECT_FALSE(inspect_data(newer.path));
     EXPECT_FALSE(recover_data(newer.path));
+}
+
+/// The mark of protocol level 7 changes only the metadata file.
+TEST(DataFormat, OpensADirectoryThatIsMarkedForLevel7) {
+    const Relabelled marked([](std::string& label) { label[label.find('\n') - 1] = '2'; });
+    expect_whole(marked.path);
 }
 
 TEST(DataFormat, DamagedMetadataAllowsOnlyInspectionAndRecovery) {

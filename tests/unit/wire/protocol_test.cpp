@@ -43,6 +43,20 @@ TEST(Protocol, DecodesAdditionalEndpointsAndNetworkPathsOfLevel5) {
     expect_frames_read_as_meant("5/path_frames.txt", bodies_with_paths());
 }
 
+TEST(Protocol, DecodesPairsAndTieBreakersOfLevel7) {
+    Hello hello{introduction(), standing(), {.size = 2, .pair = true}, 42, {}};
+    hello.standing.newest_level = 7;
+    hello.standing.tie_breaker = true;
+    raft::AppendReply reply;
+    reply.stopping = true;
+    GroupStatus of_pair = status();
+    of_pair.pair = true;
+    expect_frames_read_as_meant(
+        "7/frames.txt",
+        {hello, RaftFrame{reply}, Inspect{Inspect::Subject::continue_alone, 1, "tcp://10.0.0.9:1"},
+         Inspection{1, "relay 7", of_pair}});
+}
+
 TEST(Protocol, RejectsInvalidAdditionalEndpointsAndPathLossRates) {
     const auto is_rejected = [](const Body& body) {
         return std::holds_alternative<DecodeError>(decode(encode(frame_of(body)), group_name));

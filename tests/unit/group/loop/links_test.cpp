@@ -31,8 +31,9 @@ struct Linked : AmongOthers {
     ElectionRecorder elections{{[](MemberId) { return std::string(); }, [] { return Nanos(0); }}};
     Proposer proposer{context, known, watch};
     RecentPolls polls{context, known};
-    Inspections inspections{
-        context, known, post, proposer, elections, polls, [] { return GroupStatus(); }};
+    Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
+    Inspections inspections{context, known,     post,  proposer,
+                            pair,    elections, polls, [] { return GroupStatus(); }};
     Links links{context,       known,    peers,   post,       transport,
                 introductions, messages, joining, inspections};
 };

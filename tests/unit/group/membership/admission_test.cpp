@@ -175,7 +175,7 @@ TEST(Admission, RaisesTheProtocolLevelOnceTheFullGroupSupportsIt) {
 /// After a rollback of all machines, the roster still lists the levels of the newer release.
 TEST(Admission, NeverRaisesTheProtocolLevelAboveTheLeadersOwn) {
     Leader here(3, 3);
-    constexpr std::uint16_t next = consensus::newest_level + 1;
+    constexpr std::uint16_t next = consensus::newest_roster_level + 1;
     for (std::uint64_t number = 1; number <= 3; ++number)
         EXPECT_TRUE(restart_at_level(here, number, next).empty());
     EXPECT_EQ(here.known.machine->level_of_all(), next);

@@ -43,7 +43,8 @@ struct Asked : AmongOthers {
     Forwarder forwarder{known, post, [](std::uint64_t) {}};
     Proposer proposer{context, known, watch};
     RecentPolls recorder{context, known};
-    Inspections inspections{context, known, post, proposer, elections, recorder, [] {
+    Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
+    Inspections inspections{context, known, post, proposer, pair, elections, recorder, [] {
                                 GroupStatus status;
                                 status.term = 7;
                                 return status;
