@@ -117,6 +117,23 @@ TEST(Seeds, TheFirstSeedsWithAMistakePass) {
     }
 }
 
+TEST(Seeds, TheFirstSeedsWithPairsTieBreakersAndReadinessPass) {
+    const RunOptions options{.dimensions = *parse_dimensions("pair,tie_breaker,readiness"),
+                             .only_dimensions = true};
+    Counters total;
+    for (std::uint64_t seed = 1; total.seeds < std::max<std::uint64_t>(runs(80), 20); ++seed) {
+        for (const auto run : {run_seed, run_durable_seed}) {
+            const Verdict verdict = run(seed, options);
+            EXPECT_TRUE(verdict.ok()) << verdict.describe();
+            total.add(verdict.counters);
+        }
+    }
+    EXPECT_GT(total.fences, 0U);
+    EXPECT_GT(total.continuations, 0U);
+    EXPECT_GT(total.readiness_changes, 0U);
+    EXPECT_GT(total.leader_commands, 0U);
+}
+
 TEST(Seeds, TheFirstSeedsWithALargeStatePass) {
     for (const auto run : {run_seed, run_durable_seed}) {
         for (std::uint64_t seed = 1, transfers = 0; transfers < runs(16); ++seed) {
@@ -126,6 +143,11 @@ TEST(Seeds, TheFirstSeedsWithALargeStatePass) {
             transfers += verdict.counters.large_states;
         }
     }
+}
+
+/// Returns the dimensions with which the seeds below have found their bugs.
+Dimensions without_standby() {
+    return *parse_dimensions("size,fleet,links,disks,clocks,components,operator,state");
 }
 
 void play_file(const char* path, Verdict (*run)(std::uint64_t, const RunOptions&)) {
@@ -175,14 +197,14 @@ TEST(Seeds, AReplicaReportsTheLossOfAStateThatItRestoredButCouldNotVerify) {
 
 void expect_packet_seeds_pass(std::initializer_list<std::uint64_t> seeds) {
     for (const std::uint64_t seed : seeds) {
-        const Verdict verdict = run_packet_seed(seed, {.dimensions = *parse_dimensions("all")});
+        const Verdict verdict = run_packet_seed(seed, {.dimensions = without_standby()});
         EXPECT_TRUE(verdict.ok() && !verdict.tcp_shortfall) << verdict.describe();
     }
 }
 
 // This seed is at the limit for the mirror's age, and must pass on either side of it.
 TEST(Seeds, TheComparisonWithTcpDoesNotEndASeed) {
-    const Verdict verdict = run_packet_seed(123001585, {.dimensions = *parse_dimensions("all")});
+    const Verdict verdict = run_packet_seed(123001585, {.dimensions = without_standby()});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
     EXPECT_EQ(verdict.counters.tcp_comparisons, 1U);
     EXPECT_EQ(verdict.counters.tcp_misses, verdict.tcp_shortfall ? 1U : 0U);
@@ -286,7 +308,7 @@ TEST(Seeds, ANewIncarnationExceedsAnUncommittedEpoch) {
 }
 
 TEST(Seeds, TwoMovedMembersOfALeaderlessGroupFindEachOther) {
-    const Verdict verdict = run_default_seed(1798891466, {.dimensions = *parse_dimensions("all")});
+    const Verdict verdict = run_default_seed(1798891466, {.dimensions = without_standby()});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 

@@ -11,6 +11,16 @@ void FencingTokens::entered(IncarnationId incarnation, std::uint64_t epoch, std:
                                       std::to_string(known));
 }
 
+void FencingTokens::leased(const std::string& who, IncarnationId incarnation, FencingToken token) {
+    const FencingToken before = std::exchange(leases_[incarnation], token);
+    if (before < token) return;
+    const auto text = [](FencingToken each) {
+        return std::to_string(each.epoch) + "." + std::to_string(each.term);
+    };
+    broken("fencing tokens grow", who + " holds the lease with the token " + text(token) +
+                                      " after " + text(before) + " in " + brief(incarnation));
+}
+
 bool FencingTokens::elected(IncarnationId incarnation, std::uint64_t epoch, raft::Term term) {
     raft::Term& latest = terms_[incarnation];
     if (term <= latest) {

@@ -9,8 +9,10 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 
+#include "quorate/events.h"
 #include "raft/types.h"
 #include "testing/sim/names.h"
 
@@ -23,8 +25,11 @@ public:
     void entered(IncarnationId incarnation, std::uint64_t epoch, std::uint64_t known);
     /// True if the token is not greater than that of the election before, in another incarnation.
     bool elected(IncarnationId incarnation, std::uint64_t epoch, raft::Term term);
+    /// Checks the token of a lease that has just begun, or whose epoch has been raised.
+    void leased(const std::string& who, IncarnationId incarnation, FencingToken token);
 
 private:
+    std::map<IncarnationId, FencingToken> leases_;
     std::map<IncarnationId, raft::Term> terms_;
     std::pair<std::uint64_t, raft::Term> last_;
     IncarnationId last_incarnation_;

@@ -13,6 +13,15 @@ void OneLeaderATerm::said(IncarnationId incarnation, raft::Term term, MemberId s
                std::to_string(term) + " of " + brief(incarnation));
 }
 
+void OneLeaderATerm::sent_as_leader(IncarnationId incarnation, raft::Term term,
+                                    MemberId sender) const {
+    const auto leader = leaders_.find({incarnation, term});
+    if (leader == leaders_.end() || leader->second.member == sender) return;
+    broken("a former leader's command never follows its successor's",
+           brief(leader->second.member) + " has appended one of " + brief(sender) + " in term " +
+               std::to_string(term) + " of " + brief(incarnation));
+}
+
 void OneLeaderATerm::leads(IncarnationId incarnation, raft::Term term, Life life, MemberId member) {
     const auto [found, first] = leaders_.try_emplace({incarnation, term}, Leader{life, member});
     if (first || found->second.life == life) return;

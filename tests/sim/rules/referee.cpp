@@ -26,6 +26,9 @@ void Referee::started(Process& process) {
     watches_[process.life]->started_at = scheduler_.now();
     watches_[process.life]->clock = &process.clock;
     if (process.disk) watches_[process.life]->run = process.disk->run();
+    const bool may_hold_lease = !is_leaderless() && !process.is_tie_breaker &&
+                                profile_.role_of(process.node) == Role::member;
+    watch(process).roles = {process.label(), process.is_tie_breaker, may_hold_lease};
     notice_id(process);
 }
 
@@ -50,6 +53,7 @@ void Referee::ended(Process& process) {
     watch(process).process = nullptr;
     watch(process).clock = nullptr;  // a promise ends with its process: the next one waits
     polls_.excuse(watch(process).id);
+    forget_lost_writes();
     // What waits to be read ends with it.
     if (!process.reading) actions_.excuse(watch(process).id);
 }
@@ -69,6 +73,8 @@ void Referee::applied(Process& process, const raft::Entry& entry) {
         commands_.given_state(process.life, watch(process).incarnation, snapshot);
     }
     commands_.applied(process.life, entry, digest_of(entry));
+    if (watch(process).has_joined)
+        watch(process).roles.applies(entry.index, process.loop->machine()->level());
     if (profile_.role_of(process.node) != Role::witness) {
         const consensus::StateMachine& machine = *process.loop->machine();
         expect_written_by_holder(process.label(), machine.registry().tree(),
@@ -112,7 +118,10 @@ void Referee::given(Process& process, const io::Command& command) {
                                             "set property",
                                             "resign",
                                             "set priority",
-                                            "retime"};
+                                            "retime",
+                                            "set ready",
+                                            "continue alone"};
+    static_assert(std::size(names) == std::variant_size_v<io::Command>);
     if (std::holds_alternative<io::ActionWoke>(command)) return;
     const char* name = names[command.index()];
     std::visit(
@@ -124,7 +133,9 @@ void Referee::given(Process& process, const io::Command& command) {
             }
         },
         command);
-    if (std::holds_alternative<io::Resign>(command) ||
+    note_standby_request(process, command);
+    const auto* readiness = std::get_if<io::SetReady>(&command);
+    if (std::holds_alternative<io::Resign>(command) || (readiness && !readiness->ready) ||
         std::holds_alternative<io::LeaveGroup>(command)) {
         lease_.died(process.life);
         watch(process).releases_lease = true;
@@ -185,6 +196,7 @@ void Referee::turned(Process& process) {
     look_at_lease(process);
     if (!is_leaderless()) look_at_registry(process);
     look_at_promise(process);
+    check_standby(process);
     // What was asked for on the way in waits for the first incarnation.
     if (seen.incarnation) {
         for (const RequestId request : std::exchange(seen.asked, {})) {

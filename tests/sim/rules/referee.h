@@ -18,6 +18,7 @@
 #include "tests/sim/rules/answers_match.h"
 #include "tests/sim/rules/committed_entries.h"
 #include "tests/sim/rules/company_told.h"
+#include "tests/sim/rules/continuations.h"
 #include "tests/sim/rules/fencing_tokens.h"
 #include "tests/sim/rules/group_time_held.h"
 #include "tests/sim/rules/incarnation_order.h"
@@ -27,6 +28,7 @@
 #include "tests/sim/rules/losses_told.h"
 #include "tests/sim/rules/membership_order.h"
 #include "tests/sim/rules/one_leader_a_term.h"
+#include "tests/sim/rules/pair_writes.h"
 #include "tests/sim/rules/poll_outcomes.h"
 #include "tests/sim/rules/promises_kept.h"
 #include "tests/sim/rules/reads_go_forward.h"
@@ -40,6 +42,7 @@
 #include "tests/sim/rules/size_agreed.h"
 #include "tests/sim/rules/size_carried.h"
 #include "tests/sim/rules/stamps_given.h"
+#include "tests/sim/rules/standby_roles.h"
 #include "tests/sim/rules/syncs_true.h"
 #include "tests/sim/rules/views_followed.h"
 #include "tests/sim/rules/vote_results.h"
@@ -107,7 +110,7 @@ private:
         std::map<MemberId, raft::Term> newest_message_terms;
         bool told_of_lease = false;
         bool has_joined = false;
-        bool releases_lease = false;  ///< a Resign or LeaveGroup may still be in the backlog
+        bool releases_lease = false;  ///< a command that does so may still be in the backlog
         Nanos lease_until = base::long_ago;
         MemberId promised_to;
         const Process* process = nullptr;       ///< while it runs
@@ -140,6 +143,9 @@ private:
         };
         std::vector<Acknowledged> acknowledged;  ///< in this turn
         std::uint64_t ordered_received = 0;
+        FencingToken token;  ///< of its latest lease in this incarnation
+        StandbyRoles roles;
+        Continuations continuations;
     };
     Watch& watch(const Process& process) { return *watches_[process.life]; }
 
@@ -175,6 +181,13 @@ private:
     void look_at_size(const Process& process);
     void look_at_spare_voters(const Process& process);
     const Process* find_running(MemberId id) const;
+
+    // ---- referee_standby.cpp ----
+    void note_standby_request(const Process& process, const io::Command& command);
+    void note_standby_outcome(const Process& process, const RequestDone& done);
+    void check_leader_command(const Process& process, const raft::Entry& entry);
+    void check_standby(const Process& process);
+    void forget_lost_writes();
 
     // ---- referee_events.cpp ----
     void told(Process&, const Joined&);
@@ -227,6 +240,7 @@ private:
     std::set<MemberId> handed_on_;                 ///< leaders that asked another to take over
     std::set<IncarnationId> founded_;
     std::set<std::pair<IncarnationId, std::uint64_t>> epochs_;  ///< those that leaders have used
+    std::set<std::string, std::less<>> sent_as_leader_;  ///< the data of such requests
 
     OneLeaderATerm one_leader_;
     LogMatching log_matching_;
@@ -263,6 +277,7 @@ private:
     SyncsTrue syncs_;
     LevelsUnderstood levels_;
     AnswersMatch answers_;
+    PairWrites pair_writes_;
 };
 
 }  // namespace quorate::sim

@@ -213,7 +213,9 @@ void Referee::taken(const Payload& bytes) {
     if (former) return;
     for (const wire::AppMessage& message : messages->messages) {
         losses_.taken(frame->header.sender, frame->header.receiver, message.data.view());
-        if (messages->from_leader && profile_.member.drop_stale_leader_messages) {
+        // Programs publish the ends of their activations, to which no component subscribes.
+        if ((messages->from_leader && profile_.member.drop_stale_leader_messages) ||
+            message.address == wire::AppMessage::Address::news) {
             losses_.may_drop(message.data.view());
         }
     }
@@ -333,6 +335,7 @@ void Referee::told(Process& process, const ActionCancelled& event) {
 void Referee::told(Process& process, const RequestDone& event) {
     Watch& seen = watch(process);
     requests_.answered(process.life, event.request);
+    note_standby_outcome(process, event);
     on_time_.answered(process.life, event);
     polls_.answered(process.life, event);
     results_.answered(process.life, event, process.clock.now().monotonic);

@@ -67,6 +67,7 @@ void Referee::look_at_unseated(const Process& process) const {
         if (process.loop->machine()->find_member(id) == nullptr || really_gone(id)) continue;
         const Process* holder = find_running(id);
         if (holder == nullptr || holder->loop->finished()) continue;
+        if (profile_.spec.pair && holder->leaving) continue;  // it gives its vote away
         const Nanos remembered = profile_.slowest_timing().peer_timeout + 1s;
         if (evicts_for_silence(process, id)) continue;
         if (holder->refused_until + remembered > scheduler_.now()) continue;
@@ -86,7 +87,9 @@ void Referee::look_at_more_seats(const Process& process, std::uint32_t before) c
     if (profile_.weather.hold_when_cut || profile_.forged_gap > Nanos(0)) return;
     // The last word of one that died may have been on its way for that long.
     const Nanos long_since = scheduler_.now() - profile_.slowest_timing().election_max - 3s;
-    const auto& voters = configuration.joint() ? configuration.outgoing : configuration.voters;
+    // A pair adds its second seat together with that seat's voter.
+    const auto& voters = configuration.joint() && !profile_.spec.pair ? configuration.outgoing
+                                                                      : configuration.voters;
     const auto lived = std::count_if(voters.begin(), voters.end(), [&](const MemberId& id) {
         const auto gone = gone_.find(id);
         return gone == gone_.end() || gone->second > long_since;

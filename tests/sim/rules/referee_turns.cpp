@@ -60,6 +60,8 @@ void Referee::notice_incarnation(Process& process) {
         }
     }
     seen.incarnation = now_in;
+    seen.token = {};
+    seen.roles.leaves_incarnation();
     seen.may_fail = 0;
     seen.log.forget();
     seen.commits_seen = 0;
@@ -141,7 +143,11 @@ void Referee::look_at_log(Process& process) {
     const raft::Index changed = seen.log.look(
         log,
         [&](const raft::Snapshot& base) {
-            seats_.begins(process.life, incarnation, base.index, base.configuration);
+            if (profile_.spec.pair) {
+                expect_seats_of_pair(base.index, base.configuration);
+            } else {
+                seats_.begins(process.life, incarnation, base.index, base.configuration);
+            }
             if (resizes()) sizes_carried_.applied(process.life, base.index);
         },
         [&](const raft::Entry& entry, std::optional<raft::Term> term_before) {
@@ -160,10 +166,15 @@ void Referee::look_at_log(Process& process) {
                     stamps_.appended(process.life, entry.term, *command);
                 }
             }
+            if (first) check_leader_command(process, entry);
             if (entry.index > log.snapshot()->index) seats_.cut(process.life, entry.index);
             if (resizes()) sizes_carried_.stands(process.life, seen.id, entry);
             if (!entry.configuration) return;
-            seats_.stands(process.life, entry.index, *entry.configuration);
+            if (profile_.spec.pair) {
+                expect_seats_of_pair(entry.index, *entry.configuration);
+            } else {
+                seats_.stands(process.life, entry.index, *entry.configuration);
+            }
             if (first && entry.configuration->joint()) ++counters_.joint;
             if (first && story_.on()) {
                 story_.tell(scheduler_.now(), process.label(),
@@ -400,6 +411,7 @@ void Referee::look_at_state(Process& process) {
     for (const auto& [id, poll] : machine.open_polls()) {
         polls_.opened(poll, scheduler_.now());
         look_at_poll(machine, poll);
+        seen.roles.check_electorate(poll, seen.id);
     }
     for (const auto& [id, action] : machine.actions()) actions_.agreed(watch(process).id, action);
     const bool by_group = profile_.member.clock == ActionClock::group;

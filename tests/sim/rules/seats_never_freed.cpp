@@ -46,4 +46,13 @@ void SeatsNeverFreed::stands(Life life, raft::Index index,
     log.seats.push_back({index, after, configuration.seats});
 }
 
+void expect_seats_of_pair(raft::Index index, const raft::Configuration& configuration) {
+    const std::size_t voters = configuration.voters.size();
+    if (voters <= 2 && configuration.seats == voters) return;
+    broken("a pair has as many seats as voters",
+           "the configuration at index " + std::to_string(index) + " has " +
+               std::to_string(voters) + " voters and " + std::to_string(configuration.seats) +
+               " seats");
+}
+
 }  // namespace quorate::sim

@@ -37,4 +37,7 @@ private:
     std::map<IncarnationId, std::size_t> fewest_;
 };
 
+/// Checks that a pair has one or two voters, and as many seats. Every commit then needs all voters.
+void expect_seats_of_pair(raft::Index index, const raft::Configuration& configuration);
+
 }  // namespace quorate::sim

@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 53> told = {{
+constexpr std::array<Field, 57> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -54,6 +54,10 @@ constexpr std::array<Field, 53> told = {{
     {&Counters::ledger_writes, "writes during incidents"},
     {&Counters::mistakes, "operator mistakes"},
     {&Counters::large_states, "large states"},
+    {&Counters::fences, "fences"},
+    {&Counters::continuations, "continuations alone"},
+    {&Counters::readiness_changes, "readiness changes"},
+    {&Counters::leader_commands, "commands as leader"},
     {&Counters::exempt_surplus, "seeds exempt for a surplus machine"},
     {&Counters::exempt_max_voters, "for limited voters"},
     {&Counters::exempt_majority_lost, "for a lost majority"},

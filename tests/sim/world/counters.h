@@ -60,6 +60,10 @@ struct Counters {
     std::uint64_t ledger_writes = 0;
     std::uint64_t mistakes = 0;
     std::uint64_t large_states = 0;  ///< runs of the dimension `state`
+    std::uint64_t fences = 0;
+    std::uint64_t continuations = 0;  ///< successful calls of continue_alone()
+    std::uint64_t readiness_changes = 0;
+    std::uint64_t leader_commands = 0;  ///< log entries from submit_as_leader()
     // The seeds that used each exemption (tests/sim/README.md, Exemptions).
     std::uint64_t exempt_surplus = 0;
     std::uint64_t exempt_max_voters = 0;

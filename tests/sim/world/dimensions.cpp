@@ -19,7 +19,7 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 8> dimension_names = {{
+constexpr std::array<DimensionName, 11> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
@@ -28,6 +28,9 @@ constexpr std::array<DimensionName, 8> dimension_names = {{
     {&Dimensions::components, "components", 6},
     {&Dimensions::mistakes, "operator", 0},  // see has_mistake()
     {&Dimensions::state, "state", 0},        // see has_large_state()
+    {&Dimensions::pair, "pair", 0},          // see enable_standby_dimensions()
+    {&Dimensions::tie_breaker, "tie_breaker", 0},
+    {&Dimensions::readiness, "readiness", 0},
 }};
 
 template <class Value>
@@ -164,6 +167,52 @@ void draw_components(base::Random& random, Profile& profile) {
     if (profile.mixes_versions) profile.user_machines = 1;
 }
 
+/// These dimensions have their own random stream, so that seeds without them keep their runs.
+void enable_standby_dimensions(base::Random& random, Profile& profile, Dimensions allowed) {
+    Dimensions& on = profile.dimensions;
+    on.pair = random.one_in(5) && allowed.pair && profile.spec.kind == Kind::coordinated;
+    on.tie_breaker = random.one_in(3) && allowed.tie_breaker && !on.pair;
+    on.readiness = random.one_in(4) && allowed.readiness;
+    on.size &= !on.pair;
+    // draw_group_size() may yet change the size.
+    on.tie_breaker &= on.size || profile.spec.size > 2;
+}
+
+void draw_pair(base::Random& random, Profile& profile) {
+    profile.spec.pair = true;
+    profile.spec.size = 2;
+    profile.spec.max_voters = GroupSpec{}.max_voters;
+    profile.machines = 2 + profile.observers;
+    profile.anchors = std::min(profile.anchors, 2U);
+    profile.witnesses = profile.resize_to = 0;
+    profile.updates = false;  // no older release supports pairs
+    profile.disks_stall = random.one_in(3);
+}
+
+/// Leaves a possible lease holder among any set of voters.
+void draw_tie_breakers(base::Random& random, Profile& profile) {
+    std::uint32_t seats = profile.spec.seats();
+    if (profile.resize_to > 0) seats = std::min(seats, profile.resize_to);
+    // Release 0.3.0 delays the adoption of protocol level 7.
+    if (random.one_in(3) && !profile.outages) {
+        profile.updates = true;
+        profile.old_level = consensus::level_of_pairs - 1;
+    }
+    if (profile.updates) seats = std::min(seats, base::exchanged_max_voters(profile.spec));
+    if (seats < profile.witnesses + 2) return;
+    profile.tie_breakers = random.one_in(4) ? seats - profile.witnesses - 1 : 1;
+}
+
+void draw_standby(base::Random& random, Profile& profile) {
+    const Dimensions& on = profile.dimensions;
+    if (on.pair) draw_pair(random, profile);
+    if (on.tie_breaker) draw_tie_breakers(random, profile);
+    if (profile.spec.kind != Kind::coordinated) return;
+    profile.submits_as_leader = on.pair || on.tie_breaker || on.readiness;
+    if (profile.submits_as_leader && random.one_in(4))
+        profile.user_machines = std::max(profile.user_machines, 1U);
+}
+
 /// Omits most kinds of fault in half of the seeds, because faults can suppress each other: frequent
 /// restarts hide what a long partition would reveal.
 void omit_faults(base::Random& random, Profile& profile) {
@@ -223,6 +272,8 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     for (const DimensionName& each : dimension_names) {
         on.*each.flag = random.one_in(each.one_in) && allowed.*each.flag;
     }
+    base::Random standby_random(seed ^ 0x57a2db1ULL);
+    enable_standby_dimensions(standby_random, profile, allowed);
     on.fleet &= !profile.outages;
     on.disks &= profile.spec.durable;
     if (profile.spec.kind != Kind::coordinated) on.clocks = on.components = false;
@@ -230,6 +281,7 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
 
     omit_faults(random, profile);
     if (on.size) draw_group_size(random, profile);
+    draw_standby(standby_random, profile);
     if (on.size || on.links) draw_shipped_timing(random, profile);
     if (on.fleet) draw_fleet(random, profile);
     if (on.links) draw_links(random, profile);

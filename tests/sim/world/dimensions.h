@@ -23,6 +23,9 @@ struct Dimensions {
     bool components = false;
     bool mistakes = false;  ///< the dimension `operator`
     bool state = false;
+    bool pair = false;
+    bool tie_breaker = false;
+    bool readiness = false;
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -39,7 +42,10 @@ inline constexpr Dimensions default_dimensions{.size = true,
                                                .clocks = true,
                                                .components = true,
                                                .mistakes = true,
-                                               .state = true};
+                                               .state = true,
+                                               .pair = true,
+                                               .tie_breaker = true,
+                                               .readiness = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);

@@ -84,6 +84,8 @@ bool Liveness::has_witness_ahead_of_voters(const Nodes& nodes,
 bool Liveness::is_core(const Nodes& nodes) const {
     const Profile& profile = world_.profile();
     if (!std::ranges::all_of(nodes, [&](Node node) { return is_healthy(node); })) return false;
+    const auto is_sole_voter = [&](Node node) { return world_.process(node)->is_sole_voter(); };
+    if (profile.spec.pair && std::ranges::any_of(nodes, is_sole_voter)) return true;
     // Without the beacon, members need a seed. One that has moved is of use only if the others know
     // its new endpoint.
     const auto is_seed = [&](Node node) {

@@ -83,6 +83,7 @@ void Mistakes::start_stray() {
     const std::string typo = random_.one_in(3) ? mistype_spec(random_, spec) : "";
     if (!typo.empty() && spec.size == profile_.spec.size) note("with " + typo);
     spec.size = 1;
+    spec.pair = false;
     plant_.misconfigure = [spec](group::LoopOptions& options) { options.spec = spec; };
     if (random_.one_in(4)) set_wrong_clocks();
     may_interrupt_ = profile_.spec.size > 1;

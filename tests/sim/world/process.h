@@ -48,6 +48,7 @@ struct Process {
     Nanos awake_since{};                   ///< CLOCK_MONOTONIC at the end of the last stop
     bool reading = true;                   ///< the component takes its events
     bool leaving = false;
+    bool is_tie_breaker = false;
     std::optional<Nanos> stated_clock_error;  ///< MemberOptions::clock_error
 
     // A loop that wakes up for nothing again and again.
@@ -55,6 +56,12 @@ struct Process {
     std::uint32_t idle_turns = 0;
 
     bool holds_lease() const { return mailbox.lease_until() > clock.now().elapsed; }
+    bool leads() const { return loop->raft() && loop->raft()->role() == raft::Role::leader; }
+    /// Returns whether the member's latest configuration has no other voter.
+    bool is_sole_voter() const {
+        return loop->raft() &&
+               loop->raft()->configuration().distinct_voters() == std::vector{loop->id()};
+    }
     /// Returns an empty id if the member is in no incarnation.
     IncarnationId incarnation() const {
         return loop->machine() ? loop->machine()->founding().incarnation : IncarnationId{};

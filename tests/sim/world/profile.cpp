@@ -292,6 +292,7 @@ std::string Profile::describe() const {
     return "size " + std::to_string(spec.size) +
            (resize_to > 0 ? ", then " + std::to_string(resize_to) : "") + ", " +
            std::to_string(machines) + " machines, " + std::to_string(witnesses) + " witnesses, " +
+           (tie_breakers > 0 ? std::to_string(tie_breakers) + " tie-breakers, " : "") +
            std::to_string(observers) + " observers, " + std::to_string(spec.seats()) +
            " seats, heartbeat " + ms(spec.timing.heartbeat) + ", election " +
            ms(spec.timing.election_min) + " to " + ms(spec.timing.election_max) +

@@ -70,6 +70,7 @@ struct Profile {
     std::uint32_t machines = 0;   ///< spec.size, or one too many, and the observers
     std::uint32_t resize_to = 0;  ///< an operator makes it this size meanwhile; 0: never
     std::uint32_t witnesses = 0;  ///< nodes 1 to this one
+    std::uint32_t tie_breakers = 0;  ///< the nodes after the witnesses
     std::uint32_t observers = 0;  ///< the last nodes
     bool beacon = true;
     bool resigns = false;      ///< components resign now and then, and change their priorities
@@ -116,6 +117,7 @@ struct Profile {
 
     /// If true, some replicas take their snapshots in the background, and are slow at it.
     bool snapshots_in_background = false;
+    bool submits_as_leader = false;  ///< If true, replicas also call submit_as_leader().
 
     /// Returns whether the run ends with the phase of incidents.h.
     bool has_incidents() const { return spec.durable && (dimensions.fleet || dimensions.disks); }
@@ -141,6 +143,9 @@ struct Profile {
     Role role_of(Node node) const {
         if (node >= deployed()) return Role::observer;
         return node >= 1 && node <= witnesses ? Role::witness : Role::member;
+    }
+    bool is_tie_breaker(Node node) const {
+        return node > witnesses && node <= witnesses + tie_breakers && node < deployed();
     }
     /// Whether a member there has a data directory.
     bool is_durable(Node node) const {

@@ -71,6 +71,7 @@ public:
     /// If true, this host submits commands that version 1 does not know. The members outrank it, so
     /// its replies and error reports are not checked.
     bool submits_new_commands = false;
+    bool submits_as_leader = false;  ///< If true, some commands use submit_as_leader().
     bool injects_faults = false;
     /// If true, apply() throws for certain commands, which are the same on every host with this
     /// flag.

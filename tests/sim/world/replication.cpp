@@ -34,6 +34,7 @@ void Replication::begin(Process& process) {
     host = std::make_unique<ReplicaHost>(world_, process, random_.next());
     host->injects_faults = injects_faults_ && process.node == 0 && !calm_;
     host->injects_shared_faults = injects_shared_faults_ && !calm_;
+    host->submits_as_leader = world_.profile().submits_as_leader && !calm_;
     host->retries_promptly = retries_promptly_;
     const bool mixes_versions = world_.profile().mixes_versions;
     if (mixes_versions) host->version = calm_ || process.node % 3 == 0 ? 2 : 1;
@@ -101,7 +102,7 @@ bool Replication::take(Process& process, const Event& event) {
 void Replication::calm_down() {
     calm_ = true;
     for (const auto& [life, host] : hosts_)
-        host->injects_faults = host->injects_shared_faults = false;
+        host->injects_faults = host->injects_shared_faults = host->submits_as_leader = false;
 }
 
 void Replication::converge(const std::function<void()>& settle) {

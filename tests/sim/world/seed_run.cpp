@@ -15,7 +15,10 @@
 #include "tests/sim/world/operator.h"
 #include "tests/sim/world/outages.h"
 #include "tests/sim/world/outside_clients.h"
+#include "tests/sim/world/pair_drills.h"
+#include "tests/sim/world/pair_faults.h"
 #include "tests/sim/world/put_back.h"
+#include "tests/sim/world/readiness.h"
 #include "tests/sim/world/renumbering.h"
 #include "tests/sim/world/replication.h"
 #include "tests/sim/world/settling.h"
@@ -57,6 +60,8 @@ public:
           outages_(world_, seed),
           replication_(world_, seed) {
         world_.on_start = [this](Process& process) {
+            pair_faults_.begin(process);
+            readiness_.begin(process);
             workload_.begin(process);
             replication_.begin(process);
         };
@@ -70,6 +75,7 @@ public:
             outages_.turned(process);
             clients_.turned(process);
             replication_.turned(process);
+            pair_faults_.turned(process);
         };
         world_.on_exit = [this](Node node) { faults_.exited(node); };
     }
@@ -86,6 +92,7 @@ public:
             world_.scheduler().after(delay, [this, node] { world_.start(node); });
         }
         faults_.begin();
+        pair_faults_.begin();
         hostile_.begin();
         operator_.begin();
         clients_.begin();
@@ -96,6 +103,8 @@ public:
         world_.scheduler().run_until(profile_.chaos);
         workload_.calm_down();
         replication_.calm_down();
+        pair_faults_.calm_down();
+        readiness_.calm_down();
         hostile_.stop();
         // During a resize, the size of a majority depends on the operator's progress.
         if (profile_.dimensions.any() && profile_.spec.kind == Kind::coordinated &&
@@ -108,12 +117,18 @@ public:
         if (profile_.links.mtu_hole) world_.run_for(10s);  // TCP has backed off
         settling_.run();
         if (profile_.dimensions.any() && profile_.spec.kind == Kind::coordinated) finish_upgrade();
-        replication_.converge([this] { settling_.run(); });
+        readiness_.make_all_ready();
+        const auto settle = [this] { settling_.run(); };
+        PairDrills drills(world_, seed_, settle);
+        const bool has_drills = profile_.spec.pair && !profile_.outages;
+        if (has_drills) drills.run();
+        replication_.converge(settle);
         put_back_.run();
         // A durable group is left out, because its disks stall for longer than the vote's timeout.
         if (profile_.dimensions.components && !profile_.spec.durable)
             vote_beside_bulk(world_, workload_, seed_);
         if (profile_.has_incidents()) Incidents(world_, seed_).run();
+        if (has_drills && !world_.referee().is_dismissed()) drills.make_false_statement();
     }
 
     Nanos now() { return world_.scheduler().now(); }
@@ -158,6 +173,8 @@ private:
     PutBack put_back_;
     Outages outages_;
     Replication replication_;
+    PairFaults pair_faults_{world_, seed_};
+    Readiness readiness_{world_, seed_};
     TimeServices time_services_{world_, seed_};
     std::optional<LinkModel> links_;
     std::optional<std::string> tcp_shortfall_;

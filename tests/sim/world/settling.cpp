@@ -51,7 +51,14 @@ std::optional<std::string> Settling::what_is_missing() {
         return "the ordered message did not reach everybody";
     if (!poll_) return "the poll is not opened";
     if (got_result_.size() < all) return "the poll's result did not reach everybody";
-    if (acted_in_time_.size() + world_.profile().witnesses < all) return "not everybody acted";
+    // Only the electorate performs an action.
+    const auto abstains = [](const Process* each) {
+        return each->is_tie_breaker && each->loop->machine()->level() >= consensus::level_of_pairs;
+    };
+    const auto tie_breakers =
+        static_cast<std::size_t>(std::ranges::count_if(world_.processes(), abstains));
+    if (acted_in_time_.size() + world_.profile().witnesses + tie_breakers < all)
+        return "not everybody acted";
     for (Process* process : world_.processes()) {
         if (const auto poll = world_.referee().owed_poll(*process)) {
             return process->label() + " was never told how poll " + brief(*poll) + " ended";
@@ -144,6 +151,13 @@ std::optional<std::string> Settling::not_settled() {
                  process->mailbox.lease_until() > process->clock.now().elapsed;
     }
     if (!leads) return "nobody holds the lease";
+    const auto is_current = [](const Process* each) {
+        return each->level >= consensus::level_of_pairs;
+    };
+    if (std::ranges::any_of(all, &Process::is_tie_breaker) &&
+        std::ranges::all_of(all, is_current) &&
+        all.front()->loop->machine()->level() < consensus::level_of_pairs)
+        return "a group with a tie-breaker has not adopted protocol level 7";
     GroupSpec spec = world_.profile().spec;
     spec.size = world_.size();
     // A group with an older member may keep the seats that it has.

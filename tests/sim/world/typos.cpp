@@ -10,6 +10,10 @@ using namespace std::chrono_literals;
 namespace {
 
 std::string change_spec(base::Random& random, GroupSpec& spec) {
+    if (spec.pair && random.one_in(3)) {
+        spec.pair = false;
+        return "no pair";
+    }
     switch (random.below(8)) {
         case 0:
             spec.size = 1;
@@ -95,7 +99,7 @@ std::string mistype_option(base::Random& random, GroupSpec& spec, MemberOptions&
         std::string typo =
             random.one_in(2) ? mistype_spec(random, spec) : change_member(random, member);
         if ((spec.durable || !member.waits_for_place) &&
-            (spec.kind == Kind::coordinated || member.role != Role::witness))
+            ((spec.kind == Kind::coordinated && !spec.pair) || member.role != Role::witness))
             return typo;
     }
 }

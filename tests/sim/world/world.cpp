@@ -137,7 +137,7 @@ SimAlarm::Hooks World::alarm_hooks(Node node, Life life) {
 
 void World::start(Node node, bool move) {
     Machine& machine = machines_[node];
-    if (machine.process || !is_deployed(node)) return;
+    if (machine.process || machine.kept_off > 0 || !is_deployed(node)) return;
     machine.paused = machine.off = machine.stopped_cleanly = false;
     machine.clock.wake();
     network_.set_answering(node, true);
@@ -159,6 +159,10 @@ void World::start(Node node, bool move) {
     if (profile_.updates && machine.starts++ == 0) options.level = profile_.old_level;
     if (machine.refuses_until > scheduler_.now()) process.refused_until = machine.refuses_until;
     process.level = options.level;
+    options.member.tie_breaker |= profile_.is_tie_breaker(node) &&
+                                  options.member.role == Role::member &&
+                                  options.level >= consensus::level_of_pairs;
+    process.is_tie_breaker = options.member.tie_breaker;
     process.stated_clock_error = options.member.clock_error;
     io::LogStore::Stored stored;
     if (options.spec.durable &&

@@ -99,6 +99,8 @@ public:
     void wake(Node node);
     /// The machine loses power; start() brings it back.
     void power_off(Node node);
+    /// Makes start() do nothing on the machine, until each call has been undone with `false`.
+    void keep_off(Node node, bool is_kept) { machines_[node].kept_off += is_kept ? 1 : -1; }
     /// Where members are durable: what that machine keeps.
     CutFolder& folder(Node node);
     DiskImage disk_image(Node node);
@@ -140,6 +142,7 @@ private:
         std::unique_ptr<Process> process;
         bool paused = false;
         bool off = false;
+        int kept_off = 0;
         bool power_was_cut = false;  ///< since a process last started
         bool disk_was_full = false;  ///< true if the last process has writes that wait for space
         Nanos refuses_until = base::long_ago;  ///< also applies to processes that start meanwhile
