@@ -133,6 +133,8 @@ public:
     /// Returns the number of frames that wait for the next transmit().
     std::size_t queued_frames() const { return queued_frames_; }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     /// The data of one packet: either `size` bytes of queue_, starting at `position`, or one whole
     /// frame from send_ahead(), stored in `ahead`.

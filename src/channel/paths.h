@@ -89,6 +89,8 @@ public:
     /// packets: a later packet arrived on the same path first.
     bool receive(const Packet& packet, Nanos now);
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     struct Arrivals {
         std::uint64_t number = 0;  ///< Packet::number of the newest packet received

@@ -24,6 +24,8 @@ public:
     /// still arrive on an older TCP connection, they are delivered, possibly after later frames.
     void skip_to(Position position, Carrier& carrier);
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     Position contiguous_end() const { return delivered_ + partial_.size(); }
     void append(Position position, std::string_view bytes);

@@ -47,6 +47,8 @@ public:
     /// unacknowledged frames that discard() has dropped.
     void rewind(std::span<base::OutgoingFrame> unsent);
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     struct Kept {
         base::OutgoingFrame frame;

@@ -134,6 +134,8 @@ public:
     FileKey next_key() { return {owner_, log_state_.next_file++, random_.next()}; }
     const LogState& log_state() const { return log_state_; }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     Result<> add(Block::Kind kind, std::string_view content);
     Result<> begin_segment_with(Block::Kind kind, std::string_view content);

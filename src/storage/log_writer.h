@@ -65,6 +65,8 @@ public:
     const base::Lineage& lineage() const { return journal_->log_state().manifest.lineage; }
     bool rebooted() const { return journal_->rebooted(); }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     Result<> take(const Base& received);
     Result<> start_empty_log();

@@ -19,6 +19,7 @@ struct LinkedPair {
               is_in_order &= std::stoi(frame->bytes.str()) == received[to - 1]++;
           }) {
         network.use_packets(lans);
+        network.transmitted = &channel::Channel::check_invariants;
         for (const Node node : {0U, 1U}) {
             const std::string endpoint = "tcp://10.0.0." + std::to_string(node + 1) + ":5000";
             ends[node] = make_transport(network, node + 1, endpoint, [] { return false; });

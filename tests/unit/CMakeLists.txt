@@ -5,6 +5,9 @@ foreach(module base raft registry consensus codec wire storage channel net stand
     quorate_test(unit_${module} SOURCES ${sources} LINK quorate_${module} LABELS unit SLOTS 2)
   endif()
 endforeach()
+foreach(module channel storage group)
+  target_link_libraries(unit_${module} PRIVATE invariants_${module})
+endforeach()
 # The codec's headers use the generated Cap'n Proto types.
 target_link_libraries(unit_codec PRIVATE quorate_schemas)
 if(QUORATE_OPENSSL_FOUND)

@@ -228,6 +228,8 @@ public:
     /// Returns whether a connection on which `id` has sent a frame is still open.
     bool is_connected(MemberId id) const;
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     Peer& at(MemberId id, Nanos now);  ///< Creates the entry if `id` is unknown.
     Peer* look_up(MemberId id);

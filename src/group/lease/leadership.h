@@ -64,6 +64,8 @@ public:
     /// nor Farewell, because either lets another member take the lease early.
     bool is_kept() const { return context_.time.elapsed < kept_until_; }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     /// Returns the time at which the component counts as hung if it stays unresponsive, or never if
     /// component_timeout is off.

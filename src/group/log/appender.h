@@ -59,6 +59,8 @@ public:
     void take_early();
     RoundTrips& round_trips() { return round_trips_; }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     void drop_queues_of_earlier_term();
     void prune_unapplied();

@@ -101,6 +101,8 @@ public:
     void fail_all(std::string_view why) { fail_all(requests_.end_all(), why); }
     void on_heartbeat();
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     struct Origin {
         /// The number under which the command is proposed; 0 if no request waits for it.

@@ -57,6 +57,8 @@ public:
     }
     bool under_way() const { return !waiting_.empty(); }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     struct Waiting {
         std::uint64_t number = 0;  ///< The number of the write that must complete first.
@@ -158,6 +160,8 @@ public:
     raft::Term applied_term() const { return applied_term_; }
     /// Returns whether the entry that is being applied may predate the host's last reboot.
     bool is_before_start() const { return applied_term_ < first_term_; }
+
+    void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
     /// Applying an entry alone is slower than applying it in a batch (consensus::OrderedRun). So an

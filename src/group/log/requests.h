@@ -167,6 +167,8 @@ public:
         return next;
     }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     std::map<RequestId, Unknown> unknown_;
     std::size_t bytes_ = 0;

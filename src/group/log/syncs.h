@@ -49,6 +49,8 @@ public:
     void fail_all(ErrorCode code, const std::string& why);
     Nanos next_deadline() const;
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     struct Waiting {
         RequestId request = 0;  ///< 0 for ask_for_replicas().

@@ -58,6 +58,8 @@ public:
     std::uint64_t untold_losses() const;  ///< events dropped that EventsLost has not told of yet
     base::Nanos promised_until() const;   ///< in any incarnation (rule 5)
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     class Impl;
     std::unique_ptr<Impl> impl_;

@@ -63,6 +63,8 @@ public:
                                     group_.machine->user_machines().control_changed_at() != seen_);
     }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     using Step = consensus::ControlMachine::Step;
     /// This member's upload for one checkpoint, in one Raft term.

@@ -95,6 +95,8 @@ public:
     std::function<void(bool)> on_current;
     std::function<void(const Error&)> on_error;
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     static constexpr std::uint64_t nothing_pending = ~std::uint64_t{0};
     using UserMachine = consensus::UserMachine;

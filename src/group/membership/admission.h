@@ -45,6 +45,8 @@ public:
     /// Starts the peer timeout of the roster members that a newly installed snapshot has added.
     void restored();
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     void consider(MemberId id, base::Start start, const wire::JoinRequest& request,
                   wire::JoinReply& reply);

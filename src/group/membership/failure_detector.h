@@ -84,6 +84,8 @@ public:
     void forget_all() { suspects_.clear(); }
     Nanos next_deadline() const;
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     void lift(MemberId id);
 

@@ -73,6 +73,8 @@ public:
     /// spec.
     void founded(const wire::FoundingDone& done);
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     /// This member's pending proposal.
     struct Own {

@@ -112,6 +112,8 @@ public:
 
     Nanos next_deadline() const { return target_ ? target_->ask_at : base::never; }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     /// The incarnation that this member is trying to join.
     struct Target {

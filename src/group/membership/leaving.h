@@ -38,6 +38,8 @@ public:
     /// Returns true if this durable member is stopping without giving up its membership.
     bool stays_member() const { return under_way_ && under_way_->stays_member; }
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     bool is_giving_up_vote();
     bool all_know();

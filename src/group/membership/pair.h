@@ -54,6 +54,8 @@ public:
     /// Raises the epoch if the member `id` has no lease, but has issued higher tokens.
     void note_epoch(MemberId id, const wire::Standing& theirs);
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     /// The pending calls of continue_alone(). A later call shares the state of the first.
     struct Pending {

@@ -122,6 +122,8 @@ public:
     /// returns true if the log has been compacted.
     bool was_used(raft::Index up_to) const;
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     bool hears_quorum() const;
     void check_cut_off();

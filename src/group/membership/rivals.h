@@ -74,6 +74,8 @@ public:
     /// Forgets the rivals that have fallen silent. Call it every heartbeat.
     void on_heartbeat();
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     /// The state of the contact with one rival.
     struct Contest {

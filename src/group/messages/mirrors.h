@@ -31,6 +31,8 @@ public:
     void handle(MemberId from, const wire::MirrorRequest& request);
     void handle(MemberId from, const wire::MirrorBlock& block);
 
+    void check_invariants() const;  ///< Defined in tests/invariants.
+
 private:
     struct Subscriber {
         base::BlockVersion has;  ///< the newest block that it has acknowledged or was sent

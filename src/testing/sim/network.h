@@ -26,6 +26,10 @@
 #include "io/transport.h"
 #include "testing/sim/scheduler.h"
 
+namespace quorate::channel {
+class Channel;
+}
+
 namespace quorate::sim {
 
 class PacketTransport;
@@ -115,6 +119,8 @@ public:
     /// These two see each frame enter and leave a PacketTransport's link.
     std::function<void(Life from, const std::string& to, const Payload&, Order)> queued;
     std::function<void(Life from, Life to, const io::FrameArrived&)> delivered;
+    /// Sees a link's channel after each call of Channel::transmit() that was due.
+    std::function<void(const channel::Channel&)> transmitted;
 
     // ---- faults ----
     Weather weather;

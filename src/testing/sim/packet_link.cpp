@@ -84,7 +84,9 @@ Nanos PacketLink::serve() {
             send_over_second_connection(frame);
     }
     choose_network();
+    const bool is_due = now() >= channel_.deadline();
     channel_.transmit(now());
+    if (is_due && network_.transmitted) network_.transmitted(channel_);
     const bool needs_dial = !connection_ && (wants_dial_ || channel_.is_up() || !unsent_.empty());
     if (needs_dial && now() < dial_at_) return std::min(dial_at_, channel_.deadline());
     if (needs_dial) dial();

@@ -280,6 +280,7 @@ void ReplicaHost::dispatch() {
     if (!replicas_.empty()) replicas_.run(budget);
     if (violation_) broken(violation_->rule, violation_->details);
     for (const auto& [name, local] : open_) {
+        local->replica->check_invariants();
         if (local->unreported) broken("a replica reports exceptions", local->who + " did not");
         if (local->replica->status().retries_restore && !local->replica->problem()) {
             broken("a replica reports exceptions", local->who + " hides a failed restore");

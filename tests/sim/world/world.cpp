@@ -27,6 +27,7 @@ World::World(const Profile& profile, std::uint64_t seed, const Story& story, Cou
         if (Process* process = find(from)) referee_.sends(*process, frame);
     };
     network_.took = [this](const Payload& frame) { referee_.taken(frame); };
+    network_.transmitted = &channel::Channel::check_invariants;
     for (Node node = 0; node < profile.machines; ++node) add_machine();
 }
 
@@ -377,6 +378,9 @@ void World::turn(Process& process) {
     const bool something_came = !inputs.empty();
     const raft::Index applied = process.applied();
     process.loop->turn(inputs);
+    process.loop->check_invariants();
+    if (const auto* writer = process.disk ? process.disk->intact_writer() : nullptr)
+        writer->check_invariants();
     check_spinning(process, !something_came && process.applied() == applied);
     referee_.turned(process);
     let_component_read(process);

@@ -23,6 +23,7 @@ int offer(Paths& paths, int count, std::size_t bytes, bool is_ahead = false) {
     for (int i = 0; i < count; ++i) {
         Packet packet{.number = 1, .is_ahead = is_ahead, .data = data};
         paths.send(packet, carrier, 1s);
+        paths.check_invariants();
     }
     return carrier.packets;
 }

@@ -72,6 +72,8 @@ struct AmongOthers : OneMember {
     /// Returns the sent frames of type Body, and clears all recorded frames.
     template <class Body>
     std::vector<Sent<Body>> sent() {
+        peers.check_invariants();
+        detection.check_invariants();
         std::vector<Sent<Body>> found;
         for (const NotingTransport::Sent& each : std::exchange(transport.frames, {})) {
             const auto frame = std::get<wire::Frame>(wire::decode(each.frame, "plant.a"));

@@ -97,6 +97,7 @@ public:
         confirmed_ = records_.size();
         for (int i = 0; i < writes; ++i) {
             if (!write(log_writer)) return;
+            log_writer.check_invariants();
         }
     }
     std::size_t confirmed() const { return confirmed_; }

@@ -30,6 +30,8 @@ struct Member : AmongOthers {
     void end_turn() {
         proposer.on_turn();
         forwarder.flush();
+        proposer.check_invariants();
+        appender->check_invariants();
     }
     consensus::Command resize(RequestId request) const {
         return consensus::Resize{context.self, request, 5};

@@ -32,6 +32,7 @@ struct Writing : AmongOthers {
             raft::Output output = known.raft->take_output(context.time, {});
             const bool idle = output.idle();
             if (!idle || writes->under_way()) writes->add(context.time, output);
+            writes->check_invariants();
             if (idle) return;
         }
     }

@@ -20,6 +20,7 @@ struct Outsider : AmongOthers {
     std::vector<Sent<wire::FoundingProposal>> propose() {
         for (int i = 0; i < 1000; ++i) {
             founding.begin_if_possible();
+            founding.check_invariants();
             if (auto proposals = sent<wire::FoundingProposal>(); !proposals.empty()) {
                 return proposals;
             }
@@ -37,6 +38,7 @@ struct Outsider : AmongOthers {
         answer.accepted = true;
         answer.self = introduction_of(number);
         founding.answered(from(number), answer);
+        founding.check_invariants();
     }
     std::vector<IncarnationId> entered;
     Founding founding{

@@ -1,0 +1,241 @@
+// The invariants of src/group. They hold between two loop iterations, or for a MachineReplica
+// between two dispatches.
+#include <algorithm>
+
+#include "base/check.h"
+#include "group/loop/loop_impl.h"
+#include "group/machines/machine_replica.h"
+
+namespace quorate::group {
+
+using base::long_ago;
+using base::never;
+
+// ---- core and lease ----
+
+void Peers::check_invariants() const {
+    QUORATE_CHECK(std::max({peers_.size(), greetings_.size(), connections_.size()}) <= most_ &&
+                      runs_.size() <= 2 * most_,
+                  "Peers: the tables are bounded");
+    for (const auto& [id, peer] : peers_) {
+        QUORATE_CHECK(!peer.sent_farewell || peer.dead, "Peers: a Farewell implies death");
+        QUORATE_CHECK(!peer.same_spec || peer.same_but_size,
+                      "Peers: equal specs are also equal apart from the size");
+    }
+    for (const auto& [endpoint, target] : greetings_) {
+        // send_hellos() skips such a target, so a due Hello would make the loop spin.
+        QUORATE_CHECK(!target.hinted || (target.next_at == never && !target.seed),
+                      "Peers: no Hello is scheduled for an endpoint known only from beacons");
+        QUORATE_CHECK(target.unanswered_since == never || target.unanswered_since <= target.sent_at,
+                      "Peers: only a sent Hello can be unanswered");
+    }
+}
+
+void Leadership::check_invariants() const {
+    QUORATE_CHECK(
+        shown_until_ == long_ago || (group_.raft && shown_until_ <= group_.raft->lease_until()),
+        "Leadership: the published lease ends no later than Raft's");
+    QUORATE_CHECK(reported_.held || shown_until_ <= context_.time.elapsed,
+                  "Leadership: the component was notified of a running lease");
+    QUORATE_CHECK(!reported_.held || (context_.joined && reported_.term == group_.term() &&
+                                      !context_.options.member.tie_breaker),
+                  "Leadership: the holder has joined, is no tie-breaker, and knows its term");
+}
+
+// ---- membership ----
+
+void FailureDetector::check_invariants() const {
+    for (const auto& [id, suspicion] : suspects_)
+        QUORATE_CHECK(!peers_.is_dead(id), "FailureDetector: a dead peer is no longer probed");
+}
+
+void Founding::check_invariants() const {
+    QUORATE_CHECK(!group_.raft || (!own_ && data_holders_.empty()),
+                  "Founding: a member in an incarnation prepares no founding");
+    if (!own_) return;
+    QUORATE_CHECK(own_->accepted.contains(context_.self) && hold_off_.has_accepted(own_->id),
+                  "Founding: the proposer has accepted its own founding, and no later one");
+    QUORATE_CHECK(own_->accepted.size() <= own_->answered.size() + 1 &&
+                      own_->answered.size() <= own_->asked.size(),
+                  "Founding: only invited members reply, and only a reply accepts");
+}
+
+void Joining::check_invariants() const {
+    // Only on_turn() advances `ask_at`, and the loop does not call it in an incarnation.
+    QUORATE_CHECK(!target_ || !group_.raft ||
+                      (target_->incarnation == group_.incarnation() && target_->ask_at == never),
+                  "Joining: a member rejoins only its own incarnation, and without a timer");
+}
+
+void Admission::check_invariants() const {
+    if (!group_.leads()) return;  // Only a leader uses these tables, and the scan is slow.
+    for (const MemberRecord& member : group_.roster()) {
+        QUORATE_CHECK(entered_at_.contains(member.id),
+                      "Admission: the peer timeout of every roster member has started");
+    }
+    QUORATE_CHECK(!evicting_.contains(context_.self), "Admission: a leader never evicts itself");
+}
+
+void Leaving::check_invariants() const {
+    QUORATE_CHECK(under_way_.has_value() == context_.leaving,
+                  "Leaving: a leaving member has a deadline");
+    QUORATE_CHECK(!under_way_ || under_way_->hand_on_deadline == never ||
+                      (under_way_->told_at.monotonic != never && !under_way_->gives_up_vote),
+                  "Leaving: the last transfer follows the broadcast of the commit index");
+}
+
+void Pair::check_invariants() const {
+    QUORATE_CHECK((context_.options.spec.pair && group_.raft) ||
+                      (!pending_ && configured_at_ == never && context_.silent_peer.empty()),
+                  "Pair: there is no state outside the incarnation of a pair");
+    QUORATE_CHECK(!pending_ || context_.admitted || pending_->has_continued,
+                  "Pair: only an admitted member waits to continue alone");
+}
+
+void QuorumWatch::check_invariants() const {
+    QUORATE_CHECK(group_.raft || !(seen_.has_quorum || seen_.reported_leader),
+                  "QuorumWatch: there is no quorum and no leader outside an incarnation");
+    QUORATE_CHECK((seen_.led_since != never) == group_.leads(),
+                  "QuorumWatch: led_since() is set exactly on the leader");
+    QUORATE_CHECK(!seen_.has_quorum || !context_.has_waited_long,
+                  "QuorumWatch: a quorum ends the wait");
+    if (!group_.raft || !context_.joined) return;
+    QUORATE_CHECK(reported_quorum_lost_ == !has_usable_quorum(),
+                  "QuorumWatch: the last quorum event is current");
+    QUORATE_CHECK(!group_.leader() || (seen_.reported_leader == group_.leader() &&
+                                       seen_.reported_term == group_.term() &&
+                                       seen_.reported_epoch == group_.epoch()),
+                  "QuorumWatch: the last LeaderElected event is current");
+}
+
+void Rivals::check_invariants() const {
+    QUORATE_CHECK(contests_.empty() == (queries_since_ == never),
+                  "Rivals: the roster is queried exactly during contests");
+    for (const auto& [rival, contest] : contests_) {
+        QUORATE_CHECK(rival != group_.incarnation(), "Rivals: a rival is another incarnation");
+        QUORATE_CHECK((contest.verdict == wire::Verdict::none) == (contest.term == 0) &&
+                          contest.term <= group_.term(),
+                      "Rivals: a verdict belongs to a term that has begun");
+        QUORATE_CHECK(contest.verdict != wire::Verdict::concedes || contest.valid_until == never,
+                      "Rivals: a concession stands for the rest of its term");
+    }
+}
+
+// ---- log ----
+
+void Retries::check_invariants() const {
+    QUORATE_CHECK(
+        unknown_.empty() ? bytes_ == 0 : bytes_ >= unknown_.begin()->second.command.size(),
+        "Retries: the byte count follows the kept commands");
+    QUORATE_CHECK(unknown_.size() <= 1 || (unknown_.size() <= most && bytes_ <= most_bytes),
+                  "Retries: the kept commands are bounded");
+}
+
+void Proposer::check_invariants() const {
+    inside_.retries.check_invariants();
+    QUORATE_CHECK((inside_.appender != nullptr) == (group_.raft != nullptr) &&
+                      (group_.raft || requests_.size() == 0),
+                  "Proposer: the Appender and the pending requests end with the incarnation");
+    QUORATE_CHECK(requests_.size() <= context_.options.member.mailbox_commands,
+                  "Proposer: mailbox_commands bounds the pending requests");
+    QUORATE_CHECK(
+        changes_.empty() || changes_.front().change.request <= changes_.back().change.request,
+        "Proposer: the first queued change has the lowest number, as settled_below() assumes");
+}
+
+void Appender::check_invariants() const {
+    QUORATE_CHECK(early_.empty() == (early_bytes_ == 0),
+                  "Appender: the byte count follows the deferred commands");
+    QUORATE_CHECK(unapplied_.size() == unapplied_by_index_.size(),
+                  "Appender: each unapplied command is indexed once");
+}
+
+void Syncs::check_invariants() const {
+    QUORATE_CHECK(answered_ <= round_ && stale_round_ <= round_,
+                  "Syncs: every recorded query was sent");
+    for (const Waiting& sync : waiting_) {
+        QUORATE_CHECK(sync.index == 0 || (sync.round != 0 && sync.round <= answered_),
+                      "Syncs: the index of a sync comes from a query that was sent after it");
+        QUORATE_CHECK(sync.index != 0 || sync.round == 0 || ask_again_at_ != never,
+                      "Syncs: an unanswered query is repeated");
+    }
+}
+
+void Writes::check_invariants() const {
+    QUORATE_CHECK(raft_.writing_since() == never || under_way(),
+                  "Writes: Raft waits only for a write that is pending");
+    QUORATE_CHECK(waiting_.empty() || (store_ && waiting_.back().number <= number_),
+                  "Writes: messages wait only for a write that the store has received");
+}
+
+void RaftDriver::check_invariants() const {
+    writes_.check_invariants();
+    const raft::Index snapshot = group_.raft->log().snapshot()->index;
+    QUORATE_CHECK(applied_index_ == group_.raft->handed_out() || applied_index_ < snapshot,
+                  "RaftDriver: Raft's output is applied, except for a snapshot that just arrived");
+    QUORATE_CHECK(std::max({group_.machine->applied(), compacted_index_, last_event_index_}) <=
+                          applied_index_ &&
+                      compacted_index_ <= snapshot && applied_term_ <= group_.term(),
+                  "RaftDriver: the state machine and the compaction include only applied entries");
+}
+
+// ---- mirrors and user state machines ----
+
+void Mirrors::check_invariants() const {
+    for (const OpenMirror& mirror : mirrors_) {
+        QUORATE_CHECK(!mirror.is_complete || (mirror.was_complete && leader_ && token_.term != 0 &&
+                                              mirror.checking_since != never),
+                      "Mirrors: a mirror is up to date only after a check under a known leader");
+    }
+}
+
+void CheckpointDriver::check_invariants() const {
+    for (const auto& [name, progress] : progress_) {
+        const Upload& upload = progress.upload;
+        QUORATE_CHECK(progress.stage_since == never || progress.stage_since <= progress.proposed_at,
+                      "CheckpointDriver: a new stage restarts the timeout of its proposal");
+        QUORATE_CHECK(
+            upload.term < group_.term() || upload.last_index <= group_.raft->log().last_index(),
+            "CheckpointDriver: the last chunk of this term is in the log");
+    }
+}
+
+void MachineReplica::check_invariants() const {
+    if (machine_ == nullptr) return;
+    QUORATE_CHECK(current_in_ == 0 || (current_in_ == synced_ && is_trusted() && status_.ready),
+                  "MachineReplica: a current replica is trusted, and has caught up since the sync");
+    QUORATE_CHECK(status_.valid ? !status_.retries_restore : !status_.ready && !taking_,
+                  "MachineReplica: an invalid state is neither used nor serialized");
+    QUORATE_CHECK(!taking_ || (task_ && !awaits_verdict_),
+                  "MachineReplica: an unfinished snapshot has a task, and no verdict is due");
+    QUORATE_CHECK(!status_.valid || !awaits_verdict_ || status_.snapshot.checkpoint != 0,
+                  "MachineReplica: a snapshot is kept until it has been compared");
+    QUORATE_CHECK(!is_disputed_ || dispute_, "MachineReplica: a disputed state has a dispute");
+    QUORATE_CHECK(std::ranges::is_sorted(status_.waived),
+                  "MachineReplica: the waived commands are sorted for binary searches");
+}
+
+// ---- the loop ----
+
+void GroupLoop::check_invariants() const {
+    const Impl& loop = *impl_;
+    const Context& context = loop.context_;
+    const GroupState& group = loop.group_;
+    const bool is_inside = loop.inside_.has_value();
+    QUORATE_CHECK(is_inside == (group.raft != nullptr) && is_inside == (group.machine != nullptr),
+                  "GroupLoop: the parts of an incarnation exist together");
+    QUORATE_CHECK(!is_inside || !(loop.finished_ || loop.is_copy_ || context.is_leaderless()),
+                  "GroupLoop: a stopped, copied or leaderless member is in no incarnation");
+    QUORATE_CHECK(context.joined == group.has(context.self),
+                  "GroupLoop: a member has joined exactly if its roster lists it");
+    QUORATE_CHECK(!loop.staged_ || !loop.backlog_.empty(),
+                  "GroupLoop: an unfinished copy belongs to a postponed command");
+
+    const auto check = [](const auto&... parts) { (parts.check_invariants(), ...); };
+    check(loop.peers_, loop.leadership_, loop.failure_detector_, loop.founding_, loop.joining_,
+          loop.leaving_, loop.pair_, loop.watch_, loop.proposer_, loop.mirrors_);
+    if (const auto& in = loop.inside_)
+        check(in->admission, in->rivals, in->appender, in->syncs, in->driver, in->checkpoints);
+}
+
+}  // namespace quorate::group
