@@ -145,7 +145,7 @@ bool PeerDiscovery::is_backing_off(const HelloTarget& greeting) const {
 void PeerDiscovery::end_backoff(const std::string& endpoint) {
     HelloTarget* target = peers_.find_greeting(endpoint);
     if (target == nullptr) return;
-    if (is_backing_off(*target))
+    if (!target->hinted && is_backing_off(*target))
         target->next_at = std::min(target->next_at, target->sent_at + greeting_interval(*target));
     target->unanswered_since = base::never;
 }

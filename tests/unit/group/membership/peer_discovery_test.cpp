@@ -93,5 +93,28 @@ TEST(PeerDiscovery, DialOnceForRepeatedBeacons) {
     EXPECT_TRUE(here.sent<wire::Hello>().empty());
 }
 
+TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
+    Stranger here;
+    here.context.options.crowd = 2;  // Hellos back off in a group with two peers.
+    here.context.uses_hubs_until = base::long_ago;
+    here.enter(3);
+    for (const std::uint64_t number : {2U, 3U})
+        here.peers.greet(Stranger::endpoint_of(number), here.context.now());
+    wire::Beacon beacon;
+    beacon.self = Stranger::introduction_of(2);
+    beacon.also_at = {"tcp://10.1.0.2:5601"};
+    // The first reply shows which member has the endpoint. The second one ends an outage.
+    for (const Nanos delay : {0s, 1s}) {
+        here.introductions.heard_beacon(here.from(2), beacon);
+        wire::Hello hello;
+        hello.nonce = here.peers.greetings().at(beacon.also_at[0]).hellos.at(0).nonce;
+        here.pass(delay);
+        ASSERT_NE(here.introductions.answered(here.from(2), here.reply_to(hello, 2)), nullptr);
+        here.pass(10s);
+    }
+    here.introductions.on_turn();
+    EXPECT_GT(here.introductions.next_deadline(), here.context.now());
+}
+
 }  // namespace
 }  // namespace quorate::group
