@@ -9,6 +9,7 @@ namespace quorate::apps {
 
 namespace {
 
+constexpr int fence_ranks = 6;
 /// The minimum time from a failed fence command to the next attempt
 constexpr Duration between_fence_attempts = std::chrono::seconds(1);
 /// GroupStatus::silent_peer changes without an event, so it is polled at least this often.
@@ -40,8 +41,12 @@ void Fence::update(Group& group) {
     notice_pause(now, timing);
     follow_silence(now, status);
     if (step_ == Step::running && (result || !monitor_.is_open())) {
-        take_result(now, group,
-                    result ? result->message.data() : "the process that ran --fence has died");
+        if (result && result->kind == GuardReport::Kind::fenced) {
+            on_success(now, group);
+        } else {
+            retry_after(now,
+                        result ? result->message.data() : "the process that ran --fence has died");
+        }
     }
     if (step_ == Step::waiting && due_ && now >= *due_) start_command(now, status);
     next_update_at_ = now + std::min(timing.heartbeat / 5, longest_fence_poll);
@@ -96,19 +101,18 @@ void Fence::start_command(Duration now, const GroupStatus& status) {
     stayed_silent_ = true;
 }
 
-/// Handles the end of the command. `problem` is empty if it succeeded.
-void Fence::take_result(Duration now, Group& group, const std::string& problem) {
-    if (!problem.empty()) return retry_after(now, problem);
+void Fence::on_success(Duration now, Group& group) {
     if (!stayed_silent_) {
         step_ = Step::waiting;
         return print("outdated");
     }
     print("succeeded");
-    if (now - started_at_ > plan_.fence_delay) {
+    // A pause of up to half a delay keeps the rank, and shortens the lead over the other member.
+    if (now - started_at_ > plan_.fence_delay / 2) {
         output_.complain("the --fence command took " +
                          std::to_string((now - started_at_).count() / 1'000'000) +
                          " ms, so a cut cable could switch both machines off: increase "
-                         "--fence-delay, which is " +
+                         "--fence-delay to twice that time or more; it is " +
                          std::to_string(plan_.fence_delay.count() / 1'000'000) + " ms");
     }
     step_ = Step::continuing;
@@ -120,15 +124,15 @@ void Fence::take_result(Duration now, Group& group, const std::string& problem) 
     if (!request) retry_after(now, request.error().message);
 }
 
-/// Reports a failed attempt, and schedules the next one. It is an even number of delays after this
-/// member's first turn, so that the leader and its follower keep alternating.
+/// Reports a failed attempt, and schedules the next one. A round has one delay for each rank,
+/// so that the two members' turns never coincide.
 void Fence::retry_after(Duration now, const std::string& problem) {
     print("failed");
     output_.complain("cannot continue without " + plan_.silent_peer + ": " + problem);
     step_ = Step::waiting;
     const Duration earliest = now + between_fence_attempts;
     if (!due_ || *due_ >= earliest) return;
-    const Duration round = 2 * plan_.fence_delay;
+    const Duration round = fence_ranks * plan_.fence_delay;
     *due_ += ((earliest - *due_) / round + 1) * round;
 }
 

@@ -47,7 +47,7 @@ private:
     void follow_silence(Duration now, const GroupStatus& status);
     int rank(Duration now, const GroupStatus& status) const;
     void start_command(Duration now, const GroupStatus& status);
-    void take_result(Duration now, Group& group, const std::string& problem);
+    void on_success(Duration now, Group& group);
     void retry_after(Duration now, const std::string& problem);
     void print(const char* state);
 

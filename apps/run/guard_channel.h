@@ -139,6 +139,7 @@ struct GuardReport {
         trouble,   ///< `message` holds text for the member to print
         health,    ///< `message` holds the health check's problem, or is empty if it passes
         status,    ///< `message` holds the program's latest STATUS= text
+        fenced,    ///< the --fence command has succeeded
     } kind = Kind::trouble;
     int number = 0;
     ProgramEnd end = ProgramEnd::requested;  ///< for `ended`

@@ -76,7 +76,7 @@ private:
                                 hook_problem(hook_option_, hook_->status, plan_.hook_timeout)));
                 hook_.reset();
             } else if (fences()) {
-                line_.send_message(GuardReport{GuardReport::Kind::trouble});
+                line_.send_message(GuardReport{GuardReport::Kind::fenced});
             }
         }
         if (!order_ || hook_due_ != never) return;

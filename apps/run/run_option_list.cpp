@@ -23,7 +23,7 @@ void add_run_options(OptionGroups& all) {
         ("preempt-after", text("0"), "displace a member of lower --priority only after this one has been ready and connected for this many ms, 0 to 86400000");
     all.add("Two machines").add_options()
         ("fence", none(), "with --pair: shell command to run when the other member falls silent; it must exit with status 0 only once that machine is off, and this member then continues alone; it is repeated if it fails or exceeds --hook-timeout")
-        ("fence-delay", none(), "time that the standby waits before it runs --fence, in ms, 1 ms to 1 year; must exceed the command's run time, so that a cut cable leaves one machine running (default: 2000)");
+        ("fence-delay", none(), "time that the standby waits before it runs --fence, in ms, 1 ms to 1 year; must be at least twice the command's run time, so that a cut cable leaves one machine running (default: 2000)");
     all.add("Hooks").add_options()
         ("on-active", none(), "shell command to run before PROGRAM becomes active; the member gives up the lease if it fails or times out")
         ("on-standby", none(), "shell command to run at startup, and whenever PROGRAM stops being active")

@@ -295,6 +295,8 @@ void RunSession::take(const GuardReport& report) {
             return;
         case GuardReport::Kind::trouble:
             return output_.complain(report.message.data());
+        case GuardReport::Kind::fenced:  // Fence has a channel of its own.
+            return;
         case GuardReport::Kind::status:
             return reporter_.set_program_text(report.message.data());
         case GuardReport::Kind::health:
