@@ -204,8 +204,9 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     if (has_new_history) merge_history();
     if (may_lose_orders_) begin_wait_for_orders(now, status);
     if (awaits_orders_) end_wait_for_orders(now, status, has_new_control || has_new_history);
-    // The last write has either succeeded or lost its compare-and-set.
-    if (has_new_control || has_new_history) next_write_at_ = {};
+    // The last write has either succeeded or lost its compare-and-set. A history write is always
+    // followed by the pause, which bounds the log traffic of a flapping component.
+    if (has_new_control) next_write_at_ = {};
     while (!unrecorded_.empty() && needs_no_record(unrecorded_.front().entry))
         unrecorded_.pop_front();
     if (now < next_write_at_ || !status.quorum || !status.leader) return;
@@ -216,7 +217,7 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     } else if (history_node_.is_outdated) {
         write(now, history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
-        write_activation(now);
+        write_activations(now);
     }
 }
 
@@ -238,20 +239,22 @@ bool SharedState::needs_no_record(const Switchover& entry) const {
            });
 }
 
-void SharedState::write_activation(Duration now) {
+void SharedState::write_activations(Duration now) {
     Switchovers history = history_;
-    Switchover entry = unrecorded_.front().entry;
-    entry.cause = Cause::start;
-    if (!history.empty()) {
-        const Switchover& last = history.back();
-        const auto known = endings_.find(last.token);
-        const Ending ending = known != endings_.end() ? known->second : Ending{};
-        entry.from = last.to;
-        entry.cause = ending.cause;
-        entry.detail = ending.detail;
-        entry.key = ending.key;
+    for (const Activation& activation : unrecorded_) {
+        Switchover entry = activation.entry;
+        entry.cause = Cause::start;
+        if (!history.empty()) {
+            const Switchover& last = history.back();
+            const auto known = endings_.find(last.token);
+            const Ending ending = known != endings_.end() ? known->second : Ending{};
+            entry.from = last.to;
+            entry.cause = ending.cause;
+            entry.detail = ending.detail;
+            entry.key = ending.key;
+        }
+        append(history, std::move(entry));
     }
-    append(history, std::move(entry));
     write(now, history_node_, encode(history));
 }
 

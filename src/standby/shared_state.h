@@ -79,7 +79,7 @@ private:
     void rewrite_control(Duration now, std::string_view data);
     void write(Duration now, const KnownNode& node, std::string data);
     bool needs_no_record(const Switchover& entry) const;
-    void write_activation(Duration now);
+    void write_activations(Duration now);
     void remember(FencingToken token, const Ending& ending, bool overwrites);
 
     Host& host_;

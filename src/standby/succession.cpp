@@ -55,7 +55,11 @@ std::optional<Ending> Succession::reason_to_hand_over(Duration now, const GroupS
     const Control& control = shared_.control();
     if (next == status.members.end() || control.maintenance.contains(next->name))
         return std::nullopt;
-    const auto program = program_of(*next, status);
+    if (*next != decoded_member_) {
+        decoded_member_ = *next;
+        decoded_program_ = program_of(*next, status);
+    }
+    const std::optional<ProgramStatus>& program = decoded_program_;
     if (program && program->state != ProgramState::ready) {
         successor_since_ = now;
         return std::nullopt;

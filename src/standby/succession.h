@@ -8,6 +8,7 @@
 
 #include <optional>
 
+#include "standby/program_status.h"
 #include "standby/shared_state.h"
 
 namespace quorate::standby {
@@ -36,6 +37,10 @@ private:
     std::uint64_t served_revision_ = 0;
     MemberId successor_;
     Duration successor_since_{};
+    /// The last successor's record and its decoded program. A successor can wait for hours, and
+    /// decoding allocates.
+    MemberInfo decoded_member_;
+    std::optional<ProgramStatus> decoded_program_;
 };
 
 }  // namespace quorate::standby
