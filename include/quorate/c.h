@@ -362,7 +362,7 @@ int quorate_am_leader(const quorate_group* group, bool* held);
 /// QUORATE_NOT_LEADER if this member holds no lease.
 ///
 /// Another member can get the lease before that time through a leadership transfer. The option
-/// "keeps_lease" prevents this, unless this member resigns or leaves. Any thread; allocates.
+/// "keeps_lease" prevents this, unless this member resigns, leaves or is not ready. Any thread; allocates.
 int quorate_lease_until(const quorate_group* group, int64_t* time_ns);
 /// Gets the leader's id, which is zero if no leader is known. Any thread; lock-free.
 int quorate_leader(const quorate_group* group, quorate_id* leader);

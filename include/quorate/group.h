@@ -336,11 +336,11 @@ public:
 
     /// Reports whether the component can drive its output, and if not, why (the first 150 bytes of `reason` are kept).
     /// While it is not ready, this member holds no lease, and another one takes over. Done: the readiness is in effect.
-    /// Call it right after join_group(), and then whenever the readiness changes. It also applies after a rejoin.
-    ///
-    /// From the first call on, the component appears as a program in `quorate status`, the page and the metrics, and
-    /// follows `quorate switchover` and `quorate maintenance`. In a new volatile group, its first lease waits up to 2 s
-    /// plus election_max for those orders. It takes one of the member's 16 properties.
+    /// Call it right after join_group(), and whenever the readiness changes. Outside a group it fails with `left`, but
+    /// the next join starts with that readiness. Like resign(), it ends a lease that MemberOptions::keeps_lease keeps.
+    /// From the first call on, the component is a program for `quorate status`, `switchover`, `maintenance`, the page and
+    /// the metrics, and its priority counts as one higher. In a new volatile group, its first lease waits up to 2 s plus
+    /// election_max for the operator's orders. It takes one of the member's 16 properties.
     /// Further error: bad_argument on an observer, a witness or a tie-breaker.
     ///
     ///   if (device.is_connected() != was_connected) plant.set_ready(device.is_connected(), "no device");

@@ -53,6 +53,10 @@ Result<> Group::Impl::start_worker(group::LoopOptions options) {
     const GroupSpec spec = options.spec;
     MemberOptions member = options.member;
     options.retained = retained_;
+    {
+        const std::scoped_lock lock(mutex_);
+        retained_->readiness = readiness_;
+    }
     missed_wake_up_ = false;
     max_outstanding_ = member.mailbox_commands;
     // Allocate before the worker starts, because nothing may fail afterwards.

@@ -162,6 +162,7 @@ public:
         Impl* group_;
     };
     std::shared_ptr<const Link> link() const { return link_; }
+    Request set_ready(bool ready, std::string reason, Completion done);
     // Any thread may call these three. `command.data` is a consensus::AddressedCommand.
     Request submit(io::SendOrdered command, Completion done);
     Request sync_replica(std::shared_ptr<const group::MachineReplica> replica, Completion done);
@@ -292,6 +293,9 @@ private:
     MemberOptions options_;
     RequestId last_request_ = 0;
     RequestId leave_request_ = 0;
+    /// The arguments of the last set_ready(), even if it was refused. The next join starts with
+    /// them.
+    std::optional<group::RetainedSettings::Readiness> readiness_;
     bool real_time_worker_ = false;
     std::shared_ptr<const Error> queue_full_;  ///< built in advance: a refusal must not allocate
     std::unique_ptr<group::OutstandingRequests> outstanding_;  ///< null unless there is a thread_

@@ -422,7 +422,16 @@ Request Group::set_ready(bool ready, std::string reason, Completion done) {
     // Even if JSON escapes every byte, the reason must fit into a property.
     constexpr std::size_t longest_reason = 150;
     reason.resize(ready ? 0 : std::min(reason.size(), longest_reason));
-    return impl().issue(io::SetReady{0, ready, std::move(reason)}, std::move(done));
+    return impl().set_ready(ready, std::move(reason), std::move(done));
+}
+
+Request Group::Impl::set_ready(bool ready, std::string reason, Completion done) {
+    std::optional<group::RetainedSettings::Readiness> latest({ready, reason});
+    {
+        const std::scoped_lock lock(mutex_);
+        readiness_.swap(latest);
+    }
+    return issue(io::SetReady{0, ready, std::move(reason)}, std::move(done));
 }
 
 Request Group::continue_alone(Completion done) {

@@ -394,6 +394,11 @@ void GroupLoop::Impl::finish() {
     group_.members_met.clear();
     finished_ = true;
     context_.status_changed();
+    if (program_) {
+        // The process may go on serving these metrics.
+        context_.measurements.values().program_state = "failed";
+        diagnostics_.publish_metrics();
+    }
     diagnostics_.publish_elections();
     client_proxy_.publish();
     publisher_.publish();

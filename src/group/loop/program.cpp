@@ -155,11 +155,14 @@ void Program::Impl::refresh_status() {
 }
 
 void Program::Impl::apply_rules() {
-    leadership_.follow_program(
-        {.declines = !is_ready() || shared_.is_in_maintenance(),
-         .is_active = activation_.has_value(),
-         .names_successor = hand_over_.has_value(),
-         .priority = succession_.priority(context_.options.member.priority)});
+    // The default of 0 thus equals that of `quorate run`, which is also its priority after a
+    // failure.
+    const auto priority =
+        static_cast<std::uint8_t>(std::min(context_.options.member.priority + 1, 255));
+    leadership_.follow_program({.declines = !is_ready() || shared_.is_in_maintenance(),
+                                .is_active = activation_.has_value(),
+                                .names_successor = hand_over_.has_value(),
+                                .priority = succession_.priority(priority)});
 }
 
 bool Program::Impl::may_begin() const {
