@@ -69,7 +69,9 @@ def test_pair_is_commissioned_with_keys(plant):
         if machine is not plant.anna:
             shutil.copy(plant.anna.path("/etc/quorate/pump.token"), machine.path("/etc/quorate"))
         keys = guide.block("key = /run/credentials" if machine is plant.third else "key = /etc/quorate")
-        options = guide.block("name = anna").replace("anna", machine.name) + keys
+        options = guide.block("size = 3\nname = anna").replace("anna", machine.name) + keys
+        if machine is plant.third:
+            options += guide.block("tie-breaker = true")
         machine.write("/etc/quorate/pump.conf", f"{options}metrics = {machine.address}:9464\n{SLOW_TIMING}")
     for machine in plant.controllers:
         machine.write("/etc/pump.set-point", "40")
