@@ -70,6 +70,7 @@ public:
         const auto on_result = [this](const quorate::VoteResult& result) {
             voting_ = false;
             if (!result.yes()) return;
+            // A failover can drop this step. That is harmless, because the next leader asks again.
             const std::uint32_t raised = set_point_ + 1;
             (void)group_.send_ordered_as_leader(std::as_bytes(std::span(&raised, 1)));
         };

@@ -1,10 +1,10 @@
 // microgrid: relays of a grid with a tie breaker in its middle. Closed, all are in one group,
 // grid.all. Once a timed action has opened it, each leaves and joins the group of its side,
-// grid.left or grid.right, whose leaders meet in grid.leaders. If these agree, all come back.
+// grid.left or grid.right. If the sides' leaders agree in grid.leaders, all come back.
 //
-// Try it in four terminals, with l1 and l2 on the left, r1 and r2 on the right:
+// Try it in six terminals, with l1, l2 and lbox on the left, and r1, r2 and rbox on the right:
 //   build/release/bin/examples/microgrid l1 left
-// Type `open tie` into any, then `close tie`; after `hold` that relay votes no until `release`.
+// Type `open tie` into a relay, then `close tie`; after `hold` it votes no until `release`.
 #include "microgrid.h"
 
 #include <poll.h>
@@ -22,12 +22,15 @@ volatile std::sig_atomic_t stopping = 0;
 class PrintedEquipment : public microgrid::Equipment {
 public:
     bool is_tie_closed() const override { return operations() % 2 == 0; }
-    void switch_tie(bool closed, quorate::FencingToken token) override {
+    void switch_tie(bool closed, const quorate::ActionDue& due) override {
         const unsigned long before = operations();
         if ((before % 2 == 0) == closed) return;
-        display("switching, token " + std::to_string(token.epoch) + '.' +
-                std::to_string(token.term));
+        display("switching: " + due.topic);
         raise_operations(before + 1);
+    }
+    void synchronize(std::uint64_t token) override {
+        if (std::exchange(token_, token) != token)
+            display("synchronizing, token " + std::to_string(token));
     }
     void ride_through(const quorate::ActionDue&) override { display("riding through"); }
     void set_share(const quorate::Message& set_point) override {
@@ -52,6 +55,7 @@ public:
 private:
     mutable std::mutex mutex_;
     unsigned long operations_ = 0;
+    std::uint64_t token_ = 0;
     std::string share_;
 };
 
@@ -80,7 +84,7 @@ int main(int argc, char** argv) {
         equipment.raise_operations(std::strtoul(message.data.str().c_str(), nullptr, 10));
     });
     microgrid::Relay relay(coordinator, equipment,
-                           {arguments[1], options.member(), quorate::Timing::wan()});
+                           {arguments[0], arguments[1], options.member(), quorate::Timing::wan()});
     auto next_poll = std::chrono::steady_clock::now();
     pollfd ready[] = {{0, POLLIN, 0}, {coordinator.descriptor(), POLLIN, 0}};
     for (std::string line; stopping == 0; coordinator.dispatch()) {

@@ -23,7 +23,9 @@ class Microgrid : public ::testing::Test {
 protected:
     void SetUp() override {
         for (const std::string& name : all_) start(name);
+        for (const std::string name : {"lbox", "rbox"}) start(name);
         expect_whole();
+        expect(all_, "grid.leaders: 6 here");
     }
     void TearDown() override {
         for (auto& [name, relay] : relays_) relay->send_signal(SIGTERM);
@@ -57,14 +59,12 @@ protected:
         expect(all_, "grid.all: 4 here");
         expect_leader(all_, "grid.all");
     }
-    /// Each side has a group of two with a leader, and these two are in grid.leaders.
+    /// Each side has a group of three, in which a relay holds the lease and sends set points.
     void expect_split() {
-        expect(left_, "grid.left: 2 here");
-        expect(right_, "grid.right: 2 here");
+        expect(left_, "grid.left: 3 here");
+        expect(right_, "grid.right: 3 here");
+        expect(all_, "supplying 50%");
         leaders_ = {expect_leader(left_, "grid.left"), expect_leader(right_, "grid.right")};
-        expect(leaders_, "grid.leaders: 2 here");
-        const std::string first = expect_leader(leaders_, "grid.leaders");
-        EXPECT_EQ(std::count(leaders_.begin(), leaders_.end(), first), 1) << first;
     }
     /// All of them name the same leader of the group, and it is one of them.
     std::string expect_leader(const Names& names, const std::string& group) {
@@ -82,7 +82,7 @@ protected:
     /// How many of all operated the breaker.
     int switched() const {
         int sum = 0;
-        for (const std::string& name : all_) sum += count(name, "switching, token ");
+        for (const std::string& name : all_) sum += count(name, "switching: ");
         return sum;
     }
     /// How often it said a line that begins so.
