@@ -1,9 +1,9 @@
 // standby: one of two controllers drives an output every 10 ms, and the other takes over if the
-// first crashes or hangs. Shows component_timeout, priority, on_lease(), and a set point in the
+// first crashes or hangs. Shows component_timeout, tie_breaker, on_lease(), and a set point in the
 // registry. The controller itself is in standby.h.
 //
 // To try it, run these in three terminals. The third member drives nothing: it stores a copy of the
-// set point and acts as the tiebreaker.
+// set point and acts as the tie-breaker.
 //   build/release/bin/examples/standby anna
 //   build/release/bin/examples/standby bert
 //   build/release/bin/examples/standby third

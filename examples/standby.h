@@ -12,12 +12,12 @@ namespace standby {
 
 inline constexpr std::chrono::milliseconds period{10};
 
-/// Returns the options of the member `name`. The member "third" is only a tiebreaker, and need not
-/// call Controller::cycle().
+/// Returns the options of the member `name`. The member "third" is only a tie-breaker, and need
+/// not call Controller::cycle().
 inline quorate::CoordinatorOptions options_for(const std::string& name) {
     quorate::CoordinatorOptions options{.component = name};
-    options.priority = name == "third" ? 0 : 1;  // if elected, "third" transfers leadership
-    options.component_timeout = 10 * period;     // expires after ten cycles without dispatch()
+    options.tie_breaker = name == "third";    // has a seat and the data, but never the lease
+    options.component_timeout = 10 * period;  // expires after ten cycles without dispatch()
     return options;
 }
 

@@ -1,5 +1,5 @@
 """standby: one of two controllers drives an output every 10 ms, and the other takes over if the first crashes or hangs.
-Demonstrates component_timeout, priority, on_lease(), and a set point stored in the registry.
+Demonstrates component_timeout, tie_breaker, on_lease(), and a set point stored in the registry.
 
 Two members alone cannot distinguish a crashed partner from a network partition, so the group has a third member. It
 drives no output; it only replicates the set point and breaks the tie. To try it, in three terminals:
@@ -65,7 +65,7 @@ if __name__ == "__main__":
     options = quorate.CoordinatorOptions(
         component=name,
         seeds=seeds,
-        priority=0 if name == "third" else 1,  # if elected, the third member transfers leadership at once
+        tie_breaker=name == "third",  # has a seat and the data, but never the lease
         component_timeout=0.1,  # the loop counts as hung after ten cycles without dispatch()
     )
     if seeds:
