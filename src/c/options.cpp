@@ -88,6 +88,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "size") return set(spec.size);
     if (name == "max_voters") return set(spec.max_voters);
     if (name == "durable") return set(spec.durable);
+    if (name == "pair") return set(spec.pair);
     if (name == "heartbeat_ns") return set(spec.timing.heartbeat);
     if (name == "election_min_ns") return set(spec.timing.election_min);
     if (name == "election_max_ns") return set(spec.timing.election_max);
@@ -97,6 +98,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "dscp") return set(member.dscp);
     if (name == "trust_refusals") return set(member.trust_refusals);
     if (name == "priority") return set(member.priority);
+    if (name == "tie_breaker") return set(member.tie_breaker);
     if (name == "component_timeout_ns") return set(member.component_timeout);
     if (name == "keeps_lease") return set(member.keeps_lease);
     if (name == "clock_error_ns") return set(member.clock_error);

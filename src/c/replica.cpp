@@ -138,6 +138,14 @@ int quorate_replica_submit(quorate_replica* replica, const void* data, size_t si
     });
 }
 
+int quorate_replica_submit_as_leader(quorate_replica* replica, const void* data, size_t size,
+                                     quorate_callback done, void* context) {
+    return guarded(__func__, [&] {
+        return required(replica, "replica")
+            ->replicated.submit_as_leader(bytes(data, size), completion(done, context));
+    });
+}
+
 int quorate_replica_retry(quorate_replica* replica, uint64_t request, quorate_callback done,
                           void* context) {
     return guarded(__func__, [&] {

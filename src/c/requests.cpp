@@ -133,6 +133,18 @@ int quorate_set_priority(quorate_group* group, int priority, quorate_callback do
     });
 }
 
+int quorate_set_ready(quorate_group* group, int ready, const char* reason, quorate_callback done,
+                      void* context) {
+    return guarded(__func__, [&] {
+        return cpp(group).set_ready(ready != 0, reason != nullptr ? reason : "",
+                                    completion(done, context));
+    });
+}
+
+int quorate_continue_alone(quorate_group* group, quorate_callback done, void* context) {
+    return guarded(__func__, [&] { return cpp(group).continue_alone(completion(done, context)); });
+}
+
 int quorate_request_vote(quorate_group* group, const void* topic, size_t size,
                          const quorate_poll_options* options, quorate_callback done,
                          quorate_callback on_result, void* context) {

@@ -75,6 +75,8 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(1, quorate_resign(P(0, group), 1, NULL, NULL));
     EACH_NULL(1, quorate_transfer_leadership(P(0, group), id, NULL, NULL));
     EACH_NULL(1, quorate_set_priority(P(0, group), 1, NULL, NULL));
+    EACH_NULL(1, quorate_set_ready(P(0, group), 1, NULL, NULL, NULL));
+    EACH_NULL(1, quorate_continue_alone(P(0, group), NULL, NULL));
     EACH_NULL(2, quorate_request_vote(P(0, group), P(1, bytes), 1, NULL, NULL, NULL, NULL));
     EACH_NULL(1, quorate_send_vote(P(0, group), id, 1, NULL, NULL));
     EACH_NULL(2, quorate_request_action(P(0, group), P(1, bytes), 1, 1, NULL, NULL, NULL, NULL));
@@ -87,6 +89,7 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(1, quorate_mirror_problem(P(0, mirror)));
     EACH_NULL(4, quorate_replica_create(P(0, group), P(1, "x"), P(2, &machine), NULL, P(3, out)));
     EACH_NULL(2, quorate_replica_submit(P(0, replica), P(1, bytes), 1, NULL, NULL));
+    EACH_NULL(2, quorate_replica_submit_as_leader(P(0, replica), P(1, bytes), 1, NULL, NULL));
     EACH_NULL(1, quorate_replica_retry(P(0, replica), 1, NULL, NULL));
     EACH_NULL(1, quorate_replica_sync(P(0, replica), NULL, NULL));
     EACH_NULL(1, quorate_replica_remove(P(0, replica), NULL, NULL));

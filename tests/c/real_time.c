@@ -83,6 +83,8 @@ static void make_last_requests(Member* member, quorate_replica* replica) NONBLOC
     OK(quorate_replica_common_version(replica, &version));
     OK(quorate_replica_confirm_update(replica));
     OK(quorate_replica_submit(replica, payload, sizeof payload, react, NULL));
+    OK(quorate_replica_submit_as_leader(replica, payload, sizeof payload, react, NULL));
+    OK(quorate_continue_alone(member->group, react, NULL));
     OK(quorate_replica_retry(replica, 1, react, NULL));
     OK(quorate_replica_sync(replica, react, NULL));
     OK(quorate_transfer_leadership(member->group, member->id, react, NULL));

@@ -125,6 +125,45 @@ static void state_machine_replica_created_late_catches_up(void) {
     quorate_replica_destroy(late.replica);
 }
 
+static Member* start_with_flag(const char* name, int size, const char* flag) {
+    quorate_options* options = options_for(size);
+    OK(quorate_options_set_int(options, flag, 1));
+    return start(name, options);
+}
+
+static void only_the_ready_member_of_a_pair_submits_as_leader(void) {
+    Member* anna = start_with_flag("anna", 2, "pair");
+    Member* bert = start_with_flag("bert", 2, "pair");
+    OK(quorate_set_ready(anna->group, 0, "no device", record, &done));
+    OK(next(&done)->event.error);
+    OK(quorate_set_ready(bert->group, 1, NULL, NULL, NULL));
+    CHECK(await_leader() == bert);
+    Counter standby = {0}, active = {0};
+    replicate(anna, "counter", &standby);
+    replicate(bert, "counter", &active);
+    UNTIL(standby.current && active.current);
+    OK(quorate_replica_submit_as_leader(standby.replica, "+", 1, record, &done));
+    CHECK(next(&done)->event.error == QUORATE_NOT_LEADER);
+    OK(quorate_replica_submit_as_leader(active.replica, "++", 2, record, &done));
+    CHECK(next(&done)->event.error == QUORATE_OK && EQUAL(done.data, "=2"));
+
+    OK(quorate_continue_alone(bert->group, record, &done));
+    CHECK(next(&done)->event.error == QUORATE_REFUSED && strstr(done.text, "is running"));
+    quorate_replica_destroy(standby.replica);
+    stop(anna);
+    OK(quorate_continue_alone(bert->group, record, &done));
+    OK(next(&done)->event.error);
+    OK(submit(&active, "+"));
+    CHECK(EQUAL(done.data, "=3"));
+    quorate_replica_destroy(active.replica);
+}
+
+static void tie_breaker_cannot_report_readiness(void) {
+    Member* third = start_with_flag("third", 3, "tie_breaker");
+    const int code = quorate_set_ready(third->group, 1, NULL, record, &done);
+    CHECK((code == QUORATE_OK ? next(&done)->event.error : code) == QUORATE_BAD_ARGUMENT);
+}
+
 static void expect_fault(Counter* counter, const char* words) {
     UNTIL(counter->error == QUORATE_MACHINE_FAILED);
     CHECK(strstr(counter->message, words));
@@ -220,6 +259,8 @@ static void admits_only_members_with_the_key_and_token(void) {
 int main(int argc, char** argv) {
     RUN(mirror_replicates_only_data_published_by_the_lease_holder);
     RUN(state_machine_replica_created_late_catches_up);
+    RUN(only_the_ready_member_of_a_pair_submits_as_leader);
+    RUN(tie_breaker_cannot_report_readiness);
     RUN(reports_the_failure_of_each_state_machine_callback);
     RUN(apply_callback_may_destroy_its_own_replica);
     RUN(restores_a_state_machine_from_the_data_directory_after_a_restart);
