@@ -58,6 +58,7 @@ WAITING = {
     "Coordinator::join_group",
     "Coordinator::serve_registry",
     "Inspector::change",
+    "Inspector::continue_alone",
     "Inspector::elections",
     "Inspector::open",
     "Inspector::polls",
