@@ -10,6 +10,7 @@ from members import until
 RELEASES = Path(__file__).parents[2] / "build/releases"
 PREVIOUS = RELEASES / "0.3.0/build/python"
 WITHOUT_START_TOKENS = RELEASES / "0.2.0/build/python"
+TIE_BREAKER = {"tie_breaker": True}
 
 
 def boot_in_turn(site, package, end, **replicated):
@@ -40,6 +41,69 @@ def test_a_group_returns_to_the_previous_release(tmp_path, size, end, founder):
                 machine.stop()
         for machine in site.machines:
             machine.boot(PREVIOUS)
+        site.check()
+
+
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_a_group_that_used_set_ready_returns_to_the_previous_release(tmp_path, end):
+    with Site(tmp_path, 3) as site:
+        for machine in site.machines:
+            machine.boot()
+        site.check()
+        for active in site.machines[:2]:
+            for machine in site.machines:
+                assert machine.ask("ready on" if machine is active else "ready off")
+            until(lambda: active.ask("state")["leads"])
+            site.check()
+        boot_in_turn(site, PREVIOUS, end)
+
+
+@pytest.mark.parametrize("founder", [PREVIOUS, CURRENT], ids=["joins", "founds"])
+def test_a_tie_breaker_beside_the_previous_release_keeps_the_level(tmp_path, founder):
+    with Site(tmp_path, 3) as site:
+        old, new, third = site.machines
+        old.boot(PREVIOUS)
+        if founder == PREVIOUS:
+            third.boot(PREVIOUS)
+            new.boot(PREVIOUS)
+            site.check()
+            third.stop()
+        third.boot(group=TIE_BREAKER)
+        site.write(third)
+        if founder == PREVIOUS:
+            new.stop()
+        new.boot()
+        site.check()
+        # Only a leader of this release could raise the level.
+        old.stop()
+        until(lambda: new.ask("state")["leads"])
+        old.boot(PREVIOUS)
+        site.check()
+        assert 0 < new.ask("level") == third.ask("level") < 7
+        boot_in_turn(site, PREVIOUS, "stop")
+
+
+def files_in(directory):
+    return {file: (file.stat().st_mtime_ns, file.read_bytes()) for file in directory.rglob("*") if file.is_file()}
+
+
+@pytest.mark.parametrize("options", [[{"pair": True}] * 2, [{}, {}, TIE_BREAKER]], ids=["pair", "tie_breaker"])
+def test_the_previous_release_refuses_level_7_and_changes_no_file(tmp_path, options):
+    with Site(tmp_path, len(options)) as site:
+        for machine, group in zip(site.machines, options):
+            machine.boot(group=group)
+        until(lambda: all(machine.ask("level") == 7 for machine in site.machines))
+        site.check()
+        for machine in site.machines:
+            machine.stop()
+        for machine in site.machines:
+            before = files_in(machine.data_dir)
+            machine.boot(PREVIOUS)
+            assert machine.program.status() != 0
+            machine.program.says("written by a newer version")
+            assert files_in(machine.data_dir) == before
+        for machine, group in zip(site.machines, options):
+            machine.boot(group=group)
         site.check()
 
 

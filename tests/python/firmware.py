@@ -45,12 +45,21 @@ def add(item):
 def state():
     return {"current": replica.is_current(), "leads": group.am_leader(), "may_fail": group.status().may_fail,
             "common_version": replica.common_version(), "items": sorted(machine.items),
-            "nodes": sorted(node.name() for node in group.registry().find("/").children())}
+            "nodes": sorted({node.name() for node in group.registry().find("/").children()} - {"quorate-run"})}
 
 
 def confirm():
     replica.confirm_update()
     return True
+
+
+def ready(answer):
+    group.wait(group.set_ready(answer == "on", "no device"))
+    return True
+
+
+def level():
+    return group.status().protocol_level
 
 
 def on_refused(event):
@@ -73,7 +82,7 @@ while True:
     if request == "stop":
         break
     try:
-        reply = {"add": add, "state": state, "confirm": confirm}[request](*arguments)
+        reply = {"add": add, "state": state, "confirm": confirm, "ready": ready, "level": level}[request](*arguments)
     except quorate.Error as error:
         print(request, "failed:", error, flush=True)
         reply = False
