@@ -80,8 +80,17 @@ bool Raft::continue_alone(Moment now, unsigned side, Payload command) {
     const bool led = role_ == Role::leader;
     if (led) become_follower(now, hard_state_.term, MemberId{});
     if (led || withholding(now)) return false;
-    const Term next = hard_state_.term + 1;
-    hard_state_ = {next + (next + side) % 2, options_.self};
+    const bool has_unused_term = hard_state_.voted_for == options_.self &&
+                                 hard_state_.term % 2 == side &&
+                                 log_.last_term() < hard_state_.term;
+    if (!has_unused_term) {
+        const Term next = hard_state_.term + 1;
+        become_follower(now, next + (next + side) % 2, MemberId{});
+        hard_state_.voted_for = options_.self;
+    }
+    // The vote must be on disk first. After a restart, this member could otherwise elect the other
+    // one in the same term.
+    if (hard_state_ != given_hard_state_ || is_saving_hard_state()) return false;
     trigger_ = Trigger::leader_dead;
     promise_to(now, options_.self);
     become_leader(now);

@@ -121,7 +121,8 @@ void Pair::advance(Pending& pending) {
                                   "this member continues alone, but has no lease after about 5 s: "
                                   "check its disk"}
                           : Error{ErrorCode::timeout,
-                                  "the other member's lease has not ended after about 5 s: retry"});
+                                  "this member could not continue alone within about 5 s: check "
+                                  "its disk, and retry"});
     }
     // The other member may have given up its vote meanwhile.
     pending.has_continued |= is_sole_voter();
