@@ -144,8 +144,9 @@ void WriteLedger::track_runs(const Process& process) {
             copy.was_admitted_unseen = is_unrecognizable(copy, process);
         if (copy.witnesses) continue;
         copy.witnesses.emplace();
-        // A sole voter elects itself without waiting for its observers.
-        if (world_.size() == 1 && process.loop->raft()->configuration().voters == std::vector{self})
+        // A sole voter elects itself without waiting for its observers, or for the rest of a pair.
+        if ((world_.size() == 1 || world_.profile().spec.pair) &&
+            process.loop->raft()->configuration().voters == std::vector{self})
             continue;
         for (auto& [node, runs] : known_runs_) {
             if (runs[self] > copy.run) copy.witnesses->insert(node);

@@ -50,7 +50,7 @@ std::optional<std::string> Settling::what_is_missing() {
     if (got_message_.size() + world_.profile().witnesses < all)
         return "the ordered message did not reach everybody";
     if (!poll_) return "the poll is not opened";
-    if (got_result_.size() < all) return "the poll's result did not reach everybody";
+    if (got_result_.count(poll_) < all) return "the poll's result did not reach everybody";
     // Only the electorate performs an action.
     const auto abstains = [](const Process* each) {
         return each->is_tie_breaker && each->loop->machine()->level() >= consensus::level_of_pairs;
@@ -280,7 +280,7 @@ void Settling::watch(Process& process, const Event& event) {
     } else if (const auto* missed = std::get_if<ActionMissed>(&event)) {
         if (missed->topic == together) acted_ = false;
     } else if (const auto* result = std::get_if<VoteResult>(&event)) {
-        if (poll_ && result->poll == poll_ && result->yes()) got_result_.push_back(process.life);
+        if (result->yes()) got_result_.insert(result->poll);
         if (action_poll_ && result->poll == action_poll_ && !result->yes()) acted_ = false;
     }
 }

@@ -48,7 +48,8 @@ private:
     PollId poll_;
     PollId action_poll_;
     std::vector<Life> got_message_;
-    std::vector<Life> got_result_;
+    /// One element for each yes result. Others may get it before the requester knows the poll's id.
+    std::multiset<PollId> got_result_;
     std::string expected_;
 };
 
