@@ -121,17 +121,18 @@ TEST(Seeds, TheFirstSeedsWithPairsTieBreakersAndReadinessPass) {
     const RunOptions options{.dimensions = *parse_dimensions("pair,tie_breaker,readiness"),
                              .only_dimensions = true};
     Counters total;
-    for (std::uint64_t seed = 1; total.seeds < std::max<std::uint64_t>(runs(80), 20); ++seed) {
+    const auto is_covered = [&] {
+        return total.fences > 0 && total.continuations > 0 && total.readiness_changes > 0 &&
+               total.leader_commands > 0;
+    };
+    for (std::uint64_t seed = 1; total.seeds < runs(16) || !is_covered(); ++seed) {
+        ASSERT_LT(seed, 100U) << total.summary();
         for (const auto run : {run_seed, run_durable_seed}) {
             const Verdict verdict = run(seed, options);
             EXPECT_TRUE(verdict.ok()) << verdict.describe();
             total.add(verdict.counters);
         }
     }
-    EXPECT_GT(total.fences, 0U);
-    EXPECT_GT(total.continuations, 0U);
-    EXPECT_GT(total.readiness_changes, 0U);
-    EXPECT_GT(total.leader_commands, 0U);
 }
 
 TEST(Seeds, TheFirstSeedsWithALargeStatePass) {

@@ -16,8 +16,8 @@ public:
     void leads(IncarnationId incarnation, raft::Term term, Life life, MemberId member);
     /// A message came with the token of that term.
     void said(IncarnationId incarnation, raft::Term term, MemberId sender) const;
-    /// Checks that a message or command that was sent as the leader has an entry in its sender's own
-    /// term. Terms rise along a log, so it then precedes all commands of that sender's successors.
+    /// Checks that a message or command that was sent as the leader is in its sender's own term.
+    /// Terms rise along a log, so it then precedes all commands of that sender's successors.
     void sent_as_leader(IncarnationId incarnation, raft::Term term, MemberId sender) const;
 
 private:

@@ -240,7 +240,7 @@ private:
     std::set<MemberId> handed_on_;                 ///< leaders that asked another to take over
     std::set<IncarnationId> founded_;
     std::set<std::pair<IncarnationId, std::uint64_t>> epochs_;  ///< those that leaders have used
-    std::set<std::string, std::less<>> sent_as_leader_;  ///< the data of such requests
+    std::set<std::string, std::less<>> sent_as_leader_;         ///< the data of such requests
 
     OneLeaderATerm one_leader_;
     LogMatching log_matching_;

@@ -38,8 +38,8 @@ Profile Mistakes::healthy_profile(Profile profile, Mistake mistake) {
     profile.machines = spec.size + profile.observers;
     profile.witnesses = std::min(profile.witnesses, spec.seats() / 2);
     // A healthy group has a possible lease holder beside the suspect.
-    profile.tie_breakers =
-        std::min(profile.tie_breakers, spec.seats() - std::min(spec.seats(), profile.witnesses + 2));
+    profile.tie_breakers = std::min(profile.tie_breakers,
+                                    spec.seats() - std::min(spec.seats(), profile.witnesses + 2));
     // A restarting member needs a seed besides itself and the suspect.
     profile.anchors = std::min(std::max(profile.anchors, 3U), spec.size);
     profile.resize_to = 0;

@@ -67,11 +67,11 @@ struct Profile {
     std::size_t applied_a_turn = group::LoopOptions{}.applied_a_turn;
     std::size_t sent_a_turn = group::LoopOptions{}.sent_a_turn;
     std::size_t copied_a_turn = group::LoopOptions{}.copied_a_turn;
-    std::uint32_t machines = 0;   ///< spec.size, or one too many, and the observers
-    std::uint32_t resize_to = 0;  ///< an operator makes it this size meanwhile; 0: never
-    std::uint32_t witnesses = 0;  ///< nodes 1 to this one
+    std::uint32_t machines = 0;      ///< spec.size, or one too many, and the observers
+    std::uint32_t resize_to = 0;     ///< an operator makes it this size meanwhile; 0: never
+    std::uint32_t witnesses = 0;     ///< nodes 1 to this one
     std::uint32_t tie_breakers = 0;  ///< the nodes after the witnesses
-    std::uint32_t observers = 0;  ///< the last nodes
+    std::uint32_t observers = 0;     ///< the last nodes
     bool beacon = true;
     bool resigns = false;      ///< components resign now and then, and change their priorities
     bool drains = true;        ///< a leaving member waits until its messages are read

@@ -241,10 +241,10 @@ void ReplicaHost::submit(MachineRecord& machine) {
     std::string bytes(addressed.size(), '\0');
     addressed.write(bytes.data());
     const bool as_leader = submits_as_leader && random_.one_in(process_.leads() ? 2 : 8);
-    issue(io::SendOrdered{.data = Payload(std::move(bytes)),
-                          .as_leader = as_leader,
-                          .for_machine = true},
-          {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
+    issue(
+        io::SendOrdered{
+            .data = Payload(std::move(bytes)), .as_leader = as_leader, .for_machine = true},
+        {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
 }
 
 void ReplicaHost::sync(MachineRecord& machine) {
