@@ -121,7 +121,8 @@ std::string readable_program(const standby::ProgramStatus& program, const Screen
 
 /// Returns nullopt for a group that has no programs and is no pair.
 std::optional<standby::Assessment> assess_redundancy(const GroupStatus& status) {
-    const auto programs = standby::assess(status);
+    auto programs = standby::assess(status);
+    if (programs && programs->needs_tie_breaker) programs->problem += " (--tie-breaker)";
     return programs ? programs : standby::assess_pair(status);
 }
 

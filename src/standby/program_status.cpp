@@ -27,9 +27,8 @@ void explain_outage(const GroupStatus& group, Assessment& assessment) {
     if (holder == nullptr || assessment.ready.empty() || group.pair) return;
     assessment.needs_tie_breaker = true;
     assessment.problem += ": " + holder->name + " holds the lease without a program, although " +
-                          assessment.ready.front() +
-                          " is ready. Set the option tie_breaker (--tie-breaker) on " +
-                          holder->name;
+                          assessment.ready.front() + " is ready. Start " + holder->name +
+                          " with the option tie_breaker";
 }
 
 }  // namespace

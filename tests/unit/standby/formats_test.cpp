@@ -38,7 +38,8 @@ TEST(StandbyState, IgnoresInvalidData) {
 }
 
 MemberInfo voter(char digit, const char* name, std::optional<ProgramState> state) {
-    MemberInfo info{.id = *MemberId::from_hex(std::string(32, digit)), .name = name, .voter = true};
+    MemberInfo info{
+        .id = MemberId{0, static_cast<std::uint64_t>(digit)}, .name = name, .voter = true};
     if (state) info.properties = {{program_property, encode(ProgramStatus{*state})}};
     return info;
 }
@@ -60,7 +61,7 @@ TEST(Assessment, AdvisesATieBreakerIfAMemberWithoutAProgramKeepsTheLease) {
                    voter('b', "bert", ProgramState::ready)});
     EXPECT_EQ(assess(status).value().problem,
               "no program is active: third holds the lease without a program, although bert is "
-              "ready. Set the option tie_breaker (--tie-breaker) on third");
+              "ready. Start third with the option tie_breaker");
 
     GroupStatus marked = status;
     marked.members[0].properties = {{support::tie_breaker_property, "1"}};
