@@ -1,6 +1,8 @@
 // Tests when a member of a volatile standby group waits for orders that it may have missed.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "apps/run/group_host.h"
 #include "quorate/testing.h"
 

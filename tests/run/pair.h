@@ -10,6 +10,17 @@
 
 namespace quorate::blackbox {
 
+inline std::string scrape(const std::string& url) {
+    Process client(Process::Program{
+        "/usr/bin/python3",
+        {"-c",
+         "import sys, urllib.request as r\n"
+         "sys.stderr.buffer.write(r.build_opener(r.ProxyHandler({})).open(sys.argv[1]).read())",
+         url}});
+    client.await_exit();
+    return client.errors();
+}
+
 class StandbyPair : public testing::Test {
 protected:
     /// A program that appends "NAME up" and "NAME down" to $dir/log. It exits with 3 at once while

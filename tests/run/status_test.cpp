@@ -10,17 +10,6 @@ namespace {
 using testing::IsSubstring;
 using StandbyStatus = StandbyPair;
 
-std::string scrape(const std::string& url) {
-    Process client(Process::Program{
-        "/usr/bin/python3",
-        {"-c",
-         "import sys, urllib.request as r\n"
-         "sys.stderr.buffer.write(r.build_opener(r.ProxyHandler({})).open(sys.argv[1]).read())",
-         url}});
-    client.await_exit();
-    return client.errors();
-}
-
 TEST_F(StandbyStatus, ShowsCrashingStandbyInStatusMemberListAndMetrics) {
     start("anna", "--warm", warm_controller);
     ASSERT_TRUE(becomes("anna", "active"));

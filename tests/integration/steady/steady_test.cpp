@@ -42,6 +42,14 @@ protected:
     std::size_t follower_ = members;
 };
 
+TEST_F(Steady, ProgramsAllocateNothingWhileTheirReadinessStays) {
+    group_.ask(leader_, io::SetReady{1, true});
+    group_.ask(follower_, io::SetReady{1, false, "the connection to the device has failed"});
+    group_.pass(5s);
+    ASSERT_EQ(group_.leader(), leader_);
+    EXPECT_EQ(each([&] { group_.pass(heartbeat); }), std::pair(0.0, 0.0));
+}
+
 TEST(TimedMessages, cost_nothing_when_off) {
     const Payload text(std::string(64, 'x'));
     const auto clock_readings = [&](bool timed) {
