@@ -15,7 +15,8 @@ import sys, quorate
 from members import CALM
 me = quorate.Coordinator(component="bert", beacon=sys.argv[1])
 pair = me.join_group("feeder", "A", size=2, pair=True, timing=CALM)
-me.dispatch_forever()
+while True:
+    me.dispatch(1)
 """
 
 
@@ -51,7 +52,8 @@ def test_a_pair_continues_alone_after_the_other_member_is_killed(plant, caller):
         anna.wait(anna.registry().create("/before"))
         assert anna.status().pair and anna.status().silent_peer == ""
     finally:
-        bert.end(signal.SIGKILL)
+        status = bert.end(signal.SIGKILL)
+    assert status == -signal.SIGKILL
     until(lambda: anna.status().silent_peer == "bert")
 
     async def await_request():
