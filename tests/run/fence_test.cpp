@@ -8,7 +8,7 @@
 namespace quorate::blackbox {
 namespace {
 
-class RunPair : public testing::Test {
+class RunFence : public testing::Test {
 protected:
     static constexpr std::int64_t delay_ms = 400;
     /// A fence that records its caller and target. The tests kill the target themselves.
@@ -92,7 +92,7 @@ protected:
     std::string active_, standby_;
 };
 
-TEST_F(RunPair, StandbyFencesAfterTheDelayAndContinuesWithEveryWriteUntilTheOtherRejoins) {
+TEST_F(RunFence, StandbyFencesAfterTheDelayAndContinuesWithEveryWriteUntilTheOtherRejoins) {
     ASSERT_NO_FATAL_FAILURE(start_both(recording_fence));
     ASSERT_EQ(registry(active_, "create"), 0);
     const std::string survivor = standby_;
@@ -110,20 +110,20 @@ TEST_F(RunPair, StandbyFencesAfterTheDelayAndContinuesWithEveryWriteUntilTheOthe
     EXPECT_EQ(contents_of(file("fenced")), survivor + ' ' + fenced + '\n');
 }
 
-TEST_F(RunPair, ActiveMemberFencesWithoutTheDelay) {
+TEST_F(RunFence, ActiveMemberFencesWithoutTheDelay) {
     // A member that waited for this delay would exceed the test's patience.
     ASSERT_NO_FATAL_FAILURE(start_both("", "--fence true --fence-delay 3600000"));
     standby().kill();
     EXPECT_FALSE(program_event(active(), "active").is_null());
 }
 
-TEST_F(RunPair, StandbyDoesNotFenceBeforeTheDelay) {
+TEST_F(RunFence, StandbyDoesNotFenceBeforeTheDelay) {
     ASSERT_NO_FATAL_FAILURE(start_both("", "--fence true --fence-delay 3600000"));
     active().kill();
     EXPECT_TRUE(fence_event(standby(), Duration(2000)).is_null());
 }
 
-TEST_F(RunPair, PausedLeaderGivesUpItsFirstTurn) {
+TEST_F(RunFence, PausedLeaderGivesUpItsFirstTurn) {
     ASSERT_NO_FATAL_FAILURE(start_both("", "--fence true --fence-delay 2000"));
     active().send_signal(SIGSTOP);
     standby().kill();
@@ -133,7 +133,7 @@ TEST_F(RunPair, PausedLeaderGivesUpItsFirstTurn) {
     EXPECT_EQ(next_fence_state(active()), "started");
 }
 
-TEST_F(RunPair, RepeatsAFailedFenceAndStaysInactiveUntilItSucceeds) {
+TEST_F(RunFence, RepeatsAFailedFenceAndStaysInactiveUntilItSucceeds) {
     ASSERT_NO_FATAL_FAILURE(start_both("[ -e $dir/works ] || exit 3"));
     active().kill();
     for (const char* state : {"started", "failed", "started", "failed"})
@@ -145,7 +145,7 @@ TEST_F(RunPair, RepeatsAFailedFenceAndStaysInactiveUntilItSucceeds) {
     EXPECT_FALSE(program_event(standby(), "active").is_null());
 }
 
-TEST_F(RunPair, KillsAndRepeatsAFenceThatHangs) {
+TEST_F(RunFence, KillsAndRepeatsAFenceThatHangs) {
     ASSERT_NO_FATAL_FAILURE(
         start_both("sleep 1000 & echo $! >$dir/pid; wait", "--hook-timeout 1000"));
     standby().kill();
@@ -155,7 +155,7 @@ TEST_F(RunPair, KillsAndRepeatsAFenceThatHangs) {
         EXPECT_EQ(next_fence_state(active()), state);
 }
 
-TEST_F(RunPair, FenceDoesNotOutliveTheMember) {
+TEST_F(RunFence, FenceDoesNotOutliveTheMember) {
     for (const int signal : {SIGTERM, SIGKILL}) {
         ASSERT_NO_FATAL_FAILURE(
             start_both("sleep 1000 & echo $! >$dir/pid; wait", "--hook-timeout 3600000"));
@@ -167,7 +167,7 @@ TEST_F(RunPair, FenceDoesNotOutliveTheMember) {
     }
 }
 
-TEST_F(RunPair, DiscardsASuccessIfThePeerWasHeardWhileTheFenceRan) {
+TEST_F(RunFence, DiscardsASuccessIfThePeerWasHeardWhileTheFenceRan) {
     ASSERT_NO_FATAL_FAILURE(start_both("until [ -e $dir/done ]; do sleep 0.02; done; rm $dir/done",
                                        "--hook-timeout 3600000"));
     Process& fencer = active();
@@ -184,7 +184,7 @@ TEST_F(RunPair, DiscardsASuccessIfThePeerWasHeardWhileTheFenceRan) {
     EXPECT_EQ(next_fence_state(fencer), "started");
 }
 
-TEST_F(RunPair, RestartedMemberDoesNotFenceBecauseItMayLackWrites) {
+TEST_F(RunFence, RestartedMemberDoesNotFenceBecauseItMayLackWrites) {
     const std::string durable = "--data-dir $dir/$name";
     ASSERT_NO_FATAL_FAILURE(start_both(recording_fence, durable));
     const std::string outdated = standby_;
@@ -206,7 +206,7 @@ TEST_F(RunPair, RestartedMemberDoesNotFenceBecauseItMayLackWrites) {
     EXPECT_EQ(contents_of(file("fenced")), last_voter + ' ' + outdated + '\n');
 }
 
-TEST_F(RunPair, CleanStopAndRestartOfTheStandbyDoNotInterruptTheProgram) {
+TEST_F(RunFence, CleanStopAndRestartOfTheStandbyDoNotInterruptTheProgram) {
     ASSERT_NO_FATAL_FAILURE(start_both(recording_fence));
     const std::string started = contents_of(file("started"));
     const auto interrupts = [](const Json& json) {
@@ -221,7 +221,7 @@ TEST_F(RunPair, CleanStopAndRestartOfTheStandbyDoNotInterruptTheProgram) {
     EXPECT_EQ(contents_of(file("started")), started);
 }
 
-TEST_F(RunPair, CleanStopOfTheActiveMemberIsOneSwitchOverWithoutAFence) {
+TEST_F(RunFence, CleanStopOfTheActiveMemberIsOneSwitchOverWithoutAFence) {
     ASSERT_NO_FATAL_FAILURE(start_both(""));
     const std::string expected = contents_of(file("started")) + standby_ + '\n';
     active().send_signal(SIGTERM);
@@ -232,7 +232,7 @@ TEST_F(RunPair, CleanStopOfTheActiveMemberIsOneSwitchOverWithoutAFence) {
     EXPECT_EQ(contents_of(file("started")), expected);
 }
 
-TEST(RunPairUsage, RejectsOptionsThatCannotWork) {
+TEST(RunFenceUsage, RejectsOptionsThatCannotWork) {
     for (const auto& [options, message] :
          std::map<std::string, std::string>{{"--fence true", "requires --pair"},
                                             {"--pair --fence ' '", "--fence is empty"},
