@@ -157,7 +157,8 @@ end:
     /* Commit. A leader leaves a joint configuration at once, and resigns if it has no vote left. */
     :: d_step { in_flight[I] && (SOLE(I) || acknowledged[I]) ->
 #ifndef FALSE_STATEMENTS
-        writes_survive = complete[I];
+        /* A former leader may still commit an entry that its successor has acknowledged. */
+        writes_survive = complete[I] || acknowledged[I];
 #endif
         complete[J] = complete[J] && acknowledged[I];
         in_flight[I] = false; acknowledged[I] = false; last_voters = voters[I]; apply(I);
