@@ -150,6 +150,7 @@ string(CONFIGURE [[
   endif()
 ]] generate_reference @ONLY)
 install(CODE "${generate_reference}" COMPONENT manual EXCLUDE_FROM_ALL)
+install(SCRIPT ${CMAKE_CURRENT_LIST_DIR}/package_site.cmake COMPONENT manual EXCLUDE_FROM_ALL)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/skip_manual_scan.cmake)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS quorate-doc)
 if(TARGET quorate_python)
