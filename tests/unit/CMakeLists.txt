@@ -8,6 +8,7 @@ endforeach()
 foreach(module channel storage group)
   target_link_libraries(unit_${module} PRIVATE invariants_${module})
 endforeach()
+target_link_libraries(unit_serving PRIVATE invariants_group)
 # The codec's headers use the generated Cap'n Proto types.
 target_link_libraries(unit_codec PRIVATE quorate_schemas)
 if(QUORATE_OPENSSL_FOUND)
