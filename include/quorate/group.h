@@ -341,7 +341,7 @@ public:
     /// From the first call on, the component is a program for `quorate status`, `switchover`, `maintenance`, the page and
     /// the metrics, and its priority counts as one higher. In a new volatile group, its first lease waits up to 2 s plus
     /// election_max for the operator's orders. It takes one of the member's 16 properties.
-    /// Further error: bad_argument on an observer, a witness or a tie-breaker.
+    /// Further errors: bad_argument on an observer, a witness or a tie-breaker; too_large if no property is free.
     ///
     ///   if (device.is_connected() != was_connected) plant.set_ready(device.is_connected(), "no device");
     Request set_ready(bool ready, std::string reason = {}, Completion done = {});
@@ -361,14 +361,14 @@ public:
     /// join.
     ///
     /// To grow a group: write the new size into every component's configuration, call resize(), then
-    /// start the new members. The new size takes effect when every member in the roster has
-    /// acknowledged it, so that nobody founds by the old size any more. Shortly before, decisions
-    /// begin to take as many voters as the new size needs. The members present have to suffice for
-    /// that, and fewer of them may fail until the new ones have come. So a group can grow only so
-    /// far at once: with the default max_voters, 2 grow to 3, 3 to 5, 4 and more to any size.
-    /// Growing waits until enough voters are alive. unknown_outcome after 5 s means that it still
-    /// waits; ask again to go on waiting. A group of one grows only if it is durable, and to 2. It
-    /// waits for its second member: start that one without waiting for the outcome.
+    /// start the new members. If they are half of the new size or more, start them with
+    /// MemberOptions::join_only, so that they cannot found a group of their own. The new size takes effect
+    /// once every member in the roster has acknowledged it. Shortly before, commits begin to need a quorum
+    /// of the new size, so fewer members may fail until the new ones have joined. With the default
+    /// max_voters, one step can therefore go from 2 to 3, from 3 to at most 5, or from 4 or more to any size.
+    /// Growing waits until enough voters are alive. After unknown_outcome (5 s) it may still be pending:
+    /// call resize() again to keep waiting. A group of one grows only if it is durable, and only to 2. It
+    /// waits for its second member, so start that member without awaiting the outcome.
     ///
     /// To shrink it: let the surplus members leave, and stop them; call resize(); then change the
     /// configurations. The members that stay must still be able to decide by the old size, so a

@@ -200,9 +200,9 @@ public:
     /// different sides never continue in one term. The lease waits for the former leader's as
     /// usual.
     ///
-    /// Returns false if the caller must repeat the call later: during the startup wait, and on a
-    /// leader, which first steps down. The caller must know that the log holds every committed
-    /// entry, and that the other voters are not running (docs/internals/pairs.md).
+    /// Returns false if the caller must repeat the call later: until the startup wait has ended and
+    /// the new term is on disk. The caller must know that the log holds every committed entry,
+    /// and that the other voters are not running (docs/internals/pairs.md).
     bool continue_alone(Moment now, unsigned side, Payload command);
     /// This member's process seems to be gone for good: its farewell, its endpoint refused a
     /// connection, or another id answers there (rule 7). Lifts stickiness towards it; if it led,
