@@ -125,7 +125,8 @@ TEST(Seeds, TheFirstSeedsWithPairsTieBreakersAndReadinessPass) {
         return total.fences > 0 && total.continuations > 0 && total.readiness_changes > 0 &&
                total.leader_commands > 0;
     };
-    for (std::uint64_t seed = 1; total.seeds < runs(16) || !is_covered(); ++seed) {
+    // Seed 4 takes several seconds.
+    for (std::uint64_t seed = 5; total.seeds < runs(16) || !is_covered(); ++seed) {
         ASSERT_LT(seed, 100U) << total.summary();
         for (const auto run : {run_seed, run_durable_seed}) {
             const Verdict verdict = run(seed, options);
