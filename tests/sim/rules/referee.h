@@ -102,7 +102,9 @@ private:
         bool leads = false;
         raft::Term led_term = 0;
         raft::Index led_commit = 0;
-        /// What was committed when, by its clock, from two election timeouts ago on.
+        Nanos writing_since = base::never;  ///< Raft::writing_since() after the last turn
+        Nanos longest_write{};
+        /// What was committed when, by its clock, from two of the longest rounds ago on.
         std::deque<std::pair<Nanos, raft::Index>> commits;
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
@@ -175,7 +177,7 @@ private:
 
     // ---- referee_seats.cpp ----
     void look_at_newly_seated(const Watch& seen, const raft::Raft& raft) const;
-    Nanos longest_round() const;
+    Nanos longest_round(Nanos write_time) const;
     void look_at_unseated(const Process& process) const;
     void look_at_more_seats(const Process& process, std::uint32_t before) const;
     void look_at_size(const Process& process);

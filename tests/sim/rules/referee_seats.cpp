@@ -28,24 +28,28 @@ bool evicts_for_silence(const Process& leader, MemberId id) {
 
 }  // namespace
 
-/// Returns how long a learner may take for a round of catching up. On worn disks, that includes two
-/// writes.
-Nanos Referee::longest_round() const {
-    return profile_.slowest_timing().election_min +
-           (profile_.dimensions.disks ? 2 * raft::max_write_time : 0s);
+/// Returns how long a learner whose writes take `write_time` may take for a round of catching up.
+Nanos Referee::longest_round(Nanos write_time) const {
+    return profile_.slowest_timing().election_min + 2 * std::min(write_time, raft::max_write_time);
 }
 
 /// A new voter that lags would hold up every decision (section 4.2.1). Its last round took less
 /// than an election timeout, and the one under way as well: what was committed two ago it holds.
 void Referee::look_at_newly_seated(const Watch& seen, const raft::Raft& raft) const {
-    const Nanos past = seen.clock->now().monotonic - 2 * longest_round();
-    if (seen.commits.empty() || seen.commits.front().first > past) return;
-    const raft::Index due = seen.commits.front().second;
     const raft::Configuration& configuration = raft.configuration();
     if (!configuration.joint()) return;
     for (const MemberId& id : configuration.voters) {
-        const bool known = base::is_among(id, configuration.outgoing);
-        if (known || raft.match_index(id) >= due) continue;
+        if (base::is_among(id, configuration.outgoing)) continue;
+        Nanos write_time{};
+        for (const auto& each : watches_) {
+            if (each && each->id == id) write_time = std::max(write_time, each->longest_write);
+        }
+        const Nanos past = seen.clock->now().monotonic - 2 * longest_round(write_time);
+        raft::Index due = 0;
+        for (const auto& [time, index] : seen.commits) {
+            if (time <= past) due = index;
+        }
+        if (raft.match_index(id) >= due) continue;
         broken("a learner is seated once it has caught up",
                brief(id) + " holds " + std::to_string(raft.match_index(id)) + " of " +
                    std::to_string(due) + " entries that were committed before its rounds");

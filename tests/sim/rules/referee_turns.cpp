@@ -198,6 +198,8 @@ void Referee::look_at_role(Process& process) {
     Watch& seen = watch(process);
     const raft::Raft& raft = *process.loop->raft();
     if (raft.handing_on()) handed_on_.insert(seen.id);
+    const Nanos writing_since = std::exchange(seen.writing_since, raft.writing_since());
+    seen.longest_write = std::max(seen.longest_write, seen.clock->now().monotonic - writing_since);
     const bool leads = raft.role() == raft::Role::leader;
     if (!leads) {
         if (seen.leads && story_.on()) {
@@ -288,7 +290,7 @@ void Referee::note_commit(Watch& seen, raft::Index commit) const {
     if (seen.commits.empty() || seen.commits.back().second < commit) {
         seen.commits.emplace_back(now, commit);
     }
-    const Nanos past = now - 2 * longest_round();
+    const Nanos past = now - 2 * longest_round(raft::max_write_time);
     while (seen.commits.size() > 1 && seen.commits[1].first <= past) seen.commits.pop_front();
 }
 
