@@ -39,15 +39,9 @@ bool Leaving::all_know() {
 /// voter (docs/internals/pairs.md). A leader first transfers leadership, because only the other
 /// member begins the removal.
 bool Leaving::is_giving_up_vote() {
-    if (!group_.raft || !watch_.is_possible() || context_.now() >= under_way_->deadline)
-        return false;
+    if (!watch_.is_possible() || context_.now() >= under_way_->deadline) return false;
     Raft& raft = *group_.raft;
     const raft::Configuration& configuration = raft.configuration();
-    if (!configuration.is_voter(context_.self)) {
-        // Until the next AppendReply reports the stop, the leader may still promote this learner.
-        const Nanos began = under_way_->deadline - longest_leave;
-        return watch_.is_led() && context_.now() < began + 2 * context_.timing().heartbeat;
-    }
     const bool is_sole_voter = !configuration.joint() && configuration.voters.size() == 1;
     if (!group_.leads()) return !is_sole_voter && watch_.is_led();
     if (raft.change_in_progress()) return true;
@@ -64,10 +58,19 @@ bool Leaving::is_giving_up_vote() {
 }
 
 bool Leaving::on_turn() {
-    under_way_->gives_up_vote = under_way_->gives_up_vote && is_giving_up_vote();
-    if (under_way_->gives_up_vote) return false;
-    const bool out_of_roster =
-        (stays_member() && !needs_entry_) || !group_.raft || !group_.has(context_.self);
+    const bool needs_no_entry = stays_member() && !needs_entry_;
+    if (under_way_->gives_up_vote && group_.raft) {
+        if (group_.raft->is_voter() || group_.leads()) {
+            under_way_->gives_up_vote = is_giving_up_vote();
+            if (under_way_->gives_up_vote) return false;
+        } else if (needs_no_entry && watch_.is_led()) {
+            // The leader may promote this learner until an AppendReply reports the stop. A learner
+            // that proposes a Leave waits for that long anyway.
+            const Nanos began = under_way_->deadline - longest_leave;
+            if (context_.now() < began + 2 * context_.timing().heartbeat) return false;
+        }
+    }
+    const bool out_of_roster = needs_no_entry || !group_.raft || !group_.has(context_.self);
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&
         all_know()) {
         // This leader is no longer in the roster, or is stopping without leaving the roster.
