@@ -56,8 +56,21 @@ SharedState::SharedState(Host& host, const GroupSpec& spec)
       awaits_orders_(may_lose_orders_) {}
 
 void SharedState::on_leader_elected(FencingToken token, ElectionTrigger trigger) {
-    if (leadership_ && *leadership_ != token) remember(*leadership_, ending_by(trigger), false);
+    if (leadership_ && *leadership_ != token) {
+        const Ending inferred = ending_by(trigger);
+        remember(*leadership_, inferred,
+                 inferred.cause != Cause::unknown && was_reactivated(*leadership_));
+    }
     leadership_ = token;
+}
+
+/// Returns whether the history shows a new activation under `token` after its announced ending.
+bool SharedState::was_reactivated(FencingToken token) const {
+    const auto known = endings_.find(token);
+    if (known == endings_.end() || history_.empty()) return false;
+    const Switchover& last = history_.back();
+    return last.token == token && last.from == last.to && last.cause == known->second.cause &&
+           last.detail == known->second.detail;
 }
 
 void SharedState::on_ending(std::string_view data) {
@@ -207,8 +220,11 @@ void SharedState::update(Duration now, const GroupStatus& status) {
     // The last write has either succeeded or lost its compare-and-set. A history write is always
     // followed by the pause, which bounds the log traffic of a flapping component.
     if (has_new_control) next_write_at_ = {};
-    while (!unrecorded_.empty() && needs_no_record(unrecorded_.front().entry))
-        unrecorded_.pop_front();
+    // The history merges the entries of a crash loop, so it shows only the last one of a write.
+    const auto last_recorded =
+        std::find_if(unrecorded_.rbegin(), unrecorded_.rend(),
+                     [this](const Activation& each) { return needs_no_record(each.entry); });
+    unrecorded_.erase(unrecorded_.begin(), last_recorded.base());
     if (now < next_write_at_ || !status.quorum || !status.leader) return;
     if (control_node_.is_outdated) {
         rewrite_control(now, control_node_.data);

@@ -80,6 +80,7 @@ private:
     void write(Duration now, const KnownNode& node, std::string data);
     bool needs_no_record(const Switchover& entry) const;
     void write_activations(Duration now);
+    bool was_reactivated(FencingToken token) const;
     void remember(FencingToken token, const Ending& ending, bool overwrites);
 
     Host& host_;

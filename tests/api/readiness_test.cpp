@@ -210,7 +210,23 @@ TEST_F(Readiness, AFlappingComponentWritesItsHistoryFiveTimesASecond) {
         }
     }
     EXPECT_LE(writes() - before, 6);
-    EXPECT_EQ(switchover(26), "anna>anna unhealthy the component is not ready");
+    room.cluster.run_for(1s);
+    EXPECT_EQ(switchover(2), "anna>anna unhealthy the component is not ready");
+    int activations = 0;
+    for (const nlohmann::json& entry : history()) activations += entry.value("count", 1);
+    EXPECT_EQ(activations, 26);
+}
+
+TEST_F(Readiness, TheHistoryReportsACrashAfterAReactivation) {
+    start();
+    ASSERT_TRUE(bert->await(bert->set_ready(false)));
+    ASSERT_TRUE(anna->await(anna->set_ready(false, "cable")));
+    anna->set_ready(true);
+    ASSERT_EQ(switchover(2), "anna>anna unhealthy cable");
+    bert->set_ready(true);
+    ASSERT_TRUE(becomes(*bert, "ready"));
+    room.cluster.crash(room[0].coordinator);
+    EXPECT_EQ(switchover(3), "anna>bert crash the member's process died");
 }
 
 TEST_F(Readiness, TheFirstCallKeepsARunningLease) {
