@@ -23,6 +23,11 @@ std::string waiting_notice(const GroupOptions& options) {
         return "Waiting for a leader of " + options.name() + ", because --join-only is set.\n";
     }
     if (spec.kind != Kind::coordinated || (spec.founders() == 1 && !observes)) return {};
+    if (spec.pair && spec.durable) {
+        return "Waiting for the other member of " + options.name() +
+               ", unless this one was the last to run alone. If it is running but does not join, "
+               "run quorate doctor.\n";
+    }
     return "Waiting for other members: " + options.name() + " needs " +
            std::to_string(spec.founders()) + " of its " + std::to_string(spec.size) +
            " members to start. If they are running but do not join, run quorate doctor.\n";

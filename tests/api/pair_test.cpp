@@ -174,6 +174,8 @@ TEST_P(Pair, OnlyTheLastVoterOfADurablePairStartsAlone) {
     pair.stop(standby);
     pair.start(active);
     EXPECT_FALSE(await_lease(active, 60s));
+    const std::string waiting_for = pair.group(active).status().waiting_for;
+    EXPECT_EQ(waiting_for.starts_with("for the other member"), GetParam()) << waiting_for;
     pair.stop(active);
     pair.start(standby);
     ASSERT_EQ(await_lease(standby, 60s), GetParam());
@@ -203,6 +205,20 @@ TEST_P(Pair, StartsAgainAfterBothMembersStoppedAtAboutTheSameTime) {
             await_two_voters();
             EXPECT_EQ(pair.group(0).registry().find("/before").exists(), GetParam());
         }
+    }
+}
+
+TEST_P(Pair, StartsAgainAfterAPowerCutDuringACleanStop) {
+    require_one_lease_holder();
+    for (Duration delay = 0us; delay < 60ms; delay += 500us) {
+        const std::size_t stopping = holds_lease(0) ? 1 : 0;
+        ASSERT_TRUE(pair.host(stopping).stop_group(pair.group(stopping)));
+        cluster.run_for(delay);
+        for (const std::size_t i : {0U, 1U}) cluster.power_off(pair.host(i));
+        for (const std::size_t i : {0U, 1U}) {
+            pair.start(i).on_refused([](const Refused& event) { throw Failure(event.reason); });
+        }
+        ASSERT_NO_FATAL_FAILURE(await_two_voters());
     }
 }
 

@@ -50,7 +50,7 @@ TEST_F(MixedStandby, AComponentFollowsTheSameOrdersAsQuorateRun) {
 }
 
 TEST_F(MixedStandby, StatusAdvisesATieBreakerIfTheThirdMemberKeepsTheLease) {
-    start_third();
+    start_third("--priority 1");
     Process& bert = start_component("bert");
     ASSERT_TRUE(becomes("bert", "failed"));
     ASSERT_TRUE(status_shows("holds the lease\n"));

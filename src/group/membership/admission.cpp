@@ -173,7 +173,8 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         if (all_heard_since(must_be_heard_since,
                             [](Role role) { return role != Role::observer; })) {
             refuse(std::string(group_full) + group + " has size " + std::to_string(spec.size) +
-                   " and all of its members are alive: stop a member or resize the group");
+                   " and all of its members are alive: stop a member" +
+                   (spec.pair ? "" : " or resize the group"));
         }
         return;
     }

@@ -161,8 +161,8 @@ bool Joining::waits_after(const std::string& refusal) {
     }
     // The group is full. Wait for a vacancy only if configured to, or if rejoining.
     if (!context_.options.member.waits_for_place && !was_admitted_) return false;
-    context_.set_join_problem(
-        "the group has no vacancy (group_full): stop a member or resize the group");
+    context_.set_join_problem(std::string("the group has no vacancy (group_full): stop a member") +
+                              (context_.options.spec.pair ? "" : " or resize the group"));
     return true;
 }
 

@@ -60,6 +60,10 @@ std::string waiting_for(const Context& context, const GroupState& group, const P
         return "for an election. If it does not end, start the missing members, and check the "
                "disks and that the timing suits the network";
     }
+    if (context.options.spec.pair && !watch.is_led()) {
+        return "for the other member of the pair, which may have writes that this member lacks: "
+               "start or reconnect it";
+    }
     if (!context.joined)
         return "for the leader, to complete this member's join: check the others and the network";
     std::string text = "for a quorum of the voters: start or reconnect the others";
