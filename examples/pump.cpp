@@ -48,7 +48,11 @@ int main(int argc, char** argv) {
         return 1;
     }
     std::cout << words[0] << " listens at " << group->status().endpoint << '\n';
-    group->on_refused([](const auto& refused) { std::cerr << refused.reason << '\n'; });
+    int status = 0;
+    group->on_refused([&status](const auto& refused) {
+        std::cerr << refused.reason << '\n';
+        stopping = status = 1;
+    });
     FileIo io;
     io.path = words[2];
     std::optional<pump::Controller> controller;
@@ -64,4 +68,5 @@ int main(int argc, char** argv) {
             std::cout << (done.ok() ? "continuing alone" : done.error->message) << '\n';
         });
     }
+    return status;
 }

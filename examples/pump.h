@@ -16,8 +16,10 @@ namespace pump {
 inline constexpr std::chrono::milliseconds period{20};
 
 struct Reading {
-    double level = 0;           ///< in percent
-    std::uint64_t batches = 0;  ///< the device's count of finished batches; each needs a record
+    double level = 0;  ///< in percent
+    /// The device's count of finished batches; each needs a record. It must survive the device's
+    /// restarts, because a record is identified by this number.
+    std::uint64_t batches = 0;
 };
 
 /// The device and the historian. No function may block for longer than a few cycles.

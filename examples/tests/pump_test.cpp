@@ -149,9 +149,22 @@ TEST(PumpController, LosesNoRecordUnderRandomFaults) {
             for (Station::Cable* cable : {&station.anna, &station.bert})
                 cable->is_broken = disturbs && random() % 6 == 0;
         });
-        station.cluster.run_with_faults(30s, [] { return !testing::Test::HasFailure(); });
+        // A controller would create a lost record again, but with a later level. An observer
+        // therefore notes each record when it is first applied.
+        const quorate::CoordinatorOptions options{.role = quorate::Role::observer};
+        pump::Outbox outbox;
+        const quorate::Replicated replica(
+            pump::join(station.cluster.add(options), options, seed % 2 == 0), "outbox", outbox,
+            {.version = 1});
+        std::map<std::uint64_t, std::string> applied;
+        station.cluster.run_with_faults(30s, [&] {
+            if (!outbox.records.empty()) applied.try_emplace(outbox.last(), outbox.records.back());
+            return !testing::Test::HasFailure();
+        });
         disturbs = false;
         station.expect_every_record();
+        EXPECT_FALSE(applied.empty());
+        for (const auto& [number, record] : applied) EXPECT_EQ(station.history[number], record);
     }
 }
 
