@@ -175,9 +175,12 @@ void Incidents::settle() {
     const auto has_lost_seat = [&](Node node) {
         return !ledger_.is_damaged(node) && world_.runs(node) &&
                std::ranges::any_of(world_.processes(), [&](const Process* other) {
-                   return other->incarnation() &&
-                          !base::is_among(world_.process(node)->loop->id(),
-                                          other->loop->raft()->configuration().voters);
+                   if (!other->incarnation()) return false;
+                   const raft::Configuration& seats = other->loop->raft()->configuration();
+                   const MemberId id = world_.process(node)->loop->id();
+                   // A joint configuration also needs a majority of the former voters.
+                   return !base::is_among(id, seats.voters) ||
+                          (seats.joint() && !base::is_among(id, seats.outgoing));
                });
     };
     const auto may_wait = [&] {

@@ -103,6 +103,23 @@ void PairDrills::cut_power(Node node) {
     settle_();
 }
 
+/// Waits for earlier bulk messages. A cut leaves them on the wire for seconds, and a member rightly
+/// refuses to continue while they arrive.
+void PairDrills::drain_links() {
+    const std::string marker = "the last message before the cut";
+    int arrived = 0;
+    world_.on_event = [&](Process& receiver, const Event& event) {
+        const auto* message = std::get_if<Message>(&event);
+        if (message != nullptr && receiver.node < 2 && message->data.view() == marker &&
+            message->from != receiver.loop->id())
+            ++arrived;
+    };
+    for (const Node node : {0U, 1U})
+        world_.submit(*world_.process(node), io::SendToGroup{0, Payload(marker)});
+    world_.run_until(10s, [&] { return arrived == 2; });  // The network may lose a marker.
+    world_.on_event = nullptr;
+}
+
 void PairDrills::make_false_statement() {
     await_two_voters();
     world_.trace("drill: both members continue alone");
@@ -114,6 +131,7 @@ void PairDrills::make_false_statement() {
         const GroupStatus& status = world_.process(node)->mailbox.status();
         return FencingToken{status.epoch, status.term};
     };
+    drain_links();
     world_.network().cut(0, 1);
     world_.network().cut(1, 0);
     const Node first = any_member();

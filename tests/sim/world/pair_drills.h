@@ -27,6 +27,7 @@ private:
 
     void expect(const std::string& rule, const std::function<bool()>& condition);
     void await_two_voters();
+    void drain_links();
     /// Returns the request's error, or nullopt if it has succeeded.
     std::optional<Error> request(Node node, io::Command command);
     void continue_alone(Node node);
