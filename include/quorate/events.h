@@ -355,8 +355,8 @@ struct GroupStatus {
     /// access to the group. With more than 16 members, only the leader compares all. Members before 0.4.0 never appear.
     std::vector<std::string> keys_differ = {};
     bool pair = false;  ///< GroupSpec::pair
-    /// In a pair: the other voter's name, if it has been silent for election_max and Group::continue_alone() would be
-    /// accepted. Otherwise empty. A component with a fence device switches that machine off, and then continues alone.
+    /// In a pair: the other voter's name, if it has been silent for election_max or blocks the pair with a full disk,
+    /// and this member may continue alone. Otherwise empty. Switch that machine off, then call Group::continue_alone().
     std::string silent_peer = {};
     bool operator==(const GroupStatus&) const = default;
 };

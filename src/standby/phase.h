@@ -1,4 +1,4 @@
-// What a member with a program is doing, apart from the state of that program.
+// The phases of a member that has a program, from joining the group to the end of an activation.
 #pragma once
 
 #include <cstdint>

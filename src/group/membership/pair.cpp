@@ -41,8 +41,8 @@ MemberId Pair::other_voter() const {
 
 /// Returns whether this member's log is known to hold every committed entry. The entry at the
 /// applied index is no older than this process's Join, and has committed with this member as a
-/// voter. The other member cannot commit alone until this log removes the vote, unless it is told
-/// that this machine is off.
+/// voter. The other member cannot commit alone until this log removes the vote, except through
+/// continue_alone().
 bool Pair::holds_every_write() const {
     if (!group_.raft || !context_.admitted) return false;
     const raft::Index applied = group_.raft->handed_out();

@@ -104,7 +104,7 @@ private:
         raft::Index led_commit = 0;
         Nanos writing_since = base::never;  ///< Raft::writing_since() after the last turn
         Nanos longest_write{};
-        /// What was committed when, by its clock, from two of the longest rounds ago on.
+        /// Pairs of local time and commit index, which cover the two longest catch-up rounds.
         std::deque<std::pair<Nanos, raft::Index>> commits;
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
