@@ -250,6 +250,7 @@ struct JoinReply {
   answer @3 :Answer;
   leaderEndpoint @4 :Text;
   reason @5 :Text;
+  refusal @6 :UInt8;  # wire::JoinReply::Refusal; 0 from 0.3.0 and earlier
 
   enum Answer { pending @0; redirect @1; noLeader @2; refused @3; }
 }

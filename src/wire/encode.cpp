@@ -404,6 +404,7 @@ struct Writer {
         write_id(to.getLeader(), m.leader);
         to.setNonce(m.nonce);
         to.setAnswer(to_schema<capn::JoinReply::Answer>(m.answer));
+        to.setRefusal(static_cast<std::uint8_t>(m.refusal));
         if (!m.leader_endpoint.empty()) to.setLeaderEndpoint(as_text(m.leader_endpoint));
         if (!m.reason.empty()) to.setReason(as_text(m.reason));
     }

@@ -67,6 +67,7 @@ JoinReply FrameReader::join_reply(capn::JoinReply::Reader source) const {
     require(read.answer != JoinReply::Answer::redirect || !read.leader_endpoint.empty(),
             "missing leader endpoint in a join redirect");
     read.reason = sentence(source.getReason());
+    read.refusal = static_cast<JoinReply::Refusal>(source.getRefusal());  // unknown values are valid
     read.nonce = source.getNonce();
     return read;
 }

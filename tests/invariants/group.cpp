@@ -14,18 +14,17 @@ using base::never;
 // ---- core and lease ----
 
 void Peers::check_invariants() const {
-    QUORATE_CHECK(std::max({peers_.size(), greetings_.size(), connections_.size()}) <= most_ &&
+    QUORATE_CHECK(std::max({peers_.size(), targets_.size(), connections_.size()}) <= most_ &&
                       runs_.size() <= 2 * most_,
                   "Peers: the tables are bounded");
     for (const auto& [id, peer] : peers_) {
-        QUORATE_CHECK(!peer.sent_farewell || peer.dead, "Peers: a Farewell implies death");
+        QUORATE_CHECK(!peer.sent_farewell || peer.is_dead(), "Peers: a Farewell implies death");
+        QUORATE_CHECK(peer.address.version <= peer.address.dead_at || peer.sent_farewell,
+                      "Peers: a higher version of an address clears the death");
         QUORATE_CHECK(!peer.same_spec || peer.same_but_size,
                       "Peers: equal specs are also equal apart from the size");
     }
-    for (const auto& [endpoint, target] : greetings_) {
-        // send_hellos() skips such a target, so a due Hello would make the loop spin.
-        QUORATE_CHECK(!target.hinted || (target.next_at == never && !target.seed),
-                      "Peers: no Hello is scheduled for an endpoint known only from beacons");
+    for (const auto& [endpoint, target] : targets_) {
         QUORATE_CHECK(target.unanswered_since == never || target.unanswered_since <= target.sent_at,
                       "Peers: only a sent Hello can be unanswered");
     }

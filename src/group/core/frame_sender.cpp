@@ -118,42 +118,12 @@ std::uint64_t FrameSender::addressed_run_of(MemberId id) const {
 }
 
 const std::string& FrameSender::endpoint_of(MemberId id) const {
-    static const std::string not_known;
-    if (const MemberRecord* member = group_.find(id)) return endpoint_of(*member);
-    if (const auto moved = moved_.find(id); moved != moved_.end()) return moved->second;
-    const auto left = endpoints_.find(id);
-    if (left != endpoints_.end()) return left->second;
+    static const std::string unknown;
     const Peer* peer = peers_.find(id);
-    return peer ? peer->intro.endpoint : not_known;
-}
-
-const std::string& FrameSender::endpoint_of(const MemberRecord& member) const {
-    if (const auto moved = moved_.find(member.id); moved != moved_.end()) return moved->second;
-    // The roster has a restarted member's old endpoint until a leader commits its Join.
-    const Peer* restarted = has_started_since(member) ? peers_.find(member.id) : nullptr;
-    const bool has_endpoint = restarted != nullptr && !restarted->intro.endpoint.empty();
-    return has_endpoint ? restarted->intro.endpoint : member.endpoint;
-}
-
-void FrameSender::remember(const MemberRecord& member) {
-    endpoints_[member.id] = member.endpoint;
-    moved_.erase(member.id);
-}
-
-void FrameSender::forget_former() {
-    const auto is_former = [&](const auto& entry) { return !group_.counts(entry.first); };
-    std::erase_if(endpoints_, is_former);
-    std::erase_if(moved_, is_former);
-}
-
-void FrameSender::forget(MemberId id) {
-    endpoints_.erase(id);
-    moved_.erase(id);
-}
-
-void FrameSender::forget_all() {
-    endpoints_.clear();
-    moved_.clear();
+    if (peer != nullptr && !peer->address.endpoint.empty()) return peer->address.endpoint;
+    // The peer table lacks this member itself, and may have evicted others when it was full.
+    const MemberRecord* member = group_.find(id);
+    return member != nullptr ? member->endpoint : unknown;
 }
 
 std::string FrameSender::name_of(MemberId id) const {
@@ -183,7 +153,7 @@ wire::Introduction FrameSender::introduction() const {
 void FrameSender::close_unless_reused(const std::string& endpoint) {
     const auto& roster = group_.roster();
     const bool reused = std::any_of(roster.begin(), roster.end(), [&](const MemberRecord& other) {
-        return endpoint_of(other) == endpoint;
+        return endpoint_of(other.id) == endpoint;
     });
     if (!reused) transport_.close(endpoint);
 }

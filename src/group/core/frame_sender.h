@@ -6,7 +6,6 @@
 // single GroupLoop.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 
@@ -78,21 +77,6 @@ public:
     }
     /// Returns the endpoint of `id`, or an empty string if it is unknown.
     const std::string& endpoint_of(MemberId id) const;
-    /// Returns the record's endpoint, unless the member has since moved or restarted elsewhere.
-    const std::string& endpoint_of(const MemberRecord& member) const;
-    /// Stores the member's endpoint, so that the member stays reachable if it leaves the roster but
-    /// is still a Raft voter.
-    void remember(const MemberRecord& member);
-    /// Records that a running member replied from a new endpoint. This overrides the roster until
-    /// remember() is called for that member or its endpoint is forgotten.
-    void found_elsewhere(MemberId id, const std::string& endpoint) { moved_[id] = endpoint; }
-    /// Forgets the endpoints of members that are in neither the roster nor the Raft configuration.
-    void forget_former();
-    /// Forgets the stored endpoint of `id`. Called when that member has restarted, possibly at
-    /// another endpoint.
-    void forget(MemberId id);
-    void forget_all();
-    const std::map<MemberId, std::string>& remembered() const { return endpoints_; }
 
     /// Returns the member's name from the roster or, failing that, from the peer table. Returns an
     /// empty string if the name is unknown.
@@ -116,8 +100,6 @@ private:
     const Peers& peers_;
     io::Transport& transport_;
     base::RecyclingMap<MemberId, std::uint64_t> bulk_bytes_;  ///< Estimates of queued bulk data.
-    std::map<MemberId, std::string> endpoints_;  ///< Endpoints of current and former members.
-    std::map<MemberId, std::string> moved_;      ///< Newer endpoints of members that have moved.
 };
 
 }  // namespace quorate::group

@@ -22,10 +22,19 @@ Peer& Peers::at(MemberId id, Nanos now) {
 
 const Peer& Peers::introduce(MemberId id, const wire::Introduction& intro, Nanos now) {
     Peer& peer = at(id, now);
-    if (peer.intro.endpoint != intro.endpoint) peer.known_at = now;
     peer.intro = intro;
-    peer.located = true;
+    if (peer.address.version == Address::outdated) locate(id, intro.endpoint, now);
     return peer;
+}
+
+void Peers::locate(MemberId id, const std::string& endpoint, Nanos version) {
+    Peer& peer = at(id, version);
+    Address& address = peer.address;
+    if (version < address.version) return;
+    if (!peer.sent_farewell && (endpoint != address.endpoint || version > address.dead_at))
+        address.dead_at = base::never;
+    address.endpoint = endpoint;
+    address.version = version;
 }
 
 Nanos Peers::heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint64_t run) {
@@ -56,13 +65,6 @@ const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool sa
     return peer;
 }
 
-bool Peers::found(MemberId id, Nanos asked_at) {
-    Peer* peer = look_up(id);
-    if (peer == nullptr || asked_at < peer->found_at) return false;
-    peer->found_at = asked_at;
-    return true;
-}
-
 void Peers::shows(MemberId id, std::vector<Property> properties) {
     if (Peer* peer = look_up(id)) peer->properties = std::move(properties);
 }
@@ -86,8 +88,8 @@ void Peers::keep(MemberId id, bool kept) {
 bool Peers::mark_dead(MemberId id, bool sent_farewell, Nanos now) {
     Peer& peer = at(id, now);
     peer.sent_farewell |= sent_farewell;
-    if (std::exchange(peer.dead, true)) return false;
-    peer.dead_at = now;
+    if (peer.is_dead()) return false;
+    peer.address.dead_at = now;
     return true;
 }
 
@@ -96,19 +98,22 @@ void Peers::mark_left(MemberId id) {
 }
 
 void Peers::revive(MemberId id) {
-    if (Peer* peer = look_up(id)) peer->dead = peer->sent_farewell = false;
+    Peer* peer = look_up(id);
+    if (peer == nullptr) return;
+    peer->address.dead_at = base::never;
+    peer->sent_farewell = false;
 }
 
 void Peers::starts_again(MemberId id, base::Start start, Nanos now) {
     set_start(id, start);
     Peer& peer = at(id, now);
-    peer.located = peer.sent_farewell = false;
+    peer.address.version = Address::outdated;
     peer.newest_level = 0;
     peer.run_known_at = now;
 }
 
 void Peers::forget_endpoints() {
-    for (auto& [id, peer] : peers_) peer.located = false;
+    for (auto& [id, peer] : peers_) peer.address.version = Address::outdated;
 }
 
 void Peers::set_start(MemberId id, base::Start start) {
@@ -130,72 +135,66 @@ const Peer* Peers::find(MemberId id) const {
     return found == peers_.end() ? nullptr : &found->second;
 }
 
-HelloTarget& Peers::greet(const std::string& endpoint, Nanos now, bool seed) {
-    const auto found = greetings_.find(endpoint);
-    if (found != greetings_.end()) {
-        found->second.seed |= seed;
-        if (found->second.hinted) {
-            found->second.hinted = false;
-            found->second.next_at = now;
-        }
-        return found->second;
-    }
-    HelloTarget& greeting = add_greeting(endpoint, now);
-    greeting.seed = seed;
-    greeting.next_at = now;
-    if (!seed) ++peer_count_;
-    return greeting;
+HelloTarget& Peers::add_target(const std::string& endpoint, Nanos now, bool seed) {
+    if (!seed && !targets_.contains(endpoint)) ++peer_count_;
+    HelloTarget& target = add_hint(endpoint, now);
+    target.seed |= seed;
+    if (std::exchange(target.hinted, false)) target.next_at = now;
+    return target;
 }
 
-HelloTarget& Peers::greet_hinted(const std::string& endpoint, Nanos now) {
-    const auto found = greetings_.find(endpoint);
-    if (found != greetings_.end()) return found->second;
-    HelloTarget& greeting = add_greeting(endpoint, now);
-    greeting.hinted = true;
-    greeting.next_at = base::never;
-    return greeting;
-}
-
-HelloTarget& Peers::add_greeting(const std::string& endpoint, Nanos now) {
-    if (greetings_.size() >= most_) {
+HelloTarget& Peers::add_hint(const std::string& endpoint, Nanos now) {
+    if (HelloTarget* known = find_target(endpoint)) return *known;
+    if (targets_.size() >= most_) {
         // Evict the least trustworthy endpoint: beacon hints first (they can be forged), seeds
         // last.
         const auto cost = [](const auto& entry) {
-            const HelloTarget& greeting = entry.second;
-            return greeting.hinted ? 0 : greeting.seed ? 3 : greeting.answered ? 2 : 1;
+            const HelloTarget& target = entry.second;
+            return target.hinted ? 0 : target.seed ? 3 : target.answered ? 2 : 1;
         };
-        greetings_.erase(
-            std::min_element(greetings_.begin(), greetings_.end(),
+        targets_.erase(
+            std::min_element(targets_.begin(), targets_.end(),
                              [&](const auto& a, const auto& b) { return cost(a) < cost(b); }));
     }
-    HelloTarget& greeting = greetings_[endpoint];
-    greeting.added_at = now;
-    return greeting;
+    HelloTarget& target = targets_[endpoint];
+    target.added_at = now;
+    target.hinted = true;
+    return target;
 }
 
-void Peers::greet_now(const std::string& endpoint, Nanos now) {
-    HelloTarget& greeting = greet(endpoint, now);
-    greeting.urgent = true;
-    greeting.next_at = now;
+void Peers::request_reply(const std::string& endpoint, Nanos now, Nanos since) {
+    const HelloTarget* known = find_target(endpoint);
+    if (!endpoint.empty() && (known == nullptr || known->sent_at < since))
+        add_target(endpoint, now).required_at = now;
 }
 
-void Peers::greet_all_again(Nanos now) {
-    for (const auto& [id, peer] : peers_) greet(peer.intro.endpoint, now);
-    for (auto& [endpoint, greeting] : greetings_) {
-        if (!greeting.hinted) greeting.next_at = now;
-    }
+void Peers::request_within(const std::string& endpoint, Nanos interval) {
+    if (HelloTarget* target = find_target(endpoint))
+        target->required_at = std::min(target->required_at, target->sent_at + interval);
+}
+
+void Peers::rediscover(Nanos now) {
+    for (const auto& [id, peer] : peers_) add_target(peer.address.endpoint, now);
+    for (auto& [endpoint, target] : targets_) target.next_at = now;
 }
 
 void Peers::vacate(const std::string& endpoint, MemberId owner) {
-    const HelloTarget* greeting = find_greeting(endpoint);
-    if (greeting != nullptr && greeting->owner == owner && !greeting->seed) {
-        greetings_.erase(endpoint);
+    const HelloTarget* target = find_target(endpoint);
+    if (target != nullptr && target->owner == owner && !target->seed) {
+        targets_.erase(endpoint);
     }
 }
 
-HelloTarget* Peers::find_greeting(const std::string& endpoint) {
-    const auto found = greetings_.find(endpoint);
-    return found == greetings_.end() ? nullptr : &found->second;
+HelloTarget* Peers::find_target(const std::string& endpoint) {
+    const auto found = targets_.find(endpoint);
+    return found == targets_.end() ? nullptr : &found->second;
+}
+
+std::pair<const std::string, HelloTarget>* Peers::find_target(std::uint64_t nonce) {
+    const auto found = std::ranges::find_if(targets_, [nonce](const auto& each) {
+        return each.second.asked_at(nonce) != base::long_ago;
+    });
+    return found == targets_.end() ? nullptr : &*found;
 }
 
 std::vector<wire::Contact> Peers::contacts(Nanos now, Nanos fresh, std::size_t most,
@@ -205,8 +204,8 @@ std::vector<wire::Contact> Peers::contacts(Nanos now, Nanos fresh, std::size_t m
     for (std::size_t i = 0; i < peers_.size() && contacts.size() < most; ++i, ++each) {
         if (each == peers_.end()) each = peers_.begin();
         const auto& [id, peer] = *each;
-        if (!peer.dead && peer.answered_at + fresh >= now && !peer.intro.endpoint.empty()) {
-            contacts.push_back({id, peer.intro.endpoint, peer.key});
+        if (!peer.is_dead() && peer.answered_at + fresh >= now && !peer.address.endpoint.empty()) {
+            contacts.push_back({id, peer.address.endpoint, peer.key});
         }
     }
     return contacts;
@@ -214,9 +213,9 @@ std::vector<wire::Contact> Peers::contacts(Nanos now, Nanos fresh, std::size_t m
 
 void Peers::recount_peers() {
     peer_count_ = static_cast<std::size_t>(
-        std::count_if(greetings_.begin(), greetings_.end(), [](const auto& each) {
-            const HelloTarget& greeting = each.second;
-            return greeting.answered || !(greeting.hinted || greeting.seed);
+        std::count_if(targets_.begin(), targets_.end(), [](const auto& each) {
+            const HelloTarget& target = each.second;
+            return target.answered || !(target.hinted || target.seed);
         }));
 }
 

@@ -3,7 +3,7 @@
 //
 //   peers.introduce(id, introduction, now);   // from the peer itself or from the roster
 //   peers.answered(id, standing, …, now);     // from a HelloReply with a current nonce
-//   if (const Peer* peer = peers.find(id)) …
+//   peers.request_reply(endpoint, now);       // HelloScheduler sends the Hello
 //
 // A peer's description of itself may be forged or stale. Only a reply that echoes this member's
 // nonce sets `answered_at`. Both tables are bounded and evict their least useful entries first.
@@ -24,8 +24,28 @@ namespace quorate::group {
 
 using base::Nanos;
 
+/// Where a peer listens, and whether it was declared dead there (docs/internals/members.md,
+/// Addresses).
+struct Address {
+    /// The version of an endpoint that was recorded before the peer or this member restarted. Any
+    /// report replaces such an endpoint, and the peer's absence from it is no evidence of death.
+    static constexpr Nanos outdated = base::long_ago;
+
+    std::string endpoint;  ///< Empty if unknown.
+    /// The time of the evidence for `endpoint`, on this member's clock: when this member sent the
+    /// Hello that the peer answered there, or else when it learned of the endpoint.
+    Nanos version = outdated;
+    /// The version at which the peer was declared dead, or base::never.
+    Nanos dead_at = base::never;
+
+    bool is_known_before(Nanos time) const { return version != outdated && version < time; }
+};
+
 struct Peer {
-    wire::Introduction intro;
+    bool is_dead() const { return address.dead_at != base::never; }
+
+    Address address;
+    wire::Introduction intro;  ///< Its endpoint is unverified: send frames to `address`.
     wire::Standing standing;
     /// True if the peer's GroupSpec equals this member's. The timings are not compared if the group
     /// has changed its timing at run time and both members support such changes.
@@ -48,13 +68,8 @@ struct Peer {
     Nanos heard_indirectly_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;
-    Nanos known_at{};  ///< The time when intro.endpoint was first set or last changed.
-    /// The send time of the last Hello that the peer answered at its advertised endpoint.
-    Nanos found_at = base::long_ago;
     Nanos round_trip{};  ///< The smoothed round-trip time; zero if not measured.
     bool kept = false;   ///< True if a full table evicts this peer only as a last resort.
-    bool dead = false;   ///< True if FailureDetector has declared the peer dead.
-    Nanos dead_at{};     ///< The time when the peer was declared dead.
     /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
     /// after that.
     bool sent_farewell = false;
@@ -65,9 +80,6 @@ struct Peer {
     /// The time when this member learned the durable peer's latest run (start number), or
     /// base::never if it has learned none.
     Nanos run_known_at = base::never;
-    /// False if intro.endpoint may be outdated, because the peer or this member has restarted since
-    /// it was recorded. The next introduce() sets it to true.
-    bool located = true;
     /// The public key that the peer authenticated with; empty if the group uses no keys.
     base::PublicKey key;
     std::uint64_t key_run = 0;      ///< The peer's run in its last frame with `key`.
@@ -85,9 +97,6 @@ struct Peer {
 struct HelloTarget {
     bool seed = false;
     bool answered = false;  ///< True if the endpoint has ever replied.
-    /// True if the next Hello must be sent even if the member at this endpoint is believed to be
-    /// alive.
-    bool urgent = false;
     /// True if the endpoint is known only from beacon announcements. It gets no periodic Hellos,
     /// and each announcement causes at most one connection attempt.
     bool hinted = false;
@@ -107,8 +116,10 @@ struct HelloTarget {
     /// When the first Hello was sent after the peer's last Hello or valid reply; else `never`.
     Nanos unanswered_since = base::never;
     Nanos added_at{};
-    Nanos next_at{};
+    Nanos next_at{};  ///< When the next periodic Hello is due.
     Nanos interval{};
+    /// When a Hello must be sent even if the member at this endpoint is believed to be alive.
+    Nanos required_at = base::never;
     /// The member that last replied from this endpoint. Before the first reply, it is the member
     /// that has this endpoint according to a Hello or a contact list, or else an empty id.
     MemberId owner;
@@ -131,8 +142,12 @@ public:
     const std::map<MemberId, Peer>& all() const { return peers_; }
 
     // ---- information about peers ----
-    /// Records the peer's name, endpoint and role, as reported by the peer or by the roster.
+    /// Records the peer's name and role, as reported by the peer or by the roster. Adopts the
+    /// reported endpoint only if the peer's address is outdated.
     const Peer& introduce(MemberId id, const wire::Introduction& intro, Nanos now);
+    /// Records that the peer listens at `endpoint`, unless its address has a higher version. That
+    /// clears a death at another endpoint or at a lower version, except after a Farewell.
+    void locate(MemberId id, const std::string& endpoint, Nanos version);
     /// Records that a frame from `id` arrived. Returns the previous value of Peer::heard_at, or
     /// `now` if the peer was unknown.
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now, std::uint64_t run = 0);
@@ -143,9 +158,6 @@ public:
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
                          bool same_but_size, Nanos now, std::uint32_t size = 0,
                          bool durable = false);
-    /// Records that the peer answered, at its advertised endpoint, a Hello sent at `asked_at`.
-    /// Returns false if the peer is unknown or has already answered a later Hello.
-    bool found(MemberId id, Nanos asked_at);
     void measured(MemberId id, Nanos round_trip);
     void shows(MemberId id, std::vector<Property> properties);
     void sent_to(MemberId id, Nanos now);
@@ -161,30 +173,35 @@ public:
     /// Records that a durable peer has restarted. Its earlier Farewell and endpoint no longer
     /// apply.
     void starts_again(MemberId id, base::Start start, Nanos now);
-    /// Marks every peer's endpoint as unconfirmed, until introduce() is next called for that peer.
+    /// Marks every peer's address as outdated.
     void forget_endpoints();
     /// Returns whether FailureDetector has declared the peer dead.
     bool is_dead(MemberId id) const {
         const Peer* peer = find(id);
-        return peer != nullptr && peer->dead;
+        return peer != nullptr && peer->is_dead();
     }
 
-    /// Adds an endpoint to send Hellos to. A new endpoint is due for a Hello immediately.
-    HelloTarget& greet(const std::string& endpoint, Nanos now, bool seed = false);
-    /// Adds an endpoint that a beacon advertised, without scheduling periodic Hellos to it. An
-    /// endpoint that is already known stays unchanged.
-    HelloTarget& greet_hinted(const std::string& endpoint, Nanos now);
-    /// Schedules a Hello to `endpoint` for `now`, regardless of the endpoint's interval.
-    void greet_now(const std::string& endpoint, Nanos now);
-    /// Adds the endpoint of every known peer. Then schedules a Hello to every endpoint, except
-    /// those known only from beacons.
-    void greet_all_again(Nanos now);
+    // ---- the needs for Hellos, which HelloScheduler meets ----
+    /// Adds an endpoint for periodic Hellos. The first one is due immediately.
+    HelloTarget& add_target(const std::string& endpoint, Nanos now, bool seed = false);
+    /// Adds an endpoint that a beacon advertised, which gets no periodic Hellos. An endpoint that
+    /// is already known stays unchanged.
+    HelloTarget& add_hint(const std::string& endpoint, Nanos now);
+    /// Requires a Hello to `endpoint` at once, unless one was sent at or after `since`. Does
+    /// nothing if `endpoint` is empty.
+    void request_reply(const std::string& endpoint, Nanos now, Nanos since = base::never);
+    /// Requires the next Hello to a known `endpoint` at most `interval` after the previous one.
+    void request_within(const std::string& endpoint, Nanos interval);
+    /// Adds the endpoint of every known peer, and makes all periodic Hellos due.
+    void rediscover(Nanos now);
     /// Removes an endpoint that `owner` has moved away from, unless the endpoint is a seed or now
     /// belongs to another member.
     void vacate(const std::string& endpoint, MemberId owner);
-    HelloTarget* find_greeting(const std::string& endpoint);
-    std::map<std::string, HelloTarget>& greetings() { return greetings_; }
-    const std::map<std::string, HelloTarget>& greetings() const { return greetings_; }
+    HelloTarget* find_target(const std::string& endpoint);
+    /// Returns the target, with its endpoint, that accepts a reply with `nonce`, or null.
+    std::pair<const std::string, HelloTarget>* find_target(std::uint64_t nonce);
+    std::map<std::string, HelloTarget>& targets() { return targets_; }
+    const std::map<std::string, HelloTarget>& targets() const { return targets_; }
     /// Returns an estimate of the number of peers: the number of endpoints, without the seeds and
     /// beacon hints that have never replied. Removals are reflected only after recount_peers().
     std::size_t peer_count() const { return peer_count_; }
@@ -201,11 +218,11 @@ public:
         std::erase_if(peers_, [&](const auto& entry) {
             return entry.second.heard_at + silence < now && !keep(entry.first);
         });
-        std::erase_if(greetings_, [&](const auto& entry) {
-            const HelloTarget& greeting = entry.second;
-            const auto* owner = find(greeting.owner);
+        std::erase_if(targets_, [&](const auto& entry) {
+            const HelloTarget& target = entry.second;
+            const auto* owner = find(target.owner);
             const bool answers = owner != nullptr && owner->answered_at + silence >= now;
-            return !greeting.seed && !answers && greeting.added_at + silence < now;
+            return !target.seed && !answers && target.added_at + silence < now;
         });
         std::erase_if(connections_, [&](const auto& entry) { return !find(entry.second); });
     }
@@ -233,13 +250,12 @@ public:
 private:
     Peer& at(MemberId id, Nanos now);  ///< Creates the entry if `id` is unknown.
     Peer* look_up(MemberId id);
-    HelloTarget& add_greeting(const std::string& endpoint, Nanos now);
 
     std::size_t most_;
     std::size_t peer_count_ = 0;
     std::map<MemberId, Peer> peers_;
     std::map<MemberId, base::Start> runs_;
-    std::map<std::string, HelloTarget> greetings_;
+    std::map<std::string, HelloTarget> targets_;
     std::map<io::ConnectionId, MemberId> connections_;
 };
 

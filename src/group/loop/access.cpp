@@ -57,7 +57,7 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
         sender_.send(frame.header.sender, hello->self.endpoint,
                      wire::OtherDeployment{hello->nonce});
     } else if (const auto* answer = std::get_if<wire::OtherDeployment>(&frame.body)) {
-        for (const auto& [endpoint, greeting] : peers_.greetings()) {
+        for (const auto& [endpoint, greeting] : peers_.targets()) {
             if (greeting.asked_at(answer->nonce) == base::long_ago) continue;
             // A token mismatch counts as a rejection of this member only if the peer is a
             // configured seed. Other peers may belong to a separate deployment that shares the
@@ -81,7 +81,7 @@ void Access::refuse_reader(const io::FrameArrived& arrived, const wire::Frame& f
 
 void Access::take_refusal(const wire::OtherDeployment& refusal) {
     if (!refusal.read_only) return;
-    for (const auto& [endpoint, greeting] : peers_.greetings()) {
+    for (const auto& [endpoint, greeting] : peers_.targets()) {
         if (greeting.asked_at(refusal.nonce) == base::long_ago) continue;
         const std::string message =
             "the member at " + endpoint +
@@ -134,16 +134,15 @@ bool Access::may_change_key(const Peer& peer, const base::PublicKey& key,
     change.heard_at = now;
 
     const std::string& endpoint = sender_.endpoint_of(frame.header.sender);
-    const HelloTarget* target = peers_.find_greeting(endpoint);
+    const HelloTarget* target = peers_.find_target(endpoint);
     const auto* reply = std::get_if<wire::HelloReply>(&frame.body);
     // Only one process can listen at the peer's endpoint.
     const bool is_replaced =
         reply != nullptr && target != nullptr && target->asked_at(reply->nonce) > peer.heard_at;
     const bool is_silent =
         now >= std::max(change.since, context_.stall_ended_at) + timing.peer_timeout;
-    change.is_allowed = change.is_allowed || peer.dead || is_replaced || is_silent;
-    const bool was_asked = target != nullptr && target->sent_at + timing.heartbeat > now;
-    if (!change.is_allowed && !was_asked && !endpoint.empty()) peers_.greet_now(endpoint, now);
+    change.is_allowed = change.is_allowed || peer.is_dead() || is_replaced || is_silent;
+    if (!change.is_allowed) peers_.request_reply(endpoint, now, now - timing.heartbeat);
     return change.is_allowed;
 }
 

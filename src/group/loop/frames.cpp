@@ -61,14 +61,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
-    // A peer that has moved is wrongly declared dead if another member replies at its old address.
-    // Revive such a peer once it proves to be alive: its HelloReply must report a new endpoint, and
-    // answer a Hello sent after `dead_at`. This check must precede `gate_`, which drops the replies
-    // of dead peers.
-    const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
-    if (reply != nullptr && peers_.is_dead(header.sender) &&
-        discovery_.asked_at(*reply) > peers_.find(header.sender)->dead_at)
-        failure_detector_.note_endpoint(header.sender, reply->self.endpoint);
+    // A reply can revive its sender, so record it before `gate_` drops the frames of dead peers.
+    if (const auto* reply = std::get_if<wire::HelloReply>(&frame->body))
+        discovery_.locate(header.sender, *reply);
     if (!gate_.lets_in(header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
     // The sender of an Inspect query is an external client, so do not record it as a peer.
@@ -86,7 +81,7 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // If the header implies that this member runs from an outdated copy of its data directory,
     // verify that with a Hello. Otherwise an outdated leader might never learn why its followers
     // ignore it.
-    if (is_outdated_copy(header)) ask_for_proof(header.sender);
+    if (is_outdated_copy(header)) discovery_.verify(sender_.endpoint_of(header.sender));
     dispatch_frame(header, frame->body);
     // To save frames, a busy leader briefly delays sending its commit index to the followers. End
     // that delay if a frame other than a Raft message arrives: its sender may be a follower that is
@@ -107,17 +102,6 @@ void GroupLoop::Impl::take_readers_frame(const io::FrameArrived& arrived,
     if (query == nullptr) return access_.refuse_reader(arrived, frame);
     if (gate_.lets_in(frame.header, frame.body))
         inspections_.asked(frame.header, *query, sender_.origin_of(arrived));
-}
-
-/// Sends a Hello to member `id`, to verify information from a frame that named `id` as its sender.
-/// Such a frame can be forged, but a HelloReply must echo the Hello's fresh nonce. Sends at most
-/// one Hello per heartbeat.
-void GroupLoop::Impl::ask_for_proof(MemberId id) {
-    const std::string& place = sender_.endpoint_of(id);
-    if (place.empty()) return;
-    const HelloTarget* last = peers_.find_greeting(place);
-    if (last != nullptr && last->sent_at + context_.timing().heartbeat > now()) return;
-    peers_.greet_now(place, now());
 }
 
 /// Handles a beacon datagram. Datagrams are unauthenticated even if the group uses keys, so a
@@ -246,7 +230,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (peer == nullptr || !withstands_objection(from, reply)) return;
     if (auto_repair_.is_waiting() && peer->same_but_size && !context_.leaving) {
         if (!reply.standing.leader_endpoint.empty())
-            peers_.greet(reply.standing.leader_endpoint, now());
+            peers_.add_target(reply.standing.leader_endpoint, now());
         if (auto_repair_.is_ended_by(reply, discovery_.asked_at(reply)))
             store_->write(++last_write_, {.sets_aside = true});
     }
@@ -283,7 +267,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
 /// Ends this member's side of a pair in which both members have continued alone.
 void GroupLoop::Impl::yield_to_other_continuation(const wire::Header& from, const Peer& peer) {
     const std::string why = "both members of the pair have run alone, and " + peer.intro.name +
-                            " at " + peer.intro.endpoint + " prevails";
+                            " at " + peer.address.endpoint + " prevails";
     if (store_ == nullptr) return give_up(why);
     const std::string reason =
         why +
@@ -390,7 +374,8 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         const bool is_reply = std::holds_alternative<raft::AppendReply>(message) ||
                               std::holds_alternative<raft::SnapshotReply>(message);
         // The sender is either outdated or has continued alone too, which its HelloReply shows.
-        if (!is_reply && pair_.is_sole_voter()) return ask_for_proof(from.sender);
+        if (!is_reply && pair_.is_sole_voter())
+            return discovery_.verify(sender_.endpoint_of(from.sender));
         if (std::holds_alternative<raft::ElectionRequest>(message)) note_leaderless(from);
         diagnostics_.arrived(from.sender, message);
         watch_.on_raft_message(from.sender, message);

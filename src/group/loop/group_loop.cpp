@@ -136,7 +136,8 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     last_turn_ = context_.time;
     next_deadline_ = context_.housekeeping_at = now();
     timings_.started();
-    for (const std::string& seed : context_.options.member.seeds) peers_.greet(seed, now(), true);
+    for (const std::string& seed : context_.options.member.seeds)
+        peers_.add_target(seed, now(), true);
 }
 
 void GroupLoop::Impl::turn(io::Inputs& inputs) {
@@ -466,7 +467,7 @@ void GroupLoop::Impl::rejoin_if_needed() {
         // which the leader can tell whether the directory is a copy. The leader needs them before
         // it handles a restarted member's JoinRequest.
         if (context_.run > 0 && !context_.admitted && group_.leader())
-            ask_for_proof(group_.leader());
+            discovery_.verify(sender_.endpoint_of(group_.leader()));
         joining_.ask_again();
         if (context_.run == 0 || context_.admitted || watch_.is_led()) return;
         // This restarted member hears no leader. Peers may be dropping its frames because they

@@ -205,16 +205,7 @@ void GroupLoop::Impl::meet(const MemberRecord& member) {
         joining_.admitted();
     }
     notice_start(member.id, member.start());
-    sender_.remember(member);
-    if (member.id == context_.self) return;
-    // A newcomer passes through old rosters. It must keep an endpoint that it has just verified, or
-    // its replies would miss a leader that has moved since.
-    const Peer* const peer = peers_.find(member.id);
-    if (!context_.joined && peer != nullptr && peer->found_at != base::long_ago &&
-        peer->intro.endpoint != member.endpoint && answers(context_, peers_, *peer))
-        return sender_.found_elsewhere(member.id, peer->intro.endpoint);
-    failure_detector_.note_endpoint(member.id, member.endpoint);
-    peers_.introduce(member.id, {member.name, member.endpoint, member.role, member.level}, now());
+    if (member.id != context_.self) discovery_.meet(member);
 }
 
 void GroupLoop::Impl::report_joined() {
@@ -295,7 +286,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     founding_.may_try_after(context_.options.spec.durable ? Nanos{}
                                                           : context_.timing().heartbeat / 2);
     // Peers may also have taken new ids, so send a Hello to every endpoint.
-    peers_.greet_all_again(now());
+    peers_.rediscover(now());
     context_.status_changed();
     context_.outbox.post(GroupReset{previous, context_.self, carries_state});
 }
@@ -318,12 +309,11 @@ void GroupLoop::Impl::leave_incarnation() {
     client_proxy_.reset();
 }
 
-/// Takes a new id, which no peer knows yet, and resets the per-peer state of FrameSender, Links,
-/// Messages and FailureDetector.
+/// Takes a new id, which no peer knows yet, and resets the per-peer state of Links, Messages and
+/// FailureDetector.
 void GroupLoop::Impl::reset_identity() {
     context_.take_another_id();
     is_copy_ = false;
-    sender_.forget_all();
     links_.reset();
     messages_.reset();
     failure_detector_.forget_all();
@@ -422,7 +412,7 @@ void GroupLoop::Impl::send_farewell() {
         if (leave_committed && (!configuration.is_voter(member.id) ||
                                 (configuration.is_large() && !links_.monitors(member.id))))
             continue;
-        sender_.send(member.id, sender_.endpoint_of(member),
+        sender_.send(member.id, sender_.endpoint_of(member.id),
                      farewell_to(member.id, context_.leaving));
     }
     for (const MemberId& id : configuration.distinct_voters()) {

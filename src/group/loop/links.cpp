@@ -17,7 +17,7 @@ bool Links::in_a_crowd() const {
 /// follower keeps links only to the leader, to the voters that it needs for the next election, and
 /// to recent receivers of its component's messages.
 bool Links::talks_to(MemberId id) const {
-    if (!in_a_crowd() || !discovery_.is_settled()) return true;
+    if (!in_a_crowd() || !hellos_.is_settled()) return true;
     if (group_.leads() || !group_.has(id)) return true;
     const Nanos lately = 10 * context_.timing().peer_timeout;
     const Peer* peer = peers_.find(id);
@@ -28,7 +28,7 @@ bool Links::talks_to(MemberId id) const {
 bool Links::monitors(MemberId id) const {
     if (!in_a_crowd() || group_.leads() || id == group_.leader()) return true;
     if (group_.raft->configuration().is_large() &&
-        (group_.leader() || discovery_.is_between_leaders() || uses_hubs(context_))) {
+        (group_.leader() || hellos_.is_between_leaders() || uses_hubs(context_))) {
         return base::is_among(id, hubs_) || base::is_among(context_.self, hubs_);
     }
     // Without a leader every member monitors the voters, to detect when the group must be
@@ -64,16 +64,18 @@ void Links::on_heartbeat() {
     }
     if (tidied_at_ + context_.timing().peer_timeout > context_.now()) return;
     tidied_at_ = context_.now();
-    sender_.forget_former();
+    // The Hello that should have verified a member's new endpoint in the roster may have been lost.
+    for (const MemberRecord& member : group_.roster()) {
+        if (sender_.endpoint_of(member.id) != member.endpoint && !sender_.has_started_since(member))
+            peers_.request_reply(member.endpoint, context_.now());
+    }
     std::erase_if(retry_at_, [&](const auto& entry) { return !group_.counts(entry.first); });
     std::vector<std::string_view>& in_use = in_use_;
-    for (const auto& [id, endpoint] : sender_.remembered()) {
-        if (talks_to(id)) in_use.push_back(endpoint);
-    }
     for (const auto& [id, peer] : peers_.all()) {
-        if (!peer.dead && talks_to(id)) in_use.push_back(peer.intro.endpoint);
+        if ((!peer.is_dead() || group_.counts(id)) && talks_to(id))
+            in_use.push_back(peer.address.endpoint);
     }
-    for (const auto& [endpoint, greeting] : peers_.greetings()) {
+    for (const auto& [endpoint, greeting] : peers_.targets()) {
         if (talks_to(greeting.owner)) in_use.push_back(endpoint);
     }
     if (const std::string* asked = joining_.asked_endpoint()) in_use.push_back(*asked);

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "group/membership/hello_scheduler.h"
 #include "group/membership/hubs.h"
-#include "group/membership/peer_discovery.h"
 #include "group/messages/messages.h"
 #include "group/status/inspections.h"
 
@@ -19,14 +19,14 @@ namespace quorate::group {
 class Links {
 public:
     Links(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
-          io::Transport& transport, const PeerDiscovery& discovery, const Messages& messages,
+          io::Transport& transport, const HelloScheduler& hellos, const Messages& messages,
           const Joining& joining, Inspections& inspections)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
           transport_(transport),
-          discovery_(discovery),
+          hellos_(hellos),
           messages_(messages),
           joining_(joining),
           inspections_(inspections) {}
@@ -57,7 +57,7 @@ private:
     Peers& peers_;
     FrameSender& sender_;
     io::Transport& transport_;
-    const PeerDiscovery& discovery_;
+    const HelloScheduler& hellos_;
     const Messages& messages_;
     const Joining& joining_;
     Inspections& inspections_;

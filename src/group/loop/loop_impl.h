@@ -82,7 +82,6 @@ private:
     void take(const io::TransportEvent& event);
     void take_frame(const io::FrameArrived& arrived);
     void take_readers_frame(const io::FrameArrived& arrived, const wire::Frame& frame);
-    void ask_for_proof(MemberId id);
     void take_datagram(const Payload& bytes);
     void dispatch_frame(const wire::Header& from, const wire::Body& body);
     void take_hello_reply(const wire::Header& from, const wire::HelloReply& reply);
@@ -223,7 +222,7 @@ private:
         group_,
         peers_,
         sender_,
-        [this] { return discovery_.make_hello(); },
+        discovery_.hellos(),
         [this](MemberId id, base::Start start) { accept_start(id, start); }};
     AutoRepair auto_repair_{context_};
     /// True if the data directory is proven to be a copy. Another process may then use this
@@ -232,8 +231,7 @@ private:
 
     // ---- services for the component ----
     Messages messages_;
-    MessageDrain drain_{context_, group_, peers_, sender_,
-                        [this] { return discovery_.make_hello(); }};
+    MessageDrain drain_{context_, group_, peers_, sender_, discovery_.hellos()};
     RequestResponse questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
     Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};
@@ -290,8 +288,8 @@ private:
                                [this] { return waiting_for(context_, group_, peers_, watch_, joining_); }};
     MachinePublisher machine_publisher_{context_, group_, peers_, watch_, mailbox_};
     Inspections inspections_;
-    Links links_{context_,   group_,    peers_,   sender_,     transport_,
-                 discovery_, messages_, joining_, inspections_};
+    Links links_{context_,  group_,   peers_,      sender_, transport_, discovery_.hellos(),
+                 messages_, joining_, inspections_};
     PathWatch path_watch_{context_, group_, sender_, transport_,
                           [this](MemberId id) { return links_.measures(id); }};
     KeyComparison key_comparison_{context_,   group_,

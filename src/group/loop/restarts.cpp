@@ -103,7 +103,6 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     if (start.run == known.run && known.token == 0) return peers_.set_start(id, start);
     failure_detector_.starts_again(id, start);
     messages_.starts_again(id);
-    sender_.forget(id);
     joining_.on_restart_of(id);
     if (group_.raft) group_.raft->on_restart_of(id);
 }
@@ -155,7 +154,7 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     // its data directory is outdated. Contact the leader that the reply names or, if it names none,
     // the whole roster.
     if (!theirs.leader_endpoint.empty()) {
-        peers_.greet(theirs.leader_endpoint, now());
+        peers_.add_target(theirs.leader_endpoint, now());
         return;
     }
     watch_.greet_members();
@@ -180,7 +179,7 @@ void GroupLoop::Impl::await_objection(const wire::Header& from, const wire::Hell
         group_.leader() || hello.standing.leader || from.incarnation != group_.incarnation() ||
         is_sole_durable_voter())
         return;
-    const HelloTarget* target = peers_.find_greeting(hello.self.endpoint);
+    const HelloTarget* target = peers_.find_target(hello.self.endpoint);
     if (target == nullptr || !target->answered)
         group_.raft->withhold(context_.time.raw + context_.timing().election_min);
 }
@@ -203,7 +202,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     if (theirs.objection == wire::Objection::none || from.incarnation != group_.incarnation())
         return true;
     if (!reply.standing.leader_endpoint.empty())
-        peers_.greet(reply.standing.leader_endpoint, now());
+        peers_.add_target(reply.standing.leader_endpoint, now());
     Raft& raft = *group_.raft;
     const bool has_diverged = raft.log().terms().conflicts_with(
         theirs.terms, std::min(theirs.commit, raft.commit_index()));
@@ -243,7 +242,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
         return;
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         transport_.learn_key(hello->self.endpoint, arrived.key);
-        peers_.greet(hello->self.endpoint, now());
+        peers_.add_target(hello->self.endpoint, now());
         // Warn the sender that it may be a clone, by replying with an objection:
         // - `confirmed` if the group has other voters. They decide which process is admitted, so
         //   the sender must yield if this process is admitted (see outranks()).
@@ -267,7 +266,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     // out of elections.
     if (!reply->standing.lease || !theirs.admitted) {
         if (!reply->standing.leader_endpoint.empty())
-            peers_.greet(reply->standing.leader_endpoint, now());
+            peers_.add_target(reply->standing.leader_endpoint, now());
         if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two");
         return raft.withhold(context_.time.raw + 2 * context_.timing().election_max);
     }
@@ -320,7 +319,7 @@ bool GroupLoop::Impl::is_overruled() {
         if (id != conflict_.leader) conflict_ = {id, since};
     }
     const Peer* leader = conflict_.leader ? peers_.find(conflict_.leader) : nullptr;
-    if (leader != nullptr) ask_for_proof(conflict_.leader);
+    if (leader != nullptr) discovery_.verify(sender_.endpoint_of(conflict_.leader));
     // Warn the operator of a possible deadlock. The leader's log conflicts with this member's log.
     // This member gives up its log only once the leader holds a lease, but the leader may need this
     // member's support to get that lease.

@@ -23,8 +23,8 @@ bool is_stalled_replica(const Context& context, const GroupState& group, const P
     if (record == nullptr || record->run > 1) return false;
     const consensus::ReplicaNote* const note = control.note_of(member);
     const Peer* const peer = peers.find(member);
-    return note != nullptr && (note->current || note->cursor) && peer != nullptr && !peer->dead &&
-           peer->heard_at + context.timing().election_min > context.now();
+    return note != nullptr && (note->current || note->cursor) && peer != nullptr &&
+           !peer->is_dead() && peer->heard_at + context.timing().election_min > context.now();
 }
 
 /// Returns whether the roster has the planned size, and all full members have reported a snapshot

@@ -121,14 +121,19 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
                          wire::JoinReply& reply) {
     const GroupSpec& spec = context_.options.spec;
     const std::string group = "the group " + context_.options.group;
-    const auto refuse = [&reply](std::string reason) {
+    using Refusal = wire::JoinReply::Refusal;
+    const auto refuse = [&reply](std::string reason, Refusal refusal = Refusal::other) {
+        reply.refusal = refusal;
         reply.answer = wire::JoinReply::Answer::refused;
         reply.reason = std::move(reason);
     };
     reply.answer = wire::JoinReply::Answer::pending;
     if (const auto difference = find_difference_in(request.spec)) {
+        GroupSpec retimed = request.spec;
+        retimed.timing = group_.machine->spec().timing;
         refuse(group + std::string(other_specification) + *difference +
-               " as the joining member requests");
+                   " as the joining member requests",
+               find_difference_in(retimed) == difference ? Refusal::spec : Refusal::timing);
         context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
@@ -144,7 +149,7 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     // Until this leader is up to date, a predecessor may have raised the level unnoticed.
     if (group_.has(id, start.run) || !group_.raft->is_up_to_date()) return;
     if (checks_hello && announced == 0)
-        return peers_.greet_now(request.self.endpoint, context_.now());
+        return peers_.request_reply(request.self.endpoint, context_.now());
     if (newcomers_.size() >= max_newcomers && !newcomers_.contains(id)) return;
     Newcomer& newcomer = newcomers_[id];
     if (newcomer.first_asked == Nanos{}) newcomer.first_asked = context_.now();
@@ -173,8 +178,9 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         if (all_heard_since(must_be_heard_since,
                             [](Role role) { return role != Role::observer; })) {
             refuse(std::string(group_full) + group + " has size " + std::to_string(spec.size) +
-                   " and all of its members are alive: stop a member" +
-                   (spec.pair ? "" : " or resize the group"));
+                       " and all of its members are alive: stop a member" +
+                       (spec.pair ? "" : " or resize the group"),
+                   Refusal::group_full);
         }
         return;
     }
@@ -242,7 +248,7 @@ void Admission::on_heartbeat() {
 /// member.
 void Admission::update_record(const MemberRecord& member, bool repeats_token) {
     const std::string& endpoint =
-        member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member);
+        member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member.id);
     const base::Start running =
         member.id == context_.self ? context_.start() : peers_.start_of(member.id);
     const bool adds_token = member.token == 0 && running.run == member.run;
@@ -292,12 +298,13 @@ bool Admission::requires_level_7() const {
 void Admission::adopt_level_7() {
     if (group_.machine->level() >= consensus::level_of_pairs || !group_.raft->is_up_to_date())
         return;
-    const bool may_query = context_.now() >= query_levels_at_;
-    if (may_query) query_levels_at_ = context_.now() + context_.timing().election_max;
     bool is_supported = true;
     const auto check = [&](const MemberRecord& member) {
         const std::uint16_t level = newest_level_of(context_, peers_, member.id);
-        if (level == 0 && may_query) peers_.greet_now(sender_.endpoint_of(member), context_.now());
+        if (level == 0) {
+            peers_.request_reply(sender_.endpoint_of(member.id), context_.now(),
+                                 context_.now() - context_.timing().election_max);
+        }
         is_supported &= level >= consensus::level_of_pairs;
     };
     std::ranges::for_each(group_.roster(), check);

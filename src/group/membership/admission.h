@@ -78,7 +78,6 @@ private:
     Propose propose_;
     Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
     raft::Term adopted_in_ = 0;  ///< The last term in which this member proposed level 7, or 0.
-    Nanos query_levels_at_ = base::long_ago;  ///< The earliest time for adopt_level_7()'s Hellos.
     /// True if the roster has had a member without support for start tokens since this member last
     /// repeated them.
     bool tokens_were_dropped_ = false;

@@ -62,8 +62,7 @@ void AgeTracker::on_heartbeat() {
         // The incarnation may have been led while this member was away, which the others know.
         led_since_ = now;
         for (const auto& [id, peer] : peers_.all()) learn_from(peer);
-        const std::string& leader = sender_.endpoint_of(group_.leader());
-        if (!group_.leads() && !leader.empty()) peers_.greet_now(leader, now);
+        if (!group_.leads()) peers_.request_reply(sender_.endpoint_of(group_.leader()), now);
     }
     led_at_ = now;
     if (now >= store_at_) store_age();

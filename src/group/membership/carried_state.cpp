@@ -32,7 +32,7 @@ bool holds_state(const GroupState& group) {
 bool majority_has_crashed(const GroupState& group, const Peers& peers) {
     return !raft::is_quorum(group.raft->configuration(), [&](MemberId id) {
         const Peer* peer = peers.find(id);
-        return peer == nullptr || !peer->dead || peer->left_cleanly;
+        return peer == nullptr || !peer->is_dead() || peer->left_cleanly;
     });
 }
 

@@ -18,6 +18,11 @@ inline bool in_a_crowd(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd;
 }
 
+/// Returns whether all-to-all Hellos are a significant load on a shared network.
+inline bool has_many_peers(const Context& context, const Peers& peers) {
+    return peers.peer_count() > context.options.crowd / 2;
+}
+
 /// Returns whether a HelloReply was late within the last 10 * election_max; `longer` extends that
 /// window. A late reply suggests that the Hellos themselves are congesting the network. This member
 /// then behaves as in a large group: it sends fewer Hellos, and lists fewer peers in each.
@@ -33,7 +38,7 @@ inline Nanos throttled_hello_interval(const Context& context, const Peers& peers
 }
 
 /// Returns the base interval between Hellos to one endpoint, from which
-/// PeerDiscovery::greeting_interval() derives the actual interval. More peers mean a longer
+/// HelloScheduler::interval_of() derives the actual interval. More peers mean a longer
 /// interval, so that Hellos do not saturate a shared network:
 /// - Normally it is half a heartbeat per peer, capped at a third of election_min, but never less
 ///   than one heartbeat.
@@ -60,7 +65,7 @@ inline Nanos fresh_for(const Context& context, const Peers& peers) {
 }
 
 inline bool answers(const Context& context, const Peers& peers, const Peer& peer) {
-    return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
+    return !peer.is_dead() && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
 /// Returns whether a peer that lacks protocol level 6 (level_of_fleets) was heard recently. If so,
@@ -69,7 +74,7 @@ inline bool hears_older_peer(const Context& context, const Peers& peers) {
     const Nanos since =
         context.now() - fresh_for(context, peers) - 2 * context.timing().peer_timeout;
     return std::ranges::any_of(peers.all(), [since](const auto& each) {
-        return each.second.intro.level < consensus::level_of_fleets && !each.second.dead &&
+        return each.second.intro.level < consensus::level_of_fleets && !each.second.is_dead() &&
                each.second.heard_at > since;
     });
 }

@@ -50,14 +50,13 @@ void FailureDetector::on_turn() {
         if (!suspicion.asked && context_.now() >= suspicion.probe_at) {
             suspicion.asked = true;
             suspicion.probed_at = context_.now();
-            const std::string endpoint = sender_.endpoint_of(id);
+            const std::string& endpoint = sender_.endpoint_of(id);
             transport_.probe(endpoint);
-            // Send at most one Hello per heartbeat. A probe can complete long before the reply to a
-            // Hello arrives, and further Hellos and their replies would congest a slow link.
-            if (context_.now() >= suspicion.hello_at) {
-                suspicion.hello_at = context_.now() + context_.timing().heartbeat;
-                peers_.greet_now(endpoint, context_.now());
-            }
+            // A probe can complete long before the reply to a Hello arrives, and a Hello for each
+            // probe would congest a slow link.
+            peers_.request_reply(
+                endpoint, context_.now(),
+                std::max(suspicion.since, context_.now() - context_.timing().heartbeat));
         }
         ++entry;
     }
@@ -74,8 +73,7 @@ void FailureDetector::probe_answered(const io::ProbeAnswered& answer) {
         // endpoint before the probe started. Otherwise the peer may have started listening after
         // the probe.
         const Peer* peer = peers_.find(id);
-        const bool known =
-            peer == nullptr || (peer->known_at < suspicion.probed_at && peer->located);
+        const bool known = peer == nullptr || peer->address.is_known_before(suspicion.probed_at);
         if (answer.answer == io::ProbeAnswered::Answer::refused && known) refused.push_back(id);
     }
     if (!context_.options.member.trust_refusals) return;
@@ -102,12 +100,12 @@ void FailureDetector::declare_dead(MemberId id, const std::string& how, raft::Pr
 
 void FailureDetector::speaks(MemberId id) {
     const Peer* peer = peers_.find(id);
-    if (peer == nullptr || !peer->dead) return;
+    if (peer == nullptr || !peer->is_dead()) return;
     // A volatile member never reuses its id after a Farewell, so it stays dead. A durable member
     // can return, and starts_again() normally revives it. But the run number of a member that was
     // restored from a backup may not have increased, so that member must be revived here.
     if (peer->sent_farewell && !context_.options.spec.durable) return;
-    if (peer->dead_at + 4 * context_.timing().election_max < context_.now()) lift(id);
+    if (peer->address.dead_at + 4 * context_.timing().election_max < context_.now()) lift(id);
 }
 
 void FailureDetector::starts_again(MemberId id, base::Start start) {
@@ -115,18 +113,17 @@ void FailureDetector::starts_again(MemberId id, base::Start start) {
     if (peers_.is_dead(id)) lift(id);
 }
 
-void FailureDetector::note_endpoint(MemberId id, const std::string& endpoint) {
-    const Peer* peer = peers_.find(id);
-    if (peer != nullptr && peer->dead && !peer->sent_farewell && !peer->intro.endpoint.empty() &&
-        peer->intro.endpoint != endpoint)
-        lift(id);
+void FailureDetector::locate(MemberId id, const std::string& endpoint, Nanos version) {
+    const bool was_dead = peers_.is_dead(id);
+    peers_.locate(id, endpoint, version);
+    if (was_dead && !peers_.is_dead(id)) lift(id);
 }
 
 void FailureDetector::reconsider() {
     const Nanos timeout = 2 * context_.timing().peer_timeout;
     for (const auto& [id, peer] : peers_.all()) {
-        const bool doubtful = peer.dead && !peer.sent_farewell && group_.has(id);
-        if (doubtful && peer.dead_at + timeout < context_.now()) lift(id);
+        const bool doubtful = peer.is_dead() && !peer.sent_farewell && group_.has(id);
+        if (doubtful && peer.address.dead_at + timeout < context_.now()) lift(id);
     }
 }
 

@@ -59,10 +59,8 @@ public:
     /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
     /// election_max ago, unless it is a volatile member that sent a Farewell.
     void speaks(MemberId id);
-    /// Revives the peer `id` if it was declared dead but has only moved, that is, if `endpoint`
-    /// differs from its known endpoint. `endpoint` must come from the roster or a fresh HelloReply.
-    /// Call it before Peers::introduce() overwrites the known endpoint.
-    void note_endpoint(MemberId id, const std::string& endpoint);
+    /// Calls Peers::locate(), and reports if that has revived the peer.
+    void locate(MemberId id, const std::string& endpoint, Nanos version);
     /// Records another start of the durable member `id`. The member is then considered alive, even
     /// if it was declared dead or sent a Farewell.
     void starts_again(MemberId id, base::Start start);
@@ -94,8 +92,7 @@ private:
         Nanos probe_at{};
         Nanos probed_at = base::long_ago;
         Nanos pause{};
-        Nanos hello_at = base::long_ago;  ///< the earliest time for the next Hello
-        bool asked = false;               ///< True while a probe is in flight.
+        bool asked = false;  ///< True while a probe is in flight.
     };
 
     Context& context_;

@@ -33,7 +33,7 @@ Founders find_founders(const Context& context, const GroupState& group, const Pe
     Nanos latest_start = base::long_ago;
     MemberId newest;
     for (const auto& [id, peer] : peers.all()) {
-        has_evidence |= peer.dead && configuration.is_voter(id);
+        has_evidence |= peer.is_dead() && configuration.is_voter(id);
         voter_is_returning |= configuration.is_voter(id) && id != context.self &&
                               !answers(context, peers, peer) &&
                               peer.heard_indirectly_at + fresh_for(context, peers) >= context.now();

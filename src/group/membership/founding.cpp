@@ -219,7 +219,7 @@ void Founding::propose(const std::vector<MemberId>& invited) {
 
 bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& proposal) {
     const Peer* peer = peers_.find(from.sender);
-    const std::string endpoint = peer ? peer->intro.endpoint : std::string{};
+    const std::string endpoint = peer ? peer->address.endpoint : std::string{};
     wire::FoundingAck answer;
     answer.founding = proposal.founding;
     answer.self = sender_.introduction();

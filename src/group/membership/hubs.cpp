@@ -69,10 +69,10 @@ std::vector<wire::Contact> hub_contacts(const Context& context, const Peers& pee
         if (!answers(context, peers, peer)) continue;
         if (contacts.size() < hubs_in_discovery && peer.intro.role == Role::member &&
             may_found(context, peers, peer))
-            contacts.push_back({id, peer.intro.endpoint, peer.key});
+            contacts.push_back({id, peer.address.endpoint, peer.key});
         if (importance_of(peer.standing, peer.intro.role) <= highest) continue;
         highest = importance_of(peer.standing, peer.intro.role);
-        holder = {id, peer.intro.endpoint, peer.key};
+        holder = {id, peer.address.endpoint, peer.key};
     }
     if (holder) contacts.push_back(*holder);
     return contacts;

@@ -8,6 +8,18 @@
 
 namespace quorate::group {
 
+namespace {
+using Refusal = wire::JoinReply::Refusal;
+
+/// Returns the kind of a refusal. That of an older leader is derived from its text.
+Refusal refusal_of(const wire::JoinReply& reply) {
+    if (reply.refusal != Refusal::unstated) return reply.refusal;
+    if (reply.reason.starts_with(group_full)) return Refusal::group_full;
+    if (reply.reason.find(other_specification) == std::string::npos) return Refusal::other;
+    return reply.reason.find("Timing::") != std::string::npos ? Refusal::timing : Refusal::spec;
+}
+}  // namespace
+
 bool Joining::decides(const Peer& peer) const {
     return answers(context_, peers_, peer) && peer.standing.incarnation && peer.standing.quorum;
 }
@@ -22,7 +34,7 @@ bool Joining::on_turn() {
         context_.adopt_durability(best->durable);
         const wire::Standing& standing = best->standing;
         ask(standing.incarnation,
-            standing.leader_endpoint.empty() ? best->intro.endpoint : standing.leader_endpoint);
+            standing.leader_endpoint.empty() ? best->address.endpoint : standing.leader_endpoint);
         context_.log_info(
             "requesting to join incarnation " + standing.incarnation.hex().substr(0, 8),
             LogModule::discovery);
@@ -112,8 +124,8 @@ void Joining::send_request() {
     // incarnation, which will redirect it.
     bool asked = false;
     for (const auto& [id, peer] : peers_.all()) {
-        const bool there = inside ? !peer.dead : answers(context_, peers_, peer);
-        if (there && peer.intro.endpoint == target_->endpoint) {
+        const bool there = inside ? !peer.is_dead() : answers(context_, peers_, peer);
+        if (there && peer.address.endpoint == target_->endpoint) {
             asked |= sender_.send(id, target_->endpoint, request);
         }
     }
@@ -122,16 +134,16 @@ void Joining::send_request() {
         // The loop above skips a leader that was declared dead, but that leader may only have moved
         // or restarted elsewhere. So if no request was sent, send a Hello. A reply marks the leader
         // as alive again.
-        if (!asked) peers_.greet(target_->endpoint, context_.now());
+        if (!asked) peers_.add_target(target_->endpoint, context_.now());
         return;
     }
     for (const auto& [id, peer] : peers_.all()) {
         if (asked) break;
         if (answers(context_, peers_, peer) && peer.standing.incarnation == target_->incarnation) {
-            asked = sender_.send(id, peer.intro.endpoint, request);
+            asked = sender_.send(id, peer.address.endpoint, request);
         }
     }
-    if (!target_->endpoint.empty()) peers_.greet(target_->endpoint, context_.now());
+    if (!target_->endpoint.empty()) peers_.add_target(target_->endpoint, context_.now());
 }
 
 /// A JoinRequest needs the receiver's id, but other members report only the leader's endpoint. The
@@ -147,18 +159,16 @@ void Joining::note_size(const wire::HelloReply& reply) {
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
-/// Returns whether to retry after the leader has refused the join with the error message `refusal`.
-bool Joining::waits_after(const std::string& refusal) {
+/// Returns whether to retry after the leader has refused the join.
+bool Joining::waits_after(const wire::JoinReply& reply) {
+    const Refusal refusal = refusal_of(reply);
     // If the group has changed its timeouts at run time, this member's values may just be outdated.
     // The next HelloReply supplies the current ones.
-    const bool of_timing =
-        refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;
-    if (of_timing && context_.retimed.ever) return true;
-    if (!refusal.starts_with(group_full)) {
-        // Retry after a spec mismatch if this member learned the group's size from a peer
-        // (note_size()). That size may be outdated, and the next HelloReply corrects it.
-        return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;
-    }
+    if (refusal == Refusal::timing && context_.retimed.ever) return true;
+    // Retry after a spec mismatch if this member learned the group's size from a peer
+    // (note_size()). That size may be outdated, and the next HelloReply corrects it.
+    if (refusal == Refusal::spec || refusal == Refusal::timing) return wanted_size_ != 0;
+    if (refusal != Refusal::group_full) return false;
     // The group is full. Wait for a vacancy only if configured to, or if rejoining.
     if (!context_.options.member.waits_for_place && !was_admitted_) return false;
     context_.set_join_problem(std::string("the group has no vacancy (group_full): stop a member") +
@@ -203,7 +213,7 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
                     context_.now() < target_->began_at + context_.timing().election_min)
                     break;
             }
-            if (!waits_after(reply.reason)) return reply.reason;
+            if (!waits_after(reply)) return reply.reason;
             target_->since = context_.now();
             break;
     }

@@ -133,7 +133,7 @@ private:
     void take_another_id();
     std::string find_leader_endpoint() const;
     void send_request();
-    bool waits_after(const std::string& refusal);
+    bool waits_after(const wire::JoinReply& reply);
 
     Context& context_;
     const GroupState& group_;

@@ -31,17 +31,18 @@ void LeaderlessGroup::on_heartbeat() {
     std::erase_if(out_of_touch_, [&](const auto& entry) {
         return entry.second.since + out_of_touch_bound < context_.now();
     });
-    for (const auto& [endpoint, missed] : out_of_touch_) peers_.greet(endpoint, context_.now());
+    for (const auto& [endpoint, missed] : out_of_touch_)
+        peers_.add_target(endpoint, context_.now());
 }
 
 bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
-    if (context_.leaving || peer.dead || !peer.same_spec) return false;
-    out_of_touch_.erase(peer.intro.endpoint);
+    if (context_.leaving || peer.is_dead() || !peer.same_spec) return false;
+    out_of_touch_.erase(peer.address.endpoint);
     std::vector<MemberRecord>& members = group_.members_met;
     const auto known = std::find_if(members.begin(), members.end(),
                                     [&](const auto& member) { return member.id == from.sender; });
     if (known != members.end()) {
-        known->endpoint = peer.intro.endpoint;
+        known->endpoint = peer.address.endpoint;
         return false;
     }
     if (members.size() >= max_members_met) {
@@ -56,7 +57,7 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
     });
     // Keep the new member in the peer table even when the table is full.
     peers_.keep(from.sender, true);
-    members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
+    members.push_back({from.sender, peer.intro.name, peer.address.endpoint, peer.intro.role});
     context_.status_changed();
     context_.log_info("member " + peer.intro.name + " joined");
     context_.audit.record_join(sender_.origin_of(from.sender), peer.intro.name);

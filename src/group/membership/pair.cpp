@@ -192,14 +192,12 @@ bool Pair::is_rival(MemberId id, const Peer& peer, Nanos asked_at) const {
 bool Pair::settle_rivalry(MemberId id, const Peer& rival, Nanos led_for) {
     const Timing& timing = context_.timing();
     if (std::exchange(reported_rival_, id) != id) {
-        context_.log_warning("split detected: " + rival.intro.name + " at " + rival.intro.endpoint +
+        context_.log_warning("split detected: " + rival.intro.name + " at " +
+                             rival.address.endpoint +
                              " holds a lease without this member, so one of the two must stop");
         context_.outbox.post(Split{group_.incarnation(), group_.incarnation()});
     }
-    if (HelloTarget* target = peers_.find_greeting(rival.intro.endpoint)) {
-        target->urgent = true;
-        target->next_at = std::min(target->next_at, target->sent_at + timing.heartbeat);
-    }
+    peers_.request_within(rival.address.endpoint, timing.heartbeat);
     const std::uint64_t ours = group_.latest_epoch();
     const std::uint64_t theirs = rival.standing.token_epoch;
     if (!context_.admitted && !group_.leads()) {

@@ -13,8 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "group/membership/joining.h"
-#include "group/membership/quorum_watch.h"
+#include "group/membership/hello_scheduler.h"
 #include "group/reconfiguration/resize_tracker.h"
 
 namespace quorate::group {
@@ -45,18 +44,17 @@ public:
         if (started_at_ == base::never) started_at_ = context_.now();
         had_company_ |= group_.members_met.size() > 1;
         if (sender_.own_endpoint() != announced_endpoint_) announce_move();
-        send_hellos();
+        hellos_.on_turn();
         announce();
         dial_deferred_beacon();
     }
     Nanos next_deadline() const;
+    HelloScheduler& hellos() { return hellos_; }
 
     /// Returns when the Hello that `reply` answers was sent, or long_ago if the nonce is unknown.
     Nanos asked_at(const wire::HelloReply& reply);
     /// Replies to a Hello from a member whose data directory seems to be a copy.
     void object(const wire::Header& from, const wire::Hello& hello, wire::Objection objection);
-    /// Returns a Hello with a new nonce and no contacts.
-    wire::Hello make_hello();
     void greeted(const wire::Header& from, const wire::Hello& hello);
     /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.
     const Peer* answered(const wire::Header& from, const wire::HelloReply& reply);
@@ -68,51 +66,37 @@ public:
     /// Records the sender's introduction and public key. If the group uses keys, the frame must
     /// have arrived on an authenticated connection.
     void introduce(const wire::Header& from, const wire::Introduction& self);
+    /// Records the name, role and endpoint that the roster lists for another member.
+    void meet(const MemberRecord& member);
+    /// Updates the address of `id` from its reply, which can revive `id` and declare others dead.
+    void locate(MemberId id, const wire::HelloReply& reply);
+    /// Requests a Hello to check a report that may be stale or forged, at most once per heartbeat.
+    void verify(const std::string& endpoint);
     /// Returns whether this member must leave because `peer` uses the same group name with a
     /// conflicting spec. Always returns false unless at least one of the two specs is leaderless.
     /// See peer_discovery.cpp for the rules that decide which member leaves.
     bool gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const;
 
-    /// Returns whether discovery can slow down: this member is in the roster and has a leader and a
-    /// quorum, or it has found another member of its leaderless group.
-    bool is_settled() const;
-    bool is_between_leaders() const;
-
 private:
-    /// The base interval between Hellos, and between announcements, once is_settled() is true.
-    static constexpr Nanos resting_interval = std::chrono::seconds(1);
-
     /// Notifies all peers that this member's address changed (docs/internals/members.md, Moving).
     void announce_move();
     bool reports_new_endpoint(const wire::Header& from, const wire::Introduction& self) const;
-    void look_for(const wire::Header& from, const wire::Introduction& self);
-    void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
     const std::string& endpoint_to_dial(MemberId id, const wire::Beacon& beacon);
-    /// Returns when a beacon may cause the next dial in a large group.
-    Nanos next_dial_at() const { return knocked_at_ + context_.timing().heartbeat; }
     void dial_deferred_beacon();
-    void send_hellos();
     /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
     void announce();
-    wire::Hello hello_for(HelloTarget& greeting);
+    wire::Hello make_hello();
+    wire::Hello hello_for(const HelloTarget& target);
+    void send_reply(const wire::Header& from, const wire::Hello& hello, bool is_new);
     wire::HelloReply reply_to(const wire::Hello& hello);
     void write_standing(wire::Standing& standing) const;
     std::vector<wire::Contact> contacts_for(MemberId to);
     std::vector<wire::Contact> some_of(const std::vector<MemberRecord>& members, std::size_t most);
     std::vector<wire::Contact> hubs_and_leader();
     void learn_contacts(const std::vector<wire::Contact>& contacts);
-    HelloTarget* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
     void share_founders();
-    void back_off(MemberId id, const std::string& endpoint);
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
-    Nanos leaderless_beat() const;
     Nanos announcement_interval() const;
-    bool is_backing_off(const HelloTarget& greeting) const;
-    void end_backoff(const std::string& endpoint);
-    Nanos greeting_interval(const HelloTarget& greeting) const;
-    bool reaches_leader() const;
-
-    bool is_known(MemberId id) const;
 
     Context& context_;
     const GroupState& group_;
@@ -129,7 +113,17 @@ private:
     Nanos started_at_ = base::never;
     bool had_company_ = false;  ///< True once this leaderless member has had another in its list.
     Nanos announce_at_{};
-    Nanos knocked_at_ = base::long_ago;
+    HelloScheduler hellos_{context_,
+                           group_,
+                           peers_,
+                           sender_,
+                           transport_,
+                           failure_detector_,
+                           watch_,
+                           joining_,
+                           [this](const HelloTarget* target) {
+                               return target != nullptr ? hello_for(*target) : make_hello();
+                           }};
     /// Of the beacons that arrived before next_dial_at(), the one with the smallest sender id. That
     /// sender is the likely founder, and its next beacon may be seconds away.
     std::optional<std::pair<wire::Header, wire::Beacon>> deferred_beacon_;

@@ -8,15 +8,16 @@
 namespace quorate::group {
 
 /// Returns the time between beacon announcements. Every member receives each announcement, so the
-/// interval grows with the number of members, up to 3 * resting_interval.
+/// interval grows with the number of members, up to 3 s.
 Nanos PeerDiscovery::announcement_interval() const {
     const std::size_t crowd = context_.options.crowd;
-    // Unlike peer_count(), greetings() includes the endpoints that are known only from beacons.
-    const bool hears_few = peers_.greetings().size() <= crowd && !uses_hubs(context_);
-    if (!is_settled() && hears_few) return 2 * context_.timing().heartbeat;
+    // Unlike peer_count(), targets() includes the endpoints that are known only from beacons.
+    const bool hears_few = peers_.targets().size() <= crowd && !uses_hubs(context_);
+    if (!hellos_.is_settled() && hears_few) return 2 * context_.timing().heartbeat;
     const std::size_t peer_count = std::max(peers_.peer_count(), group_.roster().size());
-    return std::clamp<Nanos>(resting_interval * peer_count / crowd, resting_interval,
-                             3 * resting_interval);
+    return std::clamp<Nanos>(HelloScheduler::resting_interval * peer_count / crowd,
+                             HelloScheduler::resting_interval,
+                             3 * HelloScheduler::resting_interval);
 }
 
 void PeerDiscovery::announce() {
@@ -46,11 +47,11 @@ const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beac
     const Peer* peer = peers_.find(id);
     if (peer != nullptr && answers(context_, peers_, *peer)) return beacon.self.endpoint;
     const auto dialled_at = [this](const std::string& endpoint) {
-        const HelloTarget* greeting = peers_.find_greeting(endpoint);
-        if (greeting == nullptr) return base::long_ago;
+        const HelloTarget* target = peers_.find_target(endpoint);
+        if (target == nullptr) return base::long_ago;
         // Prefer endpoints that are known only from beacons (`hinted`). Any other endpoint ranks
-        // last, because send_hellos() already dials it.
-        return greeting->hinted ? greeting->sent_at : base::never;
+        // last, because it gets periodic Hellos.
+        return target->hinted ? target->sent_at : base::never;
     };
     const std::string* oldest = &beacon.self.endpoint;
     for (const std::string& endpoint : beacon.also_at) {
@@ -59,40 +60,38 @@ const std::string& PeerDiscovery::endpoint_to_dial(MemberId id, const wire::Beac
     return *oldest;
 }
 
+/// Returns whether a member reports a new endpoint, and is not known to have restarted. The frame
+/// may be stale or forged, so the caller must verify the endpoint with a Hello.
+bool PeerDiscovery::reports_new_endpoint(const wire::Header& from,
+                                         const wire::Introduction& self) const {
+    // A member without a data directory does not filter frames by run (FrameSender::run_of()).
+    const bool same_run = context_.run == 0 || from.run == sender_.run_of(from.sender);
+    if (!same_run || !group_.counts(from.sender)) return false;
+    const std::string& known = sender_.endpoint_of(from.sender);
+    return !known.empty() && known != self.endpoint;
+}
+
 void PeerDiscovery::heard_beacon(const wire::Header& from, const wire::Beacon& beacon) {
     dial_deferred_beacon();  // If a dial is allowed again, the deferred beacon has priority.
     const bool stranger = context_.is_leaderless()
                               ? !group_.has(from.sender)
-                              : !reaches_leader() ||
+                              : !hellos_.reaches_leader() ||
                                     beacon.standing.incarnation != group_.incarnation() ||
                                     from.sender == context_.self;
-    // Beacons are unauthenticated. To limit abuse, each beacon causes at most one dial, and each
-    // endpoint is dialled at most once in two heartbeats.
     if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
-    if (stranger && uses_hubs(context_) && !reaches_leader() &&
+    if (stranger && uses_hubs(context_) && !hellos_.reaches_leader() &&
         !reports_new_endpoint(from, beacon.self) &&
         !is_worth_contacting(context_, peers_, from.sender, beacon))
         return;
-    const std::string& endpoint = endpoint_to_dial(from.sender, beacon);
-    HelloTarget& greeting = peers_.greet_hinted(endpoint, context_.now());
-    const Nanos pause = 2 * context_.timing().heartbeat;
-    if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;
-    // In a large group, dial at most once per heartbeat. Contact lists supply the remaining peers.
-    const bool many = in_a_crowd(context_, peers_) || uses_hubs(context_);
-    if (many && context_.now() < next_dial_at()) {
-        if (uses_hubs(context_) && !group_.raft &&
-            (!deferred_beacon_ || from.sender < deferred_beacon_->first.sender))
-            deferred_beacon_.emplace(from, beacon);
-        return;
-    }
-    knocked_at_ = context_.now();
-    const wire::Frame knock = sender_.frame_to({}, hello_for(greeting));
-    transport_.knock(endpoint, beacon.key, wire::encode(knock));
+    if (hellos_.dial(endpoint_to_dial(from.sender, beacon), beacon.key)) return;
+    if (uses_hubs(context_) && !group_.raft &&
+        (!deferred_beacon_ || from.sender < deferred_beacon_->first.sender))
+        deferred_beacon_.emplace(from, beacon);
 }
 
 void PeerDiscovery::dial_deferred_beacon() {
-    if (!deferred_beacon_ || context_.now() < next_dial_at()) return;
+    if (!deferred_beacon_ || context_.now() < hellos_.next_dial_at()) return;
     const auto [from, beacon] = std::move(*deferred_beacon_);
     deferred_beacon_.reset();
     heard_beacon(from, beacon);

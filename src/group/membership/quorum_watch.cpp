@@ -41,10 +41,7 @@ bool follows_start(const Timing& timing, const Founders& founders, Nanos since) 
 /// that, so that the peer has had time to contact the voters.
 bool poll_contacts(const Context& context, Peers& peers, const Peer& peer, Nanos since) {
     // Keep one Hello in flight at a time.
-    const HelloTarget* const last = peers.find_greeting(peer.intro.endpoint);
-    if (last != nullptr && last->sent_at <= peer.answered_at) {
-        peers.greet_now(peer.intro.endpoint, context.now());
-    }
+    peers.request_reply(peer.address.endpoint, context.now(), peer.answered_at + Nanos(1));
     const Nanos heartbeat = context.timing().heartbeat;
     return peer.answered_at >= std::max(since + heartbeat / 2, context.now() - 4 * heartbeat);
 }
@@ -135,7 +132,7 @@ bool QuorumWatch::hears_quorum() const {
     return raft::is_quorum(group_.raft->configuration(), [&](MemberId id) {
         const Peer* peer = peers_.find(id);
         return id == context_.self ||
-               (peer && !peer->dead && peer->raft_heard_at + grace >= context_.now());
+               (peer && !peer->is_dead() && peer->raft_heard_at + grace >= context_.now());
     });
 }
 
@@ -246,7 +243,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
         // The voters may have been restored from backups taken before the observer joined. Such
         // voters do not know the observer, so they would never contact it first.
         if (had && context_.run > 0 && context_.options.member.role == Role::observer)
-            peers_.greet_all_again(context_.now());
+            peers_.rediscover(context_.now());
     }
     report_quorum();
     if (context_.leaving || (seen_.has_quorum && is_led())) {
@@ -282,7 +279,7 @@ void QuorumWatch::greet_members() {
     for (const auto& [id, peer] : peers_.all()) {
         if (!group_.counts(id) || (uses_hubs(context_) && !base::is_among(id, hubs))) continue;
         const std::string& endpoint = sender_.endpoint_of(id);
-        if (!endpoint.empty()) peers_.greet(endpoint, context_.now());
+        if (!endpoint.empty()) peers_.add_target(endpoint, context_.now());
     }
 }
 

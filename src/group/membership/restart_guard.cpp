@@ -164,29 +164,23 @@ bool RestartGuard::is_acceptable(const Contender& contender) const {
     // The handshakes after the redial take up to five round trips of at most election_min / 5.
     if (!have_one_host(self.endpoint, endpoint))
         until = std::max(until, contender.first_heard_at + longest_redial + timing.election_min);
-    if (group_.has(contender.id) && peer != nullptr && !peer->dead)
+    if (group_.has(contender.id) && peer != nullptr && !peer->is_dead())
         until = std::max(until + timing.election_min, peer->raft_heard_at + timing.peer_timeout);
     return context_.now() >= until;
 }
 
-/// Sends Hellos to the two processes that use the same member id. The Hello to the currently
+/// Requests Hellos to the two processes that use the same member id. The Hello to the currently
 /// accepted process checks whether it still runs. The Hello to `contender` requests the start
 /// tokens in its data directory, which show whether that directory is a copy.
-void RestartGuard::send_hellos(Contender& contender) {
-    const Timing& timing = context_.timing();
-    if (context_.now() < contender.asked_at + timing.heartbeat ||
-        context_.now() > contender.heard_at + timing.peer_timeout)
-        return;
-    contender.asked_at = context_.now();
-    wire::Hello hello = make_hello_();
-    hello.nonce = contender.nonce;
+void RestartGuard::challenge(const Contender& contender) {
+    if (context_.now() > contender.heard_at + context_.timing().peer_timeout) return;
     const std::string endpoint = accepted_introduction(contender.id).endpoint;
-    sender_.send({}, endpoint, hello);
+    hellos_.challenge(endpoint, contender.nonce);
     const MemberRecord* member = group_.find(contender.id);
     const std::string& other = contender.introduction ? contender.introduction->endpoint
                                : member != nullptr    ? member->endpoint
                                                       : endpoint;
-    if (other != endpoint && !contender.has_replied) sender_.send({}, other, hello);
+    if (!contender.has_replied) hellos_.challenge(other, contender.nonce);
 }
 
 std::vector<io::FrameArrived> RestartGuard::on_turn() {
@@ -204,7 +198,7 @@ std::vector<io::FrameArrived> RestartGuard::on_turn() {
             continue;
         const bool is_rejected = objection_to(*contender) != wire::Objection::none;
         if (!is_rejected && !is_acceptable(*contender)) {
-            send_hellos(*contender);
+            challenge(*contender);
             continue;
         }
         std::ranges::move(std::exchange(contender->held, {}), std::back_inserter(released));

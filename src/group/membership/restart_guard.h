@@ -19,6 +19,7 @@
 #include "group/core/context.h"
 #include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
+#include "group/membership/hello_scheduler.h"
 
 namespace quorate::group {
 
@@ -29,12 +30,12 @@ public:
     /// The guard calls `accept(id, start)` when it accepts a new process as the member `id`. The
     /// callback must make Peers::start_of(id) return `start`.
     RestartGuard(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
-                 std::function<wire::Hello()> make_hello, Accept accept)
+                 HelloScheduler& hellos, Accept accept)
         : context_(context),
           group_(group),
           peers_(peers),
           sender_(sender),
-          make_hello_(std::move(make_hello)),
+          hellos_(hellos),
           accept_(std::move(accept)) {}
 
     /// Returns Objection::none if the caller may handle the frame, and another objection if the
@@ -55,7 +56,6 @@ private:
         std::uint64_t nonce = 0;
         Nanos first_heard_at{};
         Nanos heard_at{};
-        Nanos asked_at = base::long_ago;
         std::optional<wire::Introduction> introduction = {};
         bool has_replied = false;
         /// The accepted process's start, if that process replied to a Hello sent after the
@@ -71,13 +71,13 @@ private:
     wire::Introduction accepted_introduction(MemberId id) const;
     wire::Objection objection_to(const Contender& contender) const;
     bool is_acceptable(const Contender& contender) const;
-    void send_hellos(Contender& contender);
+    void challenge(const Contender& contender);
 
     Context& context_;
     const GroupState& group_;
     const Peers& peers_;
     FrameSender& sender_;
-    const std::function<wire::Hello()> make_hello_;
+    HelloScheduler& hellos_;
     const Accept accept_;
     std::list<Contender> contenders_;
 };

@@ -21,7 +21,7 @@ Nanos verdict_validity(const Timing& timing) {
 }
 
 std::string name_and_endpoint(const Peer& peer) {
-    return peer.intro.name + " at " + peer.intro.endpoint;
+    return peer.intro.name + " at " + peer.address.endpoint;
 }
 
 std::string incarnation_of(const Peer& rival) {
@@ -163,22 +163,13 @@ wire::Versions Rivals::roster_versions() const {
 
 /// Sends a Hello to each roster member whose reply roster_versions() lacks.
 void Rivals::query_roster() {
+    const Nanos since =
+        std::max(queries_since_, context_.now() - verdict_validity(context_.timing()));
     for (const MemberRecord& member : group_.roster()) {
         const Peer* peer = peers_.find(member.id);
-        if (member.id == context_.self || peer == nullptr || peer->intro.endpoint.empty() ||
-            has_replied_since(member, queries_since_))
-            continue;
-        const HelloTarget* last = peers_.find_greeting(peer->intro.endpoint);
-        if (last == nullptr || last->sent_at < queries_since_ ||
-            last->sent_at + verdict_validity(context_.timing()) < context_.now())
-            peers_.greet_now(peer->intro.endpoint, context_.now());
+        if (peer != nullptr && !has_replied_since(member, queries_since_))
+            peers_.request_reply(peer->address.endpoint, context_.now(), since);
     }
-}
-
-/// Schedules the next Hello to `peer` for at most `interval` after the previous one.
-void Rivals::query_within(Nanos interval, const Peer& peer) {
-    if (HelloTarget* target = peers_.find_greeting(peer.intro.endpoint))
-        target->next_at = std::min(target->next_at, target->sent_at + interval);
 }
 
 Rivals::Contest& Rivals::contest_with(IncarnationId rival, const Timing& timing) {
@@ -271,8 +262,8 @@ std::optional<Defeat> Rivals::meet(const wire::Header& from, const Peer& peer, N
     // Only a reply from the rival's lease holder proves that the rival is active.
     const bool is_holder = theirs.quorum && theirs.leader == from.sender && theirs.lease;
     if (theirs.quorum && !is_holder && !theirs.leader_endpoint.empty())
-        peers_.greet(theirs.leader_endpoint, context_.now());
-    if (is_holder) query_within(query_interval, peer);
+        peers_.add_target(theirs.leader_endpoint, context_.now());
+    if (is_holder) peers_.request_within(peer.address.endpoint, query_interval);
     const bool has_room =
         contests_.contains(theirs.incarnation) || contests_.size() < context_.options.member.peers;
     if (peer.same_but_size && has_room) {
@@ -333,7 +324,8 @@ std::optional<Defeat> Rivals::meet_lease_holder(const Peer& rival, Contest& cont
 
     if (by_verdict) {
         if (holds_lease()) update_verdict(contest, rival, asked_at);
-        query_within(timing.heartbeat, rival);  // A verdict is valid only briefly.
+        // A verdict is valid only briefly.
+        peers_.request_within(rival.address.endpoint, timing.heartbeat);
         // A member that starts beside a prevailing rival must not help to elect a second leader.
         if (ranking.prevails && context_.run > 0 && !context_.admitted && !group_.leader())
             group_.raft->withhold(context_.time.raw + timing.election_max + timing.heartbeat);

@@ -99,7 +99,6 @@ private:
     wire::Versions roster_versions() const;
     bool has_replied_since(const MemberRecord& member, Nanos since) const;
     void query_roster();
-    void query_within(Nanos interval, const Peer& peer);
     bool uses_verdicts(const wire::Standing& theirs) const;
     bool must_raise_epoch() const;
     bool holds_lease() const;

@@ -5,30 +5,23 @@
 // every protocol level reply to a Hello. Used only by the loop's thread.
 #pragma once
 
-#include <functional>
-#include <utility>
 #include <vector>
 
+#include "group/membership/hello_scheduler.h"
 #include "group/messages/messages.h"
 
 namespace quorate::group {
 
 class MessageDrain {
 public:
-    /// Returns a Hello with a new nonce.
-    using MakeHello = std::function<wire::Hello()>;
     MessageDrain(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
-                 MakeHello make_hello)
-        : context_(context),
-          group_(group),
-          peers_(peers),
-          sender_(sender),
-          make_hello_(std::move(make_hello)) {}
+                 HelloScheduler& hellos)
+        : context_(context), group_(group), peers_(peers), sender_(sender), hellos_(hellos) {}
 
     /// Starts waiting for an acknowledgement from each member that was recently sent a message.
     /// Call Messages::flush() first.
     void begin(const Messages& messages);
-    /// Sends the Hellos that are due. Returns true once every receiver has replied or is gone, or
+    /// Requests the Hellos. Returns true once every receiver has replied or is gone, or
     /// LoopOptions::drain_timeout has passed.
     bool on_turn();
     /// Handles a HelloReply. Returns false if it does not belong to the drain.
@@ -44,12 +37,11 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     FrameSender& sender_;
-    const MakeHello make_hello_;
+    HelloScheduler& hellos_;
     std::vector<MemberId> pending_;
     /// Every resent Hello reuses this nonce, so that a late reply to an earlier Hello still counts.
     std::optional<std::uint64_t> nonce_;
     Nanos began_at_{};
-    Nanos send_at_{};
 };
 
 }  // namespace quorate::group

@@ -145,7 +145,7 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
         if (member.id == context_.self || member.role == Role::witness) continue;
         SentMessages::Receiver& receiver = sent_.to(member.id);
         const bool taken = sender_.send_bytes(
-            sender_.endpoint_of(member),
+            sender_.endpoint_of(member.id),
             frame.messages_for(member.id, sender_.addressed_run_of(member.id), receiver.count));
         all &= taken;
         if (!taken) continue;
@@ -162,8 +162,9 @@ std::vector<MemberId> Messages::evicted_receivers() const {
         // Skip receivers that are still in the roster, are dead, or left voluntarily. In a durable
         // group, `left_cleanly` does not rule out an eviction: the peer may have left, rejoined
         // with the same id, and then been evicted.
-        if (group_.has(id) || (peer != nullptr && (peer->dead || (peer->left_cleanly &&
-                                                                  !context_.options.spec.durable))))
+        if (group_.has(id) ||
+            (peer != nullptr &&
+             (peer->is_dead() || (peer->left_cleanly && !context_.options.spec.durable))))
             continue;
         if (receiver.last + context_.forgets_after() > context_.now()) evicted.push_back(id);
     }

@@ -23,8 +23,8 @@ inline bool differ_in_size_alone(GroupSpec a, const GroupSpec& b) {
     return a == b;
 }
 
-// A joining member recognizes two kinds of refusal by these fragments of JoinReply::reason. Members
-// of other versions rely on them too, so do not change them.
+// Release 0.3.0 lacks JoinReply::refusal. It writes and recognizes these fragments of
+// JoinReply::reason instead, so do not change them.
 inline constexpr std::string_view group_full = "group_full: ";
 inline constexpr std::string_view other_specification = " has agreed on another specification: ";
 

@@ -162,7 +162,7 @@ void DiagnosticsCollector::list_newcomers(std::vector<std::string>& names) const
     const Nanos heard_since = context_.now() - 2 * context_.timing().election_max;
     std::size_t count = 0;
     for (const auto& [id, peer] : peers_.all()) {
-        if (peer.dead || peer.heard_at < heard_since || group_.has(id)) continue;
+        if (peer.is_dead() || peer.heard_at < heard_since || group_.has(id)) continue;
         if (count == names.size()) names.emplace_back();
         names[count++] = peer.intro.name;
     }

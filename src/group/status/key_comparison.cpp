@@ -19,11 +19,12 @@ void KeyComparison::on_heartbeat() {
         if (differs) names.push_back(member.name);
         // A peer that does not monitor this member reports no correction by itself, so keep asking
         // while its keys differ.
-        const bool is_current = peer != nullptr && peer->found_at >= changed_at_ && !differs;
+        const bool is_current = peer != nullptr && !differs &&
+                                std::min(peer->answered_at, peer->address.version) >= changed_at_;
         if (!is_current) due.push_back(member.id);
     }
     for (std::size_t i = 0; i < std::min<std::size_t>(due.size(), context_.options.crowd); ++i)
-        peers_.greet_now(sender_.endpoint_of(due[hellos_++ % due.size()]), now);
+        peers_.request_reply(sender_.endpoint_of(due[hellos_++ % due.size()]), now);
     if (names == context_.keys_differ) return;
     context_.measurements.values().keys_differ = static_cast<std::uint32_t>(names.size());
     context_.keys_differ = std::move(names);

@@ -32,7 +32,7 @@ bool is_led_elsewhere(const Context& context, const GroupState& group, const Pee
     const Nanos since = context.now() - fresh_for(context, peers) - context.timing().peer_timeout;
     return std::ranges::any_of(peers.all(), [&](const auto& each) {
         const Peer& peer = each.second;
-        return !peer.dead && peer.heard_at > since && peer.standing.quorum &&
+        return !peer.is_dead() && peer.heard_at > since && peer.standing.quorum &&
                peer.standing.leader && peer.standing.leader != context.self &&
                peer.standing.incarnation == group.incarnation();
     });

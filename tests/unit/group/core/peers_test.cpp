@@ -25,15 +25,30 @@ TEST(Peers, BeyondTheBoundWhoWasHeardLongestAgoIsForgotten) {
 
 TEST(Peers, BeyondTheBoundSeedsAndWhoAnsweredAreKeptLongest) {
     Peers peers(3);
-    peers.greet("tcp://10.0.0.1:1", 0s, true);
-    peers.greet("tcp://10.0.0.2:1", 0s).answered = true;
-    peers.greet("tcp://10.0.0.3:1", 0s);
-    peers.greet("tcp://10.0.0.4:1", 1s);
-    EXPECT_EQ(peers.greetings().size(), 3u);
-    EXPECT_EQ(peers.find_greeting("tcp://10.0.0.3:1"), nullptr);
-    peers.greet("tcp://10.0.0.5:1", 2s);
-    EXPECT_NE(peers.find_greeting("tcp://10.0.0.1:1"), nullptr);
-    EXPECT_NE(peers.find_greeting("tcp://10.0.0.2:1"), nullptr);
+    peers.add_target("tcp://10.0.0.1:1", 0s, true);
+    peers.add_target("tcp://10.0.0.2:1", 0s).answered = true;
+    peers.add_target("tcp://10.0.0.3:1", 0s);
+    peers.add_target("tcp://10.0.0.4:1", 1s);
+    EXPECT_EQ(peers.targets().size(), 3u);
+    EXPECT_EQ(peers.find_target("tcp://10.0.0.3:1"), nullptr);
+    peers.add_target("tcp://10.0.0.5:1", 2s);
+    EXPECT_NE(peers.find_target("tcp://10.0.0.1:1"), nullptr);
+    EXPECT_NE(peers.find_target("tcp://10.0.0.2:1"), nullptr);
+}
+
+TEST(Peers, OnlyAHigherVersionChangesAnAddressOrClearsItsDeath) {
+    Peers peers(16);
+    peers.locate(id(1), "tcp://10.0.0.1:1", 2s);
+    peers.mark_dead(id(1), false, 4s);
+    peers.locate(id(1), "tcp://10.0.0.2:1", 1s);
+    EXPECT_EQ(peers.find(id(1))->address.endpoint, "tcp://10.0.0.1:1");
+    peers.locate(id(1), "tcp://10.0.0.1:1", 3s);
+    EXPECT_TRUE(peers.is_dead(id(1)));
+    peers.locate(id(1), "tcp://10.0.0.1:1", 5s);
+    EXPECT_FALSE(peers.is_dead(id(1)));
+    peers.mark_dead(id(1), true, 6s);
+    peers.locate(id(1), "tcp://10.0.0.2:1", 7s);
+    EXPECT_TRUE(peers.is_dead(id(1))) << "a Farewell is final";
 }
 
 }  // namespace

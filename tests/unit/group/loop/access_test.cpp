@@ -51,7 +51,7 @@ TEST(Access, KeepsAnIdForAHolderThatResponds) {
     here.meet_first_run();
     for (int i = 0; i < 10; ++i) {
         EXPECT_FALSE(here.may_run_speak(2, 3));
-        ASSERT_TRUE(here.peers.find_greeting(here.endpoint_of(2))->urgent);
+        ASSERT_EQ(here.peers.find_target(here.endpoint_of(2))->required_at, here.context.now());
         EXPECT_TRUE(here.may_run_speak(1, 2));
         here.pass(here.context.timing().peer_timeout / 2);
     }
@@ -76,8 +76,8 @@ TEST(Access, AcceptsALaterRunsKeyAfterTheHolderHasIgnoredHellosForThePeerTimeout
 TEST(Access, AcceptsALaterRunsKeyAtOnceIfItRepliesAtTheHoldersEndpoint) {
     Guarded here;
     here.meet_first_run();
-    here.peers.greet(here.endpoint_of(2), {}).hellos.push_back({7, here.context.now()});
-    here.peers.greet("tcp://10.0.0.99:7", {}).hellos.push_back({8, here.context.now()});
+    here.peers.add_target(here.endpoint_of(2), {}).hellos.push_back({7, here.context.now()});
+    here.peers.add_target("tcp://10.0.0.99:7", {}).hellos.push_back({8, here.context.now()});
     wire::HelloReply reply;
     reply.nonce = 8;
     EXPECT_FALSE(here.may_run_speak(2, 3, reply));

@@ -34,8 +34,8 @@ struct Linked : AmongOthers {
     Pair pair{context, known, peers, detection, watch, [](const consensus::Command&) {}};
     Inspections inspections{context, known,     post,  proposer,
                             pair,    elections, polls, [] { return GroupStatus(); }};
-    Links links{context,       known,    peers,   post,       transport,
-                introductions, messages, joining, inspections};
+    Links links{context,  known,   peers,      post, transport, introductions.hellos(),
+                messages, joining, inspections};
 };
 
 TEST(Links, AreClosedPeriodicallyIfUnused) {
@@ -55,7 +55,8 @@ TEST(Links, AreClosedPeriodicallyIfUnused) {
 TEST(Links, LinkToAnEvictedVoterIsReopenedPeriodically) {
     Linked here;
     EXPECT_TRUE(here.links.reaches(member(2))) << "it is in the roster";
-    here.post.remember(*here.known.find(member(2)));
+    here.introductions.meet(*here.known.find(member(2)));
+    here.pass(here.context.timing().peer_timeout);
     here.known.machine->apply(100, consensus::encode(consensus::Leave{member(2), Departure::lost}));
     EXPECT_TRUE(here.links.reaches(member(2)));
     EXPECT_EQ(here.transport.closed, std::vector<std::string>{Linked::endpoint_of(2)});
@@ -64,6 +65,16 @@ TEST(Links, LinkToAnEvictedVoterIsReopenedPeriodically) {
     EXPECT_TRUE(here.links.reaches(member(2)));
     here.mark_dead(2);
     EXPECT_FALSE(here.links.reaches(member(2)));
+}
+
+TEST(Links, KeepAskingAtTheRostersEndpointWhileTheAddressDiffers) {
+    Linked here;
+    here.peers.locate(member(2), "tcp://10.0.0.99:1", here.context.now());
+    here.links.on_heartbeat();
+    here.introductions.on_turn();
+    const auto hellos = here.sent<wire::Hello>();
+    ASSERT_EQ(hellos.size(), 1U);
+    EXPECT_EQ(hellos[0].endpoint, Linked::endpoint_of(2));
 }
 
 }  // namespace

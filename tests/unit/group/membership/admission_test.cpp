@@ -71,6 +71,7 @@ TEST(Admission, RefusesToExceedTheGroupSizeUnlessAMemberIsDead) {
     const wire::JoinReply reply = here.ask(4);
     EXPECT_EQ(reply.answer, Answer::refused);
     EXPECT_TRUE(reply.reason.starts_with("group_full")) << reply.reason;
+    EXPECT_EQ(reply.refusal, wire::JoinReply::Refusal::group_full);
     here.mark_dead(3);
     EXPECT_EQ(here.ask(4).answer, Answer::pending);
 }

@@ -93,7 +93,7 @@ TEST(FailureDetector, IgnoresARefusedConnectionIfThePeersEndpointChangedSinceThe
     // Move the peer away and back, so that its endpoint is newer than the probe.
     here.pass(1ms);
     for (const std::uint64_t place : {3u, 2u}) {
-        here.peers.introduce(member(2), Watching::introduction_of(place), here.context.now());
+        here.peers.locate(member(2), Watching::endpoint_of(place), here.context.now());
     }
     here.answer(2, ProbeAnswer::refused);
     EXPECT_TRUE(here.dead.empty());

@@ -70,6 +70,23 @@ TEST(Joining, FollowsARedirectAndReportsARefusal) {
     EXPECT_EQ(here.answer(second[0].body, wire::JoinReply::Answer::refused), "the group is full");
 }
 
+TEST(Joining, ReadsTheTextOfARefusalOnlyIfItHasNoCode) {
+    using Refusal = wire::JoinReply::Refusal;
+    Newcomer here;
+    here.context.options.member.waits_for_place = true;
+    here.meet(2, Newcomer::in(older, 10, 2));
+    here.joining.on_turn();
+    const std::uint64_t nonce = here.sent<wire::JoinRequest>().at(0).body.nonce;
+    const auto waits_after = [&](Refusal refusal, const char* text) {
+        return !here.joining.answered(
+            here.from(2), {wire::JoinReply::Answer::refused, {}, "", text, nonce, refusal});
+    };
+    EXPECT_TRUE(waits_after(Refusal::group_full, "reworded"));
+    EXPECT_TRUE(waits_after(Refusal::unstated, "group_full: from 0.3.0"));
+    EXPECT_FALSE(waits_after(Refusal::other, "group_full: misleading"));
+    EXPECT_FALSE(waits_after(static_cast<Refusal>(99), "from a later release"));
+}
+
 TEST(Joining, AcceptsASnapshotOnlyFromTheRequestedIncarnation) {
     Newcomer here;
     here.meet(2, Newcomer::in(older, 10, 2));

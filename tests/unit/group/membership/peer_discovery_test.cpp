@@ -23,7 +23,7 @@ struct Stranger : AmongOthers {
     }
     /// Sends a Hello to the seed `number`, and returns it.
     wire::Hello greet(std::uint64_t number) {
-        peers.greet(endpoint_of(number), context.now(), true);
+        peers.add_target(endpoint_of(number), context.now(), true);
         introductions.on_turn();
         const auto hellos = sent<wire::Hello>();
         EXPECT_EQ(hellos.size(), 1u);
@@ -78,10 +78,52 @@ TEST(PeerDiscovery, DeclareAPeerDeadIfAnotherRepliesAtItsEndpoint) {
     const wire::Hello hello = here.greet(2);
     wire::HelloReply reply = here.reply_to(hello, 4);
     reply.self.endpoint = Stranger::endpoint_of(2);
-    here.introductions.answered(here.from(4), reply);
+    here.introductions.locate(member(4), reply);
     EXPECT_TRUE(here.peers.is_dead(member(2)));
     EXPECT_FALSE(here.peers.find(member(2))->sent_farewell) << "addresses move: it may live";
     EXPECT_FALSE(here.peers.is_dead(member(4)));
+}
+
+TEST(PeerDiscovery, FollowsAMemberOnlyAfterItHasRepliedAtItsNewEndpoint) {
+    Stranger here;
+    here.enter(3);
+    here.meet(2);
+    const wire::Introduction moved{"relay-2", "tcp://10.0.0.99:1"};
+    here.introductions.introduce(here.from(2), moved);
+    EXPECT_EQ(here.post.endpoint_of(member(2)), Stranger::endpoint_of(2));
+    here.introductions.on_turn();
+    wire::HelloReply reply = here.reply_to(here.sent<wire::Hello>().at(0).body, 2);
+    reply.self = moved;
+    here.introductions.locate(member(2), reply);
+    EXPECT_EQ(here.post.endpoint_of(member(2)), moved.endpoint);
+}
+
+TEST(PeerDiscovery, TheRosterReplacesOnlyTheEndpointOfAMemberThatDoesNotReply) {
+    Stranger here;
+    here.meet(2);
+    MemberRecord record = consensus::record(2);
+    record.endpoint = "tcp://10.0.0.99:1";
+    here.introductions.meet(record);
+    EXPECT_EQ(here.post.endpoint_of(member(2)), Stranger::endpoint_of(2));
+    here.introductions.on_turn();
+    EXPECT_EQ(here.sent<wire::Hello>().at(0).endpoint, record.endpoint);
+    here.mark_dead(2);
+    here.introductions.meet(record);
+    EXPECT_EQ(here.post.endpoint_of(member(2)), record.endpoint);
+    EXPECT_FALSE(here.peers.is_dead(member(2)));
+}
+
+TEST(HelloScheduler, RepeatsARequestedHelloOrAChallengeOncePerHeartbeat) {
+    Stranger here;
+    for (int heartbeat = 0; heartbeat < 2; ++heartbeat) {
+        for (int i = 0; i < 10; ++i) {
+            here.introductions.verify(Stranger::endpoint_of(2));
+            here.introductions.hellos().challenge(Stranger::endpoint_of(3), 7);
+            here.introductions.on_turn();
+        }
+        EXPECT_EQ(here.sent<wire::Hello>().size(), 2U);
+        here.pass(here.context.timing().heartbeat + 1ms);
+    }
 }
 
 TEST(PeerDiscovery, DialOnceForRepeatedBeacons) {
@@ -99,7 +141,7 @@ TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
     here.context.uses_hubs_until = base::long_ago;
     here.enter(3);
     for (const std::uint64_t number : {2U, 3U})
-        here.peers.greet(Stranger::endpoint_of(number), here.context.now());
+        here.peers.add_target(Stranger::endpoint_of(number), here.context.now());
     wire::Beacon beacon;
     beacon.self = Stranger::introduction_of(2);
     beacon.also_at = {"tcp://10.1.0.2:5601"};
@@ -107,7 +149,7 @@ TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
     for (const Nanos delay : {0s, 1s}) {
         here.introductions.heard_beacon(here.from(2), beacon);
         wire::Hello hello;
-        hello.nonce = here.peers.greetings().at(beacon.also_at[0]).hellos.at(0).nonce;
+        hello.nonce = here.peers.targets().at(beacon.also_at[0]).hellos.at(0).nonce;
         here.pass(delay);
         ASSERT_NE(here.introductions.answered(here.from(2), here.reply_to(hello, 2)), nullptr);
         here.pass(10s);
