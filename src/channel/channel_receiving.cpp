@@ -1,106 +1,71 @@
 // Handles a Channel's incoming frames, packets and acknowledgements, and detects lost packets.
-#include <algorithm>
 #include <utility>
 
 #include "channel/channel.h"
-#include "channel/channel_shared.h"
 
 namespace quorate::channel {
 
 namespace {
 
-/// Frames from TCP are acknowledged at least once per this many bytes.
+/// Frames from TCP are acknowledged at once per this many bytes, so that a fast sender can free its
+/// copies.
 constexpr Position bytes_per_ack = 256 << 10;
-/// Bounds the sender's TCP backlog. If datagrams get more than this many bytes ahead of TCP, the
-/// receiver ignores spare copies. Frames are then acknowledged only as fast as TCP delivers them,
-/// which slows the sender down.
+/// If datagrams get more than this many bytes ahead of TCP, the receiver ignores spare copies. The
+/// sender then slows down to the rate of TCP's path. Otherwise TCP's backlog would grow without
+/// limit and delay the next long frame, which only TCP can carry.
 constexpr Position largest_stream_lag = 32 << 10;
-/// One event, such as the loss of a whole burst, counts as at most this many losses in the circuit
-/// breaker (breaker.h). A single event thus cannot move a healthy link to TCP.
-constexpr int max_losses_per_event = 8;
-/// How long a link counts as lossy after a loss. Also the duration of the back-off that follows
-/// repeated losses (see backs_off_until_).
+/// The duration of Timers::lossy and Timers::backoff.
 constexpr Nanos loss_memory = std::chrono::seconds(5);
-/// The channel backs off if a segment has been lost persistent_losses times and is older than three
-/// timeouts plus congestion_margin. Random loss rarely delays a segment that long. RFC 9002,
-/// section 7.6, has a similar test for persistent congestion.
-constexpr Nanos congestion_margin = std::chrono::milliseconds(10);
-constexpr int persistent_losses = 3;
-/// If a LAN loses at least this fraction of its datagrams, adapt_to_loss() suspects a UDP rate
-/// limiter and tries TCP. The value is high because TCP slows commits if the loss is just random.
-constexpr double policed_loss = 0.3;
-/// How long new frames go over TCP after a datagram loss that does not look random.
-constexpr Nanos stream_preference = std::chrono::seconds(60);
-constexpr Nanos reordering_memory = std::chrono::seconds(30);
-/// Repeated outages indicate congestion collapse only if every path loses at least this fraction.
-constexpr double collapse_loss = 0.3;
+constexpr Nanos tcp_trial = std::chrono::seconds(60);
 
 }  // namespace
 
 void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     const Position begin = std::exchange(position, position + length_bytes + frame.size());
-    reassembly_.add_frame(begin, std::move(frame), carrier_);
-    stream_lags_ = reassembly_.delivered() > position + largest_stream_lag;
-    // If TCP works while datagrams go unanswered, UDP is blocked or throttled. Report that to the
-    // breaker as losses, at most once per packet sent.
-    if (keeps_frames_ && age_of(silent_since_, now) >= stall_time(now) &&
-        std::exchange(outrun_, sent_at_) != sent_at_) {
-        breaker_.note_losses(max_losses_per_event / 2, now);
-        follow_breaker(now);
-    }
-    // Acknowledge immediately after every bytes_per_ack bytes, so that a fast sender can free its
-    // copies of the frames.
+    incoming_.reassembly.add_frame(begin, std::move(frame), carrier_);
+    incoming_.stream_lags = incoming_.reassembly.delivered() > position + largest_stream_lag;
+    // If TCP works while datagrams go unanswered, UDP is blocked or throttled.
+    if (keeps_frames() && age_of(silent_since_, now) >= stall_time(now) &&
+        std::exchange(outrun_, sent_) != sent_)
+        note_losses(4, now);
     schedule_stream_ack(begin / bytes_per_ack != position / bytes_per_ack, now);
 }
 
 void Channel::receive_marker(Position position) {
-    stream_lags_ = false;
-    reassembly_.skip_to(position, carrier_);
+    incoming_.stream_lags = false;
+    incoming_.reassembly.skip_to(position, carrier_);
 }
 
-/// Schedules an acknowledgement for a frame that the peer sent over TCP. If `is_due` is true, the
-/// acknowledgement is not delayed.
+/// Schedules the acknowledgement of a frame from TCP, without a delay if `is_due` is true.
 void Channel::schedule_stream_ack(bool is_due, Nanos now) {
-    const bool was_idle = now > std::exchange(frame_at_, now) + 2 * heartbeat_;
-    if (!paths_.any_is_up() || peer_route_ == Route::tcp_only) return;
-    if (ack_at_ != base::never && !is_due) return;
-    // On an idle link, halve the delay, so that even under congestion the acknowledgement arrives
-    // before the peer sends a probe. A large group has hundreds of idle links, and their probes
-    // would worsen the congestion.
-    const Nanos delay = std::max(ack_delay_for(peer_route_) / (was_idle ? 2 : 1), ack_delay_);
-    ack_at_ = is_due || is_hurried(now) ? now : now + delay;
-    deadline_ = std::min(deadline_, ack_at_);
+    if (!paths_.any_is_up() || incoming_.route == Route::tcp_only) return;
+    if (is_due || timers_.ack.is_stopped())
+        timers_.ack.start(is_due || is_hurried(now) ? now : now + ack_delay(incoming_.route));
 }
 
 bool Channel::receive_packet(std::string_view bytes, Nanos now) {
     const std::optional<Packet> packet = decode(bytes);
     if (!packet || packet->newest > sent_ || packet->delivered > queue_.end()) return false;
-    if (paths_.receive(*packet, now)) note_reordering(now);
-    if (!is_new(packet->number)) return true;
-    // Ignore spare copies (datagram duplicates of TCP frames) while TCP lags far behind.
-    // Acknowledging them would let the peer keep sending faster than TCP's path allows. TCP's
-    // backlog would grow without limit and delay the next long frame, which only TCP can carry.
-    if (stream_lags_ && is_spare_copy(*packet)) return true;
+    paths_.receive(*packet, now);
+    if (const std::uint64_t age = incoming_.newest - packet->number;
+        packet->number <= incoming_.newest &&
+        (age >= replay_window || (incoming_.received >> age & 1) != 0))
+        return true;
+    if (incoming_.stream_lags && is_spare_copy(*packet)) return true;
     if (packet->is_ahead) {
         carrier_.deliver(copy_of(packet->data));
     } else if (!packet->data.empty() &&
-               !reassembly_.add_bytes(packet->position, packet->data, carrier_)) {
+               !incoming_.reassembly.add_bytes(packet->position, packet->data, carrier_)) {
         return true;
     }
     record_arrival(*packet, now);
     apply_acknowledgement(*packet, now);
-    deadline_ = base::long_ago;
+    has_work_ = true;
     return true;
 }
 
-bool Channel::is_new(std::uint64_t number) const {
-    if (number > newest_) return true;
-    return newest_ - number < replay_window && (received_ >> (newest_ - number) & 1) == 0;
-}
-
-/// Returns whether the peer probably sends spare copies (see send_spare_copies()).
 bool Channel::expects_copies() const {
-    return peer_route_ == Route::tcp_first && paths_.peer_uses_several();
+    return incoming_.route == Route::tcp_first && paths_.peer_uses_several();
 }
 
 bool Channel::is_spare_copy(const Packet& packet) const {
@@ -109,89 +74,67 @@ bool Channel::is_spare_copy(const Packet& packet) const {
 }
 
 void Channel::record_arrival(const Packet& packet, Nanos now) {
-    if (packet.number > newest_) {
-        const std::uint64_t step = packet.number - newest_;
-        // A gap in the packet numbers means that a packet was lost, so mark the link as lossy.
-        // Ignore gaps while the peer sends over TCP with spare copies on another path: the missing
-        // packet is probably such a copy, and its loss does not affect TCP's path.
-        if (step > 1 && !expects_copies() && newest_ != 0 && now >= reorders_until_) {
-            lossy_until_ = now + loss_memory;
-            ack_at_ = is_hurried(now) ? now : std::min(ack_at_, now + ack_delay_);
+    if (packet.number > incoming_.newest) {
+        const std::uint64_t step = packet.number - incoming_.newest;
+        // A gap means that a packet was lost. That of a spare copy does not affect TCP's path.
+        if (step > 1 && !expects_copies() && incoming_.newest != 0) {
+            timers_.lossy.start(now + loss_memory);
+            timers_.ack.advance(is_hurried(now) ? now : now + ack_delay());
         }
-        received_ = step < replay_window ? received_ << step : 0;
-        newest_ = packet.number;
-        peer_waits_ |= packet.ack != Packet::Ack::not_needed;
+        incoming_.received = step < replay_window ? incoming_.received << step : 0;
+        incoming_.newest = packet.number;
+        incoming_.owes_ack |= packet.ack != Packet::Ack::not_needed;
         if (packet.is_ahead || packet.data.empty()) {
-            peer_route_ = static_cast<Route>(packet.position);
+            incoming_.route = static_cast<Route>(packet.position);
         } else if (is_spare_copy(packet)) {
-            // Acknowledge a spare copy as if the original frame had arrived over TCP. This also
-            // detects a failure of TCP's path: acknowledgements go out on every path, and a path
-            // that stops delivering them is declared down.
+            // Acknowledge it like the original. This also detects a failure of TCP's path, because
+            // acknowledgements go out on every path.
             schedule_stream_ack(false, now);
         } else if (packet.position > 0) {
-            peer_route_ = Route::datagrams;
+            incoming_.route = Route::datagrams;
         }
     }
-    received_ |= std::uint64_t{1} << (newest_ - packet.number);
-    if (packet.ack == Packet::Ack::soon) ack_at_ = std::min(ack_at_, now + ack_delay_);
-    if (packet.ack == Packet::Ack::immediately) ack_at_ = now;
-}
-
-void Channel::note_reordering(Nanos now) {
-    // The link reorders packets, so the gaps that marked it as lossy may not have been losses.
-    if (now >= reorders_until_) lossy_until_ = prefers_stream_until_ = base::long_ago;
-    reorders_until_ = now + reordering_memory;
+    incoming_.received |= std::uint64_t{1} << (incoming_.newest - packet.number);
+    if (packet.ack == Packet::Ack::soon) timers_.ack.advance(now + ack_delay());
+    if (packet.ack == Packet::Ack::immediately) timers_.ack.start(now);
 }
 
 void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
     const Position before = queue_.acknowledged();
-    const bool was_repeated_by_stream = before < std::min(routed_, queue_.streamed()) &&
-                                        stall_probe_ != 0 && in_flight_segments_ > 0;
-    const std::size_t segments_before = in_flight_segments_;
-    reported_delivered_ = std::max(reported_delivered_, packet.delivered);
+    const std::size_t in_flight = window_.in_flight();
+    const bool was_repeated_by_stream =
+        before < std::min(routed_, queue_.streamed()) && stall_probe_ != 0 && in_flight > 0;
     queue_.acknowledge(packet.delivered);
     settle_arrivals(packet, now);
     if (queue_.acknowledged() > before) {
-        // If TCP has delivered frames whose datagrams are still missing, UDP may be blocked.
-        if (was_repeated_by_stream && in_flight_segments_ == segments_before && is_lossy(now))
-            breaker_.note_losses(max_losses_per_event, now);
         next_ = std::max(next_, queue_.acknowledged());
         routed_ = std::max(routed_, next_);
         stall_probe_ = stream_failures_ = 0;
-        stalled_since_ = probe_at_ = base::never;
+        stalled_since_ = base::never;
+        timers_.probe.stop();
+        // If TCP has delivered frames whose datagrams are still missing, UDP may be throttled.
+        if (was_repeated_by_stream && window_.in_flight() == in_flight && is_lossy(now))
+            note_losses(8, now);
     }
-    if (packet.newest <= confirmed_) return follow_breaker(now);
+    if (packet.newest <= confirmed_) return;
     confirmed_ = packet.newest;
     const Nanos silence = age_of(silent_since_, now);
-    const bool was_silent = silence >= stall_time(now) && breaker_.is_closed();
-    if (was_silent) {
-        outage_ended_at_ = now;
-        breaker_.note_outage(silence, 3 * heartbeat_, paths_.all_lose(collapse_loss), now);
-    }
+    const bool was_silent = silence >= stall_time(now) && !breaker_.is_open(now);
     silent_since_ = confirmed_ < awaited_ ? now : base::never;
-    // The peer has responded, so cancel the scheduled probe. Keep it only if TCP frames are
-    // unacknowledged and no probe has followed them yet. That probe is needed to find out whether
-    // TCP has lost them (see is_overtaken below).
-    if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames_) probe_at_ = base::never;
-    if (breaker_.is_closed()) keeps_frames_ = !is_suspended_;
+    // Keep the probe only if it is the first after unacknowledged TCP frames (see is_overtaken).
+    if (!waits_for_stream() || stall_probe_ != 0 || !keeps_frames()) timers_.probe.stop();
+    if (state_ == State::fallback && !breaker_.is_open(now)) state_ = State::active;
 
     speed_.measure(paths_.of_stream(), now);
     detect_losses(now);
     // stall_probe_ was sent after the stalled TCP frames. If it or a later packet has reached the
     // peer before them, assume that TCP has lost the frames, and resend them as datagrams.
     const bool is_overtaken = stall_probe_ != 0 && confirmed_ >= stall_probe_;
-    if (speed_.is_congested(now) && LinkSpeed::has_queue(paths_.fastest()) &&
-        !size_.has_black_hole(now)) {
-        // The link is congested, so leave retransmission to TCP. Sending the same frames as
-        // datagrams too would halve the link's useful throughput.
-        if (routed_ <= queue_.streamed()) routed_ = next_;
-    } else if ((is_overtaken || !lost_.empty()) && waits_for_stream() && breaker_.is_closed()) {
+    if ((is_overtaken || !lost_.empty()) && waits_for_stream() && keeps_frames()) {
         routed_ = std::max(routed_, queue_.repairable_end());
-        if (next_ < routed_ && route(now) == Route::tcp_first) lossy_until_ = now + loss_memory;
         if (is_overtaken && next_ == queue_.acknowledged() && next_ < routed_)
-            prefers_stream_until_ = base::long_ago;
+            timers_.throttled.stop();
     }
-    if (breaker_.wants_trial(now) && confirmed_ >= awaited_) probe_at_ = now;
     if (was_silent) carrier_.restored(silence);
 }
 
@@ -199,108 +142,68 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
 void Channel::settle_arrivals(const Packet& packet, Nanos now) {
     for (Sent& sent : sent_packets_) {
         if (sent.number > packet.newest) break;
-        if (sent.state == Sent::State::arrived) continue;
+        if (sent.has_arrived) continue;
         const Segment& segment = sent.segment;
-        const std::uint64_t distance = packet.newest - sent.number;
-        const bool has_arrived = distance < replay_window
-                                     ? (packet.received >> distance & 1) != 0
-                                     : segment.size > 0 && segment.ahead.size() == 0 &&
-                                           segment.position + segment.size <= packet.delivered;
-        if (!has_arrived) continue;
-        if (std::exchange(sent.state, Sent::State::arrived) == Sent::State::lost) {
-            note_reordering(now);
-            size_.note_arrival(sent.lost_bytes);
-        }
-        paths_.credit(segment.size + sent.copied_bytes);
-        if (sent.is_trial) breaker_.note_trial(true, now);
-        if (segment.size > 0 || streams_new_frames(now)) breaker_.note_delivery();
+        const std::uint64_t age = packet.newest - sent.number;
+        sent.has_arrived = age < replay_window
+                               ? (packet.received >> age & 1) != 0
+                               : segment.size > 0 && segment.ahead.size() == 0 &&
+                                     segment.position + segment.size <= packet.delivered;
+        if (!sent.has_arrived) continue;
+        // While TCP carries the frames, packets with data are too rare to measure the loss rate.
+        if (segment.size > 0 || prefers_tcp(now)) window_.note_delivery();
         if (segment.size == 0) continue;
         size_.note_arrival(segment.size);
-        in_flight_bytes_ -= max_header_bytes + std::exchange(sent.segment, {}).size;
-        --in_flight_segments_;
+        window_.remove(std::exchange(sent.segment, {}).size);
     }
 }
 
-/// Returns whether `sent` may still be queued in the network, even if later packets have arrived.
-/// That is possible if `sent` took only one path, and the later packets arrived on other paths.
-bool Channel::may_be_queued(const Sent& sent) const {
-    if (!sent.only_path) return false;
-    const Path& path = paths()[*sent.only_path];
-    return path.state == PathState::up &&
-           static_cast<std::int32_t>(sent.sequence - path.confirmed) > 0;
-}
-
-/// Handles the loss of the packet that carried `segment` at `sent_at`.
-void Channel::adapt_to_loss(Segment& segment, Nanos sent_at, Nanos now) {
-    lossy_until_ = now + loss_memory;
-    // Back off if `segment` was lost several times and is long overdue, which suggests a rate
-    // limiter. Do not extend a back-off that is in progress: backing off itself makes segments
-    // overdue, so random loss could keep it going forever.
-    if (++segment.losses >= persistent_losses && now >= backs_off_until_ &&
-        now - segment.first_sent_at > 3 * paths_.fastest().timeout() + congestion_margin)
-        backs_off_until_ = now + loss_memory;
-    // Treat the loss as random if there is no sign of another cause. On a LAN, heavy loss suggests
-    // a rate limiter. On a slow link, queueing delay suggests congestion.
-    const bool looks_random =
-        (is_hurried(now) && !paths_.all_lose(policed_loss)) ||
-        (speed_.is_slow(now) && !LinkSpeed::has_queueing_delay(paths_.fastest()));
-    // Try TCP for new frames, in case the network limits only UDP or the datagrams overload it. Do
-    // not try if the loss is random: TCP would lose packets too, and a frame would stall.
-    if (!looks_random && sent_at >= outage_ended_at_ && now >= may_prefer_stream_at_)
-        prefers_stream_until_ = may_prefer_stream_at_ = now + stream_preference;
-}
-
-/// Declares a packet lost if the peer has received a later packet and a waiting time has passed.
-/// The wait starts when the packet is sent, and normally lasts 9/8 of a round trip (RFC 9002,
-/// section 6.1.2). On a link that reorders packets, the wait is a little over Path::timeout(), so
-/// that late packets have time to arrive.
+/// Declares a packet lost if the peer has received a later one, and 9/8 of a round trip have passed
+/// since it was sent (RFC 9002, section 6.1.2).
 void Channel::detect_losses(Nanos now) {
     const Path& path = paths_.fastest();
-    const Nanos threshold = now < reorders_until_
-                                ? path.timeout() + path.round_trip / 4
-                                : std::max(path.round_trip, path.latest_round_trip) * 9 / 8;
-    loss_at_ = base::never;
+    const Nanos threshold = std::max(path.round_trip, path.latest_round_trip) * 9 / 8;
+    timers_.loss.stop();
     int losses = 0;
-    int losses_in_outage = 0;
-    for (Sent& sent : sent_packets_) {
-        if (sent.number >= confirmed_) break;
-        if (sent.state != Sent::State::in_flight || may_be_queued(sent)) continue;
+    for (; !sent_packets_.empty() && sent_packets_.front().number <= confirmed_;
+         sent_packets_.pop_front()) {
+        Sent& sent = sent_packets_.front();
+        if (sent.has_arrived) continue;
         if (now < sent.at + threshold) {
-            loss_at_ = sent.at + threshold;
+            timers_.loss.start(sent.at + threshold);
             break;
         }
-        sent.state = Sent::State::lost;
-        if (sent.is_trial) breaker_.note_trial(false, now);
-        Segment segment = std::exchange(sent.segment, {});
-        sent.lost_bytes = segment.size;
-        if (segment.size == 0 && !sent.is_trial && sent.copied_bytes == 0) size_.note_loss(0, now);
-        if (segment.size == 0) continue;
-        in_flight_bytes_ -= max_header_bytes + segment.size;
-        --in_flight_segments_;
-        adapt_to_loss(segment, sent.at, now);
-        ++(sent.at < outage_ended_at_ ? losses_in_outage : losses);
-        // size_ infers an MTU black hole from the loss of long packets. Skip losses with another
-        // cause: an outage drops all packets, and a full queue drops long packets first.
-        if (sent.at >= outage_ended_at_ &&
-            !(speed_.is_congested(now) && LinkSpeed::has_queue(path)))
-            size_.note_loss(segment.size, now);
-        // Resend a frame from send_ahead() for one heartbeat interval at most. After that, the next
-        // heartbeat supersedes it.
-        const bool is_current =
-            now < segment.first_sent_at + heartbeat_ && lost_.size() < replay_window;
-        if (is_current || segment.ahead.size() == 0) lost_.push_back(std::move(segment));
+        size_.note_loss(sent.segment.size, now);
+        if (sent.segment.size == 0) continue;
+        ++losses;
+        handle_loss(std::move(sent.segment), now);
     }
-    // Keep the record of a lost packet while a late acknowledgement could still cover it.
-    const auto is_settled = [&](const Sent& sent) {
-        return sent.state == Sent::State::arrived ||
-               (sent.state == Sent::State::lost && sent.number + replay_window <= confirmed_);
-    };
-    while (!sent_packets_.empty() && is_settled(sent_packets_.front())) sent_packets_.pop_front();
-    // Cap the counts, so that a single burst cannot trip the breaker. Losses during an outage count
-    // even less, because falling back to TCP would not have helped.
-    breaker_.note_losses(std::min(losses, max_losses_per_event) + std::min(losses_in_outage, 2),
-                         now);
-    follow_breaker(now);
+    note_losses(losses, now);
+}
+
+void Channel::handle_loss(Segment segment, Nanos now) {
+    window_.remove(segment.size);
+    timers_.lossy.start(now + loss_memory);
+    // Random loss rarely delays a segment this long (compare RFC 9002, section 7.6). Do not extend
+    // a back-off: it makes segments overdue itself, so random loss could keep it going forever.
+    const Nanos age = now - segment.first_sent_at;
+    if (++segment.losses >= 3 && !timers_.backoff.is_running(now) &&
+        age > 3 * paths_.fastest().timeout() + std::chrono::milliseconds(10))
+        timers_.backoff.start(now + loss_memory);
+    // Do not try TCP if the loss seems random: it would lose packets too, and a frame would stall.
+    if (!is_hurried(now) && !timers_.tcp_tried.is_running(now)) {
+        timers_.throttled.start(now + tcp_trial);
+        timers_.tcp_tried.start(now + tcp_trial);
+    }
+    // The next heartbeat supersedes a frame from send_ahead().
+    if (segment.ahead.size() == 0 || (age < heartbeat_ && lost_.size() < replay_window))
+        lost_.push_back(std::move(segment));
+}
+
+void Channel::note_losses(int count, Nanos now) {
+    if (!window_.note_losses(count)) return;
+    breaker_.trip(now);
+    stop_keeping(now);
 }
 
 }  // namespace quorate::channel

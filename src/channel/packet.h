@@ -29,6 +29,9 @@ inline constexpr std::size_t length_bytes = 2;
 /// A sender puts data into packets only up to this many bytes past the last frame that the receiver
 /// has acknowledged. This bounds the receiver's reassembly buffer.
 inline constexpr std::size_t receive_window = 64 << 10;
+/// The number of recent packets that one acknowledgement covers (the bits of Packet::received). The
+/// receiver drops older packets, because it cannot distinguish them from replays.
+inline constexpr std::uint64_t replay_window = 64;
 
 /// The receiver's measurements of one of the sender's paths.
 struct PathReport {

@@ -18,16 +18,6 @@ constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
 constexpr Nanos loss_half_life = std::chrono::seconds(5);
 constexpr Nanos minimum_period = std::chrono::seconds(15);
 constexpr double total_loss = 65535;
-/// The bytes that a packet adds to its data: Ethernet, IP and UDP headers (42), datagram_overhead,
-/// and a Packet header with one PathReport (61).
-constexpr std::size_t wire_overhead = 42 + datagram_overhead + 61;
-/// The number of bytes that a path may send for each byte that the peer acknowledges. It is above 1
-/// to allow for retransmissions under heavy loss.
-constexpr double tokens_per_delivered_byte = 3;
-constexpr double least_bytes_per_second = 2000;
-/// The bytes that Path::reserve gains per heartbeat interval: enough for a heartbeat, its
-/// retransmission and a few probes.
-constexpr double reserve_per_heartbeat = 1200;
 
 std::uint32_t wrapped_us(Nanos time) {
     return static_cast<std::uint32_t>(time / std::chrono::microseconds(1));
@@ -73,19 +63,9 @@ bool Paths::any_is_up() const {
     return std::ranges::count(all(), PathState::up, &Path::state) > 0;
 }
 
-bool Paths::several_are_up() const {
-    return std::ranges::count(all(), PathState::up, &Path::state) > 1;
-}
-
 bool Paths::peer_uses_several() const {
     return std::ranges::count_if(incoming_, [](const Arrivals& from) { return from.number > 0; }) >
            1;
-}
-
-bool Paths::has_lossless_alternative() const {
-    return several_are_up() && std::ranges::any_of(all(), [](const Path& path) {
-               return path.state == PathState::up && path.loss < 0.005;
-           });
 }
 
 bool Paths::all_lose(double fraction) const {
@@ -126,40 +106,11 @@ const Path& Paths::fastest() const {
     return best != nullptr ? *best : outgoing_[0];
 }
 
-void Paths::refill(Nanos heartbeat, Nanos now) {
-    const double seconds = std::min(std::chrono::duration<double>(heartbeat).count(), 0.5);
-    for (Path& path : std::span(outgoing_).first(count_)) {
-        path.bucket.refill(least_bytes_per_second, now);
-        path.reserve.refill(reserve_per_heartbeat / seconds, now);
-    }
-}
-
-void Paths::credit(std::size_t data_bytes) {
-    // An acknowledgement does not show which path delivered the packet, so credit each path in
-    // proportion to its reported delivery rate.
-    double least_loss = 0.99;
-    for (const Path& path : all()) {
-        if (path.state == PathState::up) least_loss = std::min(least_loss, path.loss);
-    }
-    const double tokens =
-        tokens_per_delivered_byte * static_cast<double>(wire_overhead + data_bytes);
-    for (Path& path : std::span(outgoing_).first(count_)) {
-        if (path.state == PathState::up)
-            path.bucket.add(tokens * (1 - path.loss) / (1 - least_loss));
-    }
-}
-
-bool Paths::has_tokens(TokenBucket Path::*source) const {
-    return std::ranges::any_of(all(), [source](const Path& path) {
-        return path.state == PathState::up && (path.*source).has_tokens();
-    });
-}
-
 std::optional<std::size_t> Paths::beside_stream() const {
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < count_; ++i) {
         const Path& path = outgoing_[i];
-        if (i != stream_path_ && path.state == PathState::up && path.bucket.has_tokens() &&
+        if (i != stream_path_ && path.state == PathState::up &&
             (!best || path.loss < outgoing_[*best].loss))
             best = i;
     }
@@ -168,8 +119,6 @@ std::optional<std::size_t> Paths::beside_stream() const {
 
 void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
                  std::optional<std::size_t> only_path) {
-    const std::size_t bytes = wire_overhead + packet.data.size();
-    const bool may_use_reserve = packet.is_ahead || packet.data.empty();
     packet.sent_us = wrapped_us(now);
     for (std::size_t i = 0; i < max_paths; ++i) {
         const Arrivals& from = incoming_[i];
@@ -185,9 +134,6 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
         if (any_up && path.state == PathState::down && now < path.sent_at + down_path_interval)
             continue;
         if (only_path && i != *only_path) continue;
-        const bool is_paid =
-            path.bucket.take(bytes) || (may_use_reserve && path.reserve.take(bytes));
-        if (!is_paid) continue;
         path.sent_at = now;
         const std::uint32_t unconfirmed = ++path.sent - path.confirmed;
         if (unconfirmed >= doubtful_after && path.down_at == base::never)
@@ -199,15 +145,15 @@ void Paths::send(Packet& packet, Carrier& carrier, Nanos now,
     }
 }
 
-bool Paths::receive(const Packet& packet, Nanos now) {
+void Paths::receive(const Packet& packet, Nanos now) {
     Arrivals& from = incoming_[packet.path];
     if (packet.number <= from.number) {
         // If this late packet was counted as lost, remove it from the loss count.
         const std::uint32_t age = from.sequence - packet.sequence;
-        if (age >= 64 || (from.missing >> age & 1) == 0) return false;
+        if (age >= 64 || (from.missing >> age & 1) == 0) return;
         from.missing ^= std::uint64_t{1} << age;
         from.missed = std::max(from.missed - 1, 0.0);
-        return true;
+        return;
     }
     if (now >= from.decay_at) {
         from.decay_at = now + loss_half_life;
@@ -226,7 +172,6 @@ bool Paths::receive(const Packet& packet, Nanos now) {
     from.clock_offset_us = packet.sent_us - wrapped_us(now);
     for (std::size_t i = 0; i < std::min<std::size_t>(packet.report_count, count_); ++i)
         apply_report(outgoing_[i], packet.reports[i], now);
-    return false;
 }
 
 }  // namespace quorate::channel

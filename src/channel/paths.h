@@ -10,7 +10,6 @@
 #include <span>
 
 #include "channel/carrier.h"
-#include "channel/token_bucket.h"
 #include "quorate/path_status.h"
 
 namespace quorate::channel {
@@ -28,10 +27,6 @@ struct Path {
     std::uint32_t confirmed = 0;  ///< the highest sequence number that the peer has reported
     Nanos sent_at = base::long_ago;
     Nanos down_at = base::never;
-    /// Limits the send rate on this path. It is refilled in proportion to the acknowledged bytes.
-    TokenBucket bucket{48 << 10};
-    /// Lets heartbeats, acknowledgements and probes be sent while `bucket` is empty.
-    TokenBucket reserve{8 << 10};
 
     /// Returns how long to wait for an acknowledgement, excluding any time for which the peer
     /// deliberately delays it.
@@ -48,11 +43,8 @@ public:
 
     std::span<const Path> all() const { return std::span(outgoing_).first(count_); }
     bool any_is_up() const;
-    bool several_are_up() const;
     /// Returns whether the peer's packets have arrived on more than one path.
     bool peer_uses_several() const;
-    /// Returns whether several paths are up, and one of them loses under 0.5% of its packets.
-    bool has_lossless_alternative() const;
     /// Returns whether every path that is up loses at least `fraction` of its packets.
     bool all_lose(double fraction) const;
     void set_stream_path(std::size_t path) { stream_path_ = path; }
@@ -66,28 +58,16 @@ public:
     /// Returns the path that is up and has the shortest round trip, or else the first path.
     const Path& fastest() const;
 
-    /// Refills each path's token buckets for the time that has passed since the last call.
-    /// `heartbeat` is the heartbeat interval, which determines the refill rate of Path::reserve.
-    void refill(Nanos heartbeat, Nanos now);
-    /// Adds tokens to the paths' buckets for an acknowledged packet with `data_bytes` of data.
-    void credit(std::size_t data_bytes);
-    /// Returns whether any path that is up has tokens in `source`: Path::bucket or Path::reserve.
-    bool has_tokens(TokenBucket Path::*source) const;
-
     /// Adds a PathReport about each incoming path to `packet`, and sends a copy on every outgoing
-    /// path, or only on `only_path` if that is set.
-    ///
-    /// Skips a path that has reached its rate limit. While any path is up, the paths that are down
+    /// path, or only on `only_path` if that is set. While any path is up, the paths that are down
     /// get only an occasional copy, as a probe.
     void send(Packet& packet, Carrier& carrier, Nanos now,
               std::optional<std::size_t> only_path = std::nullopt);
-    /// Returns the least lossy path other than that of the TCP connection. Considers only paths
-    /// that are up and within their rate limit (Path::bucket). Returns nullopt if there is none.
+    /// Returns the least lossy path that is up, other than that of the TCP connection, if any.
     std::optional<std::size_t> beside_stream() const;
     /// Records the arrival of `packet` on its path, and applies its PathReports. Call it even if
-    /// the same packet has already arrived on another path. Returns true if the path has reordered
-    /// packets: a later packet arrived on the same path first.
-    bool receive(const Packet& packet, Nanos now);
+    /// the same packet has already arrived on another path.
+    void receive(const Packet& packet, Nanos now);
 
     void check_invariants() const;  ///< Defined in tests/invariants.
 

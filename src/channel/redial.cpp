@@ -20,11 +20,6 @@ bool is_much_worse(double loss, double other) {
     return loss > 3 * other + 0.01;
 }
 
-/// Returns the loss of a path as measured by datagrams or by TCP, whichever is higher.
-double loss_of(const Channel& channel, std::size_t path, const DialHistory& history, Nanos now) {
-    return std::max(channel.paths()[path].loss, history.stream_loss.fraction(path, now));
-}
-
 /// Sets how long the next connection must wait before it too may move off a lossy path. The wait
 /// grows fourfold with each move that closely follows another.
 void note_move_off_lossy_path(DialHistory& history, Nanos now) {
@@ -35,15 +30,13 @@ void note_move_off_lossy_path(DialHistory& history, Nanos now) {
 }
 }  // namespace
 
-std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current,
-                                       const DialHistory& history, Nanos now) {
+std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current) {
     const auto paths = channel.paths();
-    const auto loss = [&](std::size_t path) { return loss_of(channel, path, history, now); };
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < paths.size(); ++i) {
         if (paths[i].state != PathState::up) continue;
-        if (!best || is_much_worse(loss(*best), loss(i)) ||
-            (i == current && loss(*best) > loss(i) + 0.005))
+        if (!best || is_much_worse(paths[*best].loss, paths[i].loss) ||
+            (i == current && paths[*best].loss > paths[i].loss + 0.005))
             best = i;
     }
     return best;
@@ -71,8 +64,7 @@ bool decide_redial(const Channel& channel, const ConnectionState& connection, st
     // the link would then redial constantly.
     const bool is_lossy = state == PathState::up && connection.is_open &&
                           now >= connection.open_since + history.lossy_hold_off &&
-                          is_much_worse(loss_of(channel, connection.path, history, now),
-                                        loss_of(channel, best_path, history, now));
+                          is_much_worse(paths[connection.path].loss, paths[best_path].loss);
     const bool is_slow = is_lossy || (connection.is_restored && connection.is_retransmitting);
     if ((connection.is_restored && !connection.is_connected) || (has_progressed && is_slow)) {
         history.redialled_at_position = channel.acknowledged();

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "channel/stream_loss.h"
+#include "channel/carrier.h"
 
 namespace quorate::channel {
 
@@ -16,7 +16,6 @@ struct DialHistory {
     std::optional<Position> redialled_at_position;
     /// True if datagrams have worked on the connection's path. The link clears it when it dials.
     bool path_was_up = false;
-    StreamLoss stream_loss;
     Nanos left_lossy_path_at = base::long_ago;
     /// The minimum age of a connection before it moves off a lossy path.
     Nanos lossy_hold_off{};
@@ -44,8 +43,7 @@ struct ConnectionState {
 /// Returns the best path for a connection that now uses path `current`, or nullopt if no path is
 /// up. Prefers the lowest-numbered path that is up, unless another path has clearly less loss.
 /// Hysteresis keeps a connection from alternating between similar paths.
-std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current,
-                                       const DialHistory& history, Nanos now);
+std::optional<std::size_t> choose_path(const Channel& channel, std::size_t current);
 
 /// Returns true if the link must abort its connection and dial `best_path`, the result of
 /// choose_path(). Updates `history`.

@@ -40,7 +40,7 @@ void Paths::check_invariants() const {
 
 void Channel::check_invariants() const {
     queue_.check_invariants();
-    reassembly_.check_invariants();
+    incoming_.reassembly.check_invariants();
     paths_.check_invariants();
 
     QUORATE_CHECK(queue_.acknowledged() <= next_ && next_ <= routed_ && routed_ <= queue_.end() &&
@@ -48,30 +48,26 @@ void Channel::check_invariants() const {
                   "Channel: the bytes that wait for datagrams are in the queue");
     QUORATE_CHECK(queued_frames_ > 0 || std::max(routed_, queue_.streamed()) == queue_.end(),
                   "Channel: the last frame waits for transmit(), or has a transport");
-    QUORATE_CHECK(!keeps_frames_ || !is_suspended_, "Channel: a suspended channel keeps no frames");
-    QUORATE_CHECK(keeps_frames_ || (kept_bytes() == 0 && in_flight_segments_ == 0 &&
-                                    lost_.empty() && !is_redialling_),
-                  "Channel: after the fallback to TCP, no frame depends on datagrams");
     QUORATE_CHECK(
-        stalled_since_ == base::never || (keeps_frames_ && queue_.acknowledged() < queue_.end()),
+        keeps_frames() || (kept_bytes() == 0 && window_.in_flight() == 0 && lost_.empty()),
+        "Channel: after the fallback to TCP, no frame depends on datagrams");
+    QUORATE_CHECK(
+        stalled_since_ == base::never || (keeps_frames() && queue_.acknowledged() < queue_.end()),
         "Channel: only an unacknowledged frame can stall");
     QUORATE_CHECK(std::max({confirmed_, awaited_, last_data_, stall_probe_}) <= sent_,
                   "Channel: every recorded packet number belongs to a sent packet");
     QUORATE_CHECK(silent_since_ == base::never || confirmed_ < awaited_,
                   "Channel: the peer counts as silent only while it owes an acknowledgement");
-    QUORATE_CHECK((newest_ != 0) == (received_ % 2 == 1),
+    QUORATE_CHECK((incoming_.newest != 0) == (incoming_.received % 2 == 1),
                   "Channel: the bitmap of received packets includes the newest one");
 
-    std::size_t segments = 0;
     std::size_t bytes = 0;
     for (const Sent& sent : sent_packets_) {
         if (sent.segment.size == 0) continue;
-        QUORATE_CHECK(sent.state == Sent::State::in_flight,
-                      "Channel: only a packet in flight holds a segment");
-        ++segments;
+        QUORATE_CHECK(!sent.has_arrived, "Channel: only a packet in flight holds a segment");
         bytes += max_header_bytes + sent.segment.size;
     }
-    QUORATE_CHECK(segments == in_flight_segments_ && bytes == in_flight_bytes_,
+    QUORATE_CHECK(bytes == window_.in_flight(),
                   "Channel: the window counts exactly the segments in flight");
 }
 

@@ -168,15 +168,6 @@ TEST(TcpPath, RarelyChangesBetweenEquallyLossyLans) {
     }
 }
 
-TEST(TcpPath, RetriesALanThatLosesOnlyTcpOnceAMinute) {
-    base::Random random(1);
-    const int dials = count_dials(1, [&](const Packet& packet) {
-        return packet.lan == 0 && !packet.is_datagram && random.one_in(20);
-    });
-    EXPECT_GE(dials, 1);
-    EXPECT_LE(dials, 4);
-}
-
 TEST(TcpPath, BacksOffIfTheLosslessLanBlocksTcp) {
     base::Random random(1);
     const int dials = count_dials(1, [&](const Packet& packet) {

@@ -54,7 +54,7 @@ void PeerChannel::attach(OutgoingStream& stream, const base::PublicKey& key) {
     std::vector<io::OutgoingFrame> unsent = take_data_frames(stream);
     const bool has_positions = std::exchange(stream_, &stream) != nullptr;
     if (std::exchange(link_key_, key) != key) receive_keys_.clear();
-    channel_.set_packet_limit(packet_limit_of(stream.socket()), host_.now);
+    channel_.set_packet_limit(packet_limit_of(stream.socket()));
     send_offer(true);
     if (has_positions) {
         channel_.connected(unsent, host_.now);

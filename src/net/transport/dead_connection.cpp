@@ -5,8 +5,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
-#include <cstddef>
 
 namespace quorate::net {
 
@@ -43,20 +41,6 @@ bool is_retransmitting(int socket) {
     socklen_t size = sizeof info;
     return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
            info.tcpi_retransmits > 0;
-}
-
-channel::SegmentCounts count_segments(int socket) {
-    // Read the kernel's tcp_info as an array of 32-bit words, because glibc's struct ends before
-    // tcpi_data_segs_out, and <linux/tcp.h> conflicts with <netinet/tcp.h>. The indices of the two
-    // fields are the same on all architectures.
-    constexpr std::size_t total_retrans = 25;
-    constexpr std::size_t data_segs_out = 39;
-    static_assert(offsetof(tcp_info, tcpi_total_retrans) == total_retrans * sizeof(std::uint32_t));
-    std::array<std::uint32_t, data_segs_out + 1> info{};
-    socklen_t size = sizeof info;
-    if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, info.data(), &size) != 0 || size != sizeof info)
-        return {};
-    return {.sent = info[data_segs_out], .retransmitted = info[total_retrans]};
 }
 
 void abort_connection(int socket) {

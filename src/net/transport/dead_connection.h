@@ -5,16 +5,12 @@
 // data will eventually be read. These functions are thread-safe and never block.
 #pragma once
 
-#include "channel/stream_loss.h"
-
 namespace quorate::net {
 
 /// Returns true if the connection is established but its retransmissions or probes go unanswered.
 bool is_dead_connection(int socket);
 /// Returns whether a retransmission timeout has expired since the last acknowledgement.
 bool is_retransmitting(int socket);
-/// Returns the connection's counters, or zeros if the kernel lacks them (before Linux 4.6).
-channel::SegmentCounts count_segments(int socket);
 
 /// Shuts the connection down, and makes closing it discard unsent data. That data could otherwise
 /// arrive much later, after frames that were sent over the next connection.

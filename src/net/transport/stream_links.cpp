@@ -325,7 +325,6 @@ void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos
             link.heard = true;
             link.tried = link.rounds = 0;
             link.open_since = now;
-            link.stream_loss.connected();
             if (opened_in_.size() >= limits_.links) opened_in_.clear();
             opened_in_[link.endpoint] = now - link.dialled_at;
             link.timed_out = false;
@@ -535,15 +534,12 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
     });
 }
 
-/// Redials each dead connection. If a peer has several paths, also samples TCP's retransmission
-/// counters, so that choose_path() can move the connection off a lossy path.
+/// Redials each dead connection.
 void StreamLinks::check_connections(base::Nanos now) {
     dead_check_at_ = now + dead_check_interval;
     for_each([this, now](Link& link) {
         if (!link.stream.is_open()) return;
         if (link.peer != nullptr && !link.further.empty() && !link.is_reverse) {
-            link.stream_loss.update(link.peer->channel(), link.path_of(link.at),
-                                    count_segments(link.stream.socket()), now);
             // If a path is down, choose the source addresses again: a routing change may have made
             // the old choice unusable.
             const auto paths = link.peer->channel().paths();

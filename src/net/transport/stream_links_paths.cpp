@@ -100,7 +100,7 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
     const bool may_be_stalled = is_restored || channel.loses_only_long_packets(now);
     if (channel.paths().size() < 2 && !may_be_stalled) return;
     link.peer->channel().set_stream_path(link.path_of(link.at));
-    const auto best_path = channel::choose_path(channel, link.path_of(link.at), link, now);
+    const auto best_path = channel::choose_path(channel, link.path_of(link.at));
     std::size_t best = 0;
     while (best < link.addresses.size() && link.path_of(best) != best_path) ++best;
     if (best == link.addresses.size()) return;
@@ -120,7 +120,7 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
     link.search.start_again();
     link.ahead.reset();
     redial(link, now);
-    link.peer->channel().redialled(now);
+    link.peer->channel().redialled();
     deadline_ = std::min(deadline_, channel.deadline());
 }
 

@@ -153,7 +153,6 @@ void PacketLink::check_connection() {
                      now() >= second_dialled_at_ + longest_dial_time) ||
                     second_->state() > TcpConnection::State::open))
         std::exchange(second_, nullptr)->abort(true);
-    history_.stream_loss.update(channel_, lan_, connection_->segment_counts(), now());
     if (!connection_->is_dead()) return;
     channel_.stream_failed(now());
     hang_up();
@@ -164,7 +163,7 @@ void PacketLink::check_connection() {
 void PacketLink::choose_network() {
     const bool is_restored = std::exchange(is_restored_, false);
     channel_.set_stream_path(lan_);
-    const auto best = channel::choose_path(channel_, lan_, history_, now());
+    const auto best = channel::choose_path(channel_, lan_);
     if (!best) return;
     const bool is_connected = connection_ && connection_->state() != TcpConnection::State::dialling;
     const channel::ConnectionState state{
@@ -176,7 +175,7 @@ void PacketLink::choose_network() {
         .is_retransmitting = is_connected && connection_->is_retransmitting()};
     if (!channel::decide_redial(channel_, state, *best, history_, now())) return;
     hang_up();
-    channel_.redialled(now());
+    channel_.redialled();
     lan_ = *best;
     dial_at_ = now();
 }
@@ -185,11 +184,10 @@ void PacketLink::open() {
     is_open_ = true;
     open_since_ = now();
     check_at_ = now() + dead_connection_check;
-    history_.stream_loss.connected();
     if (connection_->state() == TcpConnection::State::open) opened_in_ = now() - dial_at_;
     failed_dials_ = refusals_ = 0;
     pause_ = first_dial_pause;
-    channel_.set_packet_limit(connection_->segment_bytes() - channel::datagram_overhead, now());
+    channel_.set_packet_limit(connection_->segment_bytes() - channel::datagram_overhead);
     send_offer();
     std::vector<base::OutgoingFrame> unsent = std::exchange(unsent_, {});
     channel_.connected(unsent, now());

@@ -118,7 +118,6 @@ void TcpConnection::transmit() {
 void TcpConnection::send(Segment& segment) {
     segment.sent_at = last_sent_at_ = now();
     segment.is_retransmitted = segment.sent_as != 0;
-    retransmissions_ += segment.is_retransmitted ? 1 : 0;
     segment.sent_as = ++transmissions_;
     segment.is_lost = false;
     --credit_;

@@ -15,7 +15,6 @@
 #include <memory>
 #include <string>
 
-#include "channel/stream_loss.h"
 #include "testing/sim/network.h"
 
 namespace quorate::sim {
@@ -54,9 +53,6 @@ public:
     std::size_t segment_bytes() const { return segment_bytes_; }
     Life receiver() const { return receiver_; }
     Nanos written_at() const { return written_at_; }
-    channel::SegmentCounts segment_counts() const {
-        return {static_cast<std::uint32_t>(transmissions_), retransmissions_};
-    }
     bool is_retransmitting() const { return timeouts_ > 0; }
     /// Returns whether retransmissions have gone unanswered for so long that
     /// net::is_dead_connection() would return true.
@@ -121,7 +117,6 @@ private:
     std::uint64_t written_ = 0;
     std::uint64_t sent_ = 0;
     std::uint64_t transmissions_ = 0;
-    std::uint32_t retransmissions_ = 0;
     std::uint64_t arrivals_ = 0;
     std::uint64_t received_ = 0;  ///< the receiver has all bytes before this stream offset
     Nanos echo_{};  ///< the timestamp that the receiver echoes (TS.Recent in RFC 7323)

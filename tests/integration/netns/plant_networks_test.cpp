@@ -278,25 +278,6 @@ TEST_F(PlantNetworks, TcpLeavesALossyLan) {
                  [&] { return counted(follower, "spare") > before; });
 }
 
-// No datagram is dropped, so only TCP's own retransmissions reveal the loss.
-TEST_F(PlantNetworks, TcpLeavesASlowLanOnWhichItRetransmits) {
-    create({.lans = 2, .bulk_bytes = 2000, .has_cables = true});
-    lans().cables().set({.delay_ms = 5});
-    for (std::size_t host = 0; host < hosts; ++host)
-        count(host, "spare", "ip daddr 10.97.1.0/24 ip protocol tcp meta length > 1400");
-    const std::size_t follower = (start_healthy() + 1) % hosts;
-    std::uint64_t before = 0;
-    Plant::await("TCP to use only the first LAN", [&] {
-        before = counted(follower, "spare");
-        await_commits();
-        return counted(follower, "spare") == before;
-    });
-    lans().drop({Lans::whole_lan(0) + " ip protocol tcp " + Lans::random_loss(8)});
-    Plant::await("TCP segments on the second LAN",
-                 [&] { return counted(follower, "spare") > before; });
-    expect_undisturbed();
-}
-
 TEST_F(PlantNetworks, DoctorWarnsOfTwoInterfacesInOneSubnet) {
     create({.lans = 2});
     lans().run(0, "ip address add 10.97.0.101/24 dev eth1");
