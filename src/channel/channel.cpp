@@ -99,6 +99,8 @@ void Channel::send(base::OutgoingFrame frame, Nanos now) {
     queue_.push(std::move(frame));
     ++queued_frames_;
     has_work_ = true;
+    // Only an acknowledgement ends the fallback, and the caller does not monitor() every link.
+    if (state_ == State::fallback && now >= sent_at_ + keepalive_interval) timers_.probe.start(now);
     if (is_bulk || waits_for_stream() || kept_bytes() > largest_backlog || !is_up() ||
         prefers_tcp(now))
         stream_all(now);

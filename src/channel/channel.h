@@ -144,7 +144,7 @@ private:
         active,      ///< queue_ keeps each frame until it is acknowledged, for repairs.
         redialling,  ///< Like `active`, but TCP is replacing its connection.
     };
-    /// Which transport a short frame takes first. mode() derives it from the timers.
+    /// Which transport a short frame takes first. Those after `impaired` all prefer TCP.
     enum class Mode : std::uint8_t {
         clean,      ///< datagrams, except for bursts
         impaired,   ///< datagrams, because TCP would deliver much later
@@ -196,8 +196,8 @@ private:
     void handle_loss(Segment segment, Nanos now);
     void note_losses(int count, Nanos now);
 
-    bool keeps_frames() const { return state_ >= State::active; }
-    bool prefers_tcp(Nanos now) const { return mode(now) >= Mode::throttled; }
+    bool keeps_frames() const { return state_ == State::active || state_ == State::redialling; }
+    bool prefers_tcp(Nanos now) const { return mode(now) > Mode::impaired; }
     Mode mode(Nanos now) const;
     Route route(Nanos now) const;
     bool is_lossy(Nanos now) const;
@@ -227,7 +227,7 @@ private:
     /// The packets other than spare copies, in order, from the oldest that may still arrive.
     base::RecyclingDeque<Sent> sent_packets_;
     base::RecyclingDeque<Segment> lost_;
-    /// The last heartbeat that was queued in order with the other frames. If the queue then stalls,
+    /// The last heartbeat that was queued in order, and its position. If the queue then stalls,
     /// or a long frame follows, a datagram repeats it once to restart the peer's election timer.
     Segment last_heartbeat_;
     int stream_failures_ = 0;                   ///< dead connections since a frame was acknowledged

@@ -23,7 +23,7 @@ Route Channel::route(Nanos now) const {
 }
 
 /// Returns whether the loss seems random, so that immediate acknowledgements speed up the repair.
-/// With the timing of a WAN they gain little, and the link may lack the bandwidth for them.
+/// With a heartbeat as long as that of `wan` they gain little, and may exceed the bandwidth.
 bool Channel::is_hurried(Nanos now) const {
     return is_lossy(now) && !timers_.backoff.is_running(now) &&
            heartbeat_ < std::chrono::milliseconds(250);

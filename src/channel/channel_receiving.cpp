@@ -16,7 +16,7 @@ constexpr Position bytes_per_ack = 256 << 10;
 constexpr Position largest_stream_lag = 32 << 10;
 /// The duration of Timers::lossy and Timers::backoff.
 constexpr Nanos loss_memory = std::chrono::seconds(5);
-constexpr Nanos tcp_trial = std::chrono::seconds(60);
+constexpr Nanos throttled_for = std::chrono::seconds(60);
 
 }  // namespace
 
@@ -27,7 +27,7 @@ void Channel::receive_frame(Position& position, Payload frame, Nanos now) {
     // If TCP works while datagrams go unanswered, UDP is blocked or throttled.
     if (keeps_frames() && age_of(silent_since_, now) >= stall_time(now) &&
         std::exchange(outrun_, sent_) != sent_)
-        note_losses(4, now);
+        note_losses(CongestionWindow::burst / 2, now);
     schedule_stream_ack(begin / bytes_per_ack != position / bytes_per_ack, now);
 }
 
@@ -90,7 +90,7 @@ void Channel::record_arrival(const Packet& packet, Nanos now) {
             // Acknowledge it like the original. This also detects a failure of TCP's path, because
             // acknowledgements go out on every path.
             schedule_stream_ack(false, now);
-        } else if (packet.position > 0) {
+        } else if (packet.position > 0) {  // Release 0.3.0 pads some probes with data at 0.
             incoming_.route = Route::datagrams;
         }
     }
@@ -114,7 +114,7 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
         timers_.probe.stop();
         // If TCP has delivered frames whose datagrams are still missing, UDP may be throttled.
         if (was_repeated_by_stream && window_.in_flight() == in_flight && is_lossy(now))
-            note_losses(8, now);
+            note_losses(CongestionWindow::burst, now);
     }
     if (packet.newest <= confirmed_) return;
     confirmed_ = packet.newest;
@@ -135,7 +135,9 @@ void Channel::apply_acknowledgement(const Packet& packet, Nanos now) {
         if (is_overtaken && next_ == queue_.acknowledged() && next_ < routed_)
             timers_.throttled.stop();
     }
-    if (was_silent) carrier_.restored(silence);
+    if (!was_silent) return;
+    size_.forget_losses();  // An outage drops packets of every size.
+    carrier_.restored(silence);
 }
 
 /// Records the packets that `packet` acknowledges.
@@ -192,10 +194,10 @@ void Channel::handle_loss(Segment segment, Nanos now) {
         timers_.backoff.start(now + loss_memory);
     // Do not try TCP if the loss seems random: it would lose packets too, and a frame would stall.
     if (!is_hurried(now) && !timers_.tcp_tried.is_running(now)) {
-        timers_.throttled.start(now + tcp_trial);
-        timers_.tcp_tried.start(now + tcp_trial);
+        timers_.throttled.start(now + throttled_for);
+        timers_.tcp_tried.start(now + throttled_for);
     }
-    // The next heartbeat supersedes a frame from send_ahead().
+    // Resend a frame from send_ahead() only until the next heartbeat supersedes it.
     if (segment.ahead.size() == 0 || (age < heartbeat_ && lost_.size() < replay_window))
         lost_.push_back(std::move(segment));
 }

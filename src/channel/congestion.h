@@ -1,5 +1,6 @@
 // Limits a channel's datagrams. The window bounds the data in flight, and shrinks under heavy loss.
-// If that loss persists, the circuit breaker (RFC 8085, section 3.1.10) leaves all data to TCP.
+// If that loss persists, the circuit breaker (RFC 8085, section 3.1.10) leaves all data to TCP
+// for a time.
 #pragma once
 
 #include "channel/packet.h"
@@ -10,6 +11,8 @@ namespace quorate::channel {
 class CongestionWindow {
 public:
     static constexpr std::size_t full_size = 12 << 10;
+    /// The most losses that one event counts as, so that a lost burst cannot trip the breaker.
+    static constexpr int burst = 8;
 
     std::size_t in_flight() const { return in_flight_; }
     /// Returns whether more data may be sent. Under heavy loss, the window is one packet, plus one
@@ -24,9 +27,9 @@ public:
 
     void note_delivery() { excess_losses_ = std::max(excess_losses_ - 2, 0); }
     /// Returns true if the loss rate has stayed above two thirds. Random loss of 50% does so about
-    /// once in 10^8 packets. One call counts at most 8 losses, so that a lost burst is not enough.
+    /// once in 10^8 packets.
     bool note_losses(int count) {
-        excess_losses_ += std::min(count, 8);
+        excess_losses_ += std::min(count, burst);
         return excess_losses_ >= 40;
     }
 

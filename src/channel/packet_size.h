@@ -45,7 +45,9 @@ public:
         reduced_until_ = now + std::chrono::seconds(15);
     }
     void note_arrival(std::size_t data) {
-        if (data < shortest_lost_) return;
+        if (data >= shortest_lost_) forget_losses();
+    }
+    void forget_losses() {
         losses_ = 0;
         reduced_until_ = base::long_ago;
     }

@@ -17,6 +17,7 @@ constexpr Nanos least_outage = std::chrono::milliseconds(100);
 constexpr Nanos down_path_interval = std::chrono::milliseconds(100);
 constexpr Nanos loss_half_life = std::chrono::seconds(5);
 constexpr Nanos minimum_period = std::chrono::seconds(15);
+constexpr Nanos overload_delay = std::chrono::milliseconds(200);
 constexpr double total_loss = 65535;
 
 std::uint32_t wrapped_us(Nanos time) {
@@ -110,7 +111,8 @@ std::optional<std::size_t> Paths::beside_stream() const {
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < count_; ++i) {
         const Path& path = outgoing_[i];
-        if (i != stream_path_ && path.state == PathState::up &&
+        const bool is_overloaded = path.round_trip > path.least_round_trip + overload_delay;
+        if (i != stream_path_ && path.state == PathState::up && !is_overloaded &&
             (!best || path.loss < outgoing_[*best].loss))
             best = i;
     }

@@ -61,9 +61,8 @@ public:
     /// Adds a PathReport about each incoming path to `packet`, and sends a copy on every outgoing
     /// path, or only on `only_path` if that is set. While any path is up, the paths that are down
     /// get only an occasional copy, as a probe.
-    void send(Packet& packet, Carrier& carrier, Nanos now,
-              std::optional<std::size_t> only_path = std::nullopt);
-    /// Returns the least lossy path that is up, other than that of the TCP connection, if any.
+    void send(Packet& packet, Carrier& carrier, Nanos now, std::optional<std::size_t> only_path);
+    /// Returns the least lossy path other than TCP's that is up and has no long queue, if any.
     std::optional<std::size_t> beside_stream() const;
     /// Records the arrival of `packet` on its path, and applies its PathReports. Call it even if
     /// the same packet has already arrived on another path.

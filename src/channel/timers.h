@@ -31,6 +31,8 @@ struct Timers {
     Timer probe;  ///< sends a probe
     Timer loss;   ///< declares a packet lost
 
+    Timer collapse;  ///< trips the breaker if the group stays stuck while all paths are lossy
+
     // The others state a condition for as long as they run.
     Timer lossy;  ///< a packet was lost recently
     /// The same data was lost repeatedly, as behind a rate limiter. Probes and acknowledgements
@@ -40,7 +42,6 @@ struct Timers {
     Timer tcp_tried;   ///< keeps `throttled` from starting again after TCP has stalled too
     Timer heartbeats;  ///< a lease or an election may depend on the channel
     Timer stuck;       ///< the group makes no progress (Channel::report_no_progress())
-    Timer collapse;    ///< expires if the group stays stuck while all paths are lossy
 };
 
 /// Returns the time elapsed since `since`, or 0 if `since` is in the future or base::never.

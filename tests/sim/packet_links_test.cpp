@@ -29,6 +29,7 @@ struct LinkedPair {
         run_for(1s);
     }
     void monitor() {
+        if (!monitors) return;
         for (const Node node : {0U, 1U}) ends[node]->monitor(ends[1 - node]->endpoint());
         scheduler.after(200ms, [this] { monitor(); });
     }
@@ -45,6 +46,7 @@ struct LinkedPair {
     std::array<int, 2> sent = {};
     std::array<int, 2> received = {};
     bool is_in_order = true;
+    bool monitors = true;
 };
 
 TEST(PacketLinks, DeliverEveryFrameInOrderDespiteLossResetsAndShortOutages) {
@@ -159,6 +161,55 @@ TEST(PacketLinks, FallBackToTcpOnlyIfTheGroupIsStuckForLongWhileTheyLosePackets)
     EXPECT_FALSE(uses_datagrams_after(2s, 5));
     EXPECT_TRUE(uses_datagrams_after(800ms, 5));
     EXPECT_TRUE(uses_datagrams_after(2s, 50));
+}
+
+TEST(PacketLinks, DoNotMistakeABlackoutForAnMtuHole) {
+    LinkedPair pair(1);
+    pair.network.cut_lan(0);
+    for (int step = 0; step < 8; ++step) {
+        pair.send(0, 1000);
+        pair.run_for(10ms);
+    }
+    pair.network.mend_all();
+    pair.run_for(1s);
+    std::uint64_t longest = 0;
+    pair.network.route = [&](const Packet& packet) -> Nanos {
+        if (packet.is_datagram) longest = std::max(longest, packet.bytes);
+        return 100us;
+    };
+    pair.send(0, 1000);
+    pair.run_for(10ms);
+    EXPECT_GT(longest, 1000U);
+}
+
+TEST(PacketLinks, ReturnToDatagramsAfterAnOutageOfUdpEvenIfUnmonitored) {
+    LinkedPair pair(1);
+    pair.monitors = false;
+    for (const bool passes_datagrams : {false, true}) {
+        pair.network.weather.passes_datagrams = passes_datagrams;
+        for (int step = 0; step < 100; ++step) {
+            pair.send(0);
+            pair.run_for(100ms);
+        }
+        EXPECT_EQ(pair.ends[0]->paths(pair.ends[1]->endpoint())[0].state,
+                  passes_datagrams ? PathState::up : PathState::tcp_only);
+    }
+}
+
+TEST(PacketLinks, SpareCopiesDoNotFillTheQueueOfANarrowerSparePath) {
+    LinkedPair pair(1, 2);
+    Nanos busy_until{};
+    pair.network.route = [&](const Packet& packet) -> Nanos {
+        if (packet.lan == 0 || packet.from == 1) return 5ms;
+        busy_until = std::max(busy_until, pair.scheduler.now()) +
+                     static_cast<Nanos::rep>(packet.bytes) * 32us;  // 250 kbit/s
+        return busy_until - pair.scheduler.now() + 5ms;
+    };
+    for (int step = 0; step < 2000; ++step) {
+        pair.send(0, 1000);
+        pair.run_for(10ms);
+    }
+    EXPECT_LT((busy_until - pair.scheduler.now()) / 1ms, 5000);
 }
 
 TEST(PacketLinks, SendFewPacketsWhenIdleAfterABurstOnAHighLatencyLink) {

@@ -21,7 +21,7 @@ TEST(Paths, DoNotReportAReorderedPacketAsLost) {
         paths.receive({.number = sequence, .sequence = sequence}, 1s);
         SilentCarrier carrier;
         Packet response{.number = 1};
-        paths.send(response, carrier, 1s);
+        paths.send(response, carrier, 1s, std::nullopt);
         return response.reports[0].loss;
     };
     EXPECT_EQ(loss_after(1), 0);
