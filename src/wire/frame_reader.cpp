@@ -67,7 +67,8 @@ JoinReply FrameReader::join_reply(capn::JoinReply::Reader source) const {
     require(read.answer != JoinReply::Answer::redirect || !read.leader_endpoint.empty(),
             "missing leader endpoint in a join redirect");
     read.reason = sentence(source.getReason());
-    read.refusal = static_cast<JoinReply::Refusal>(source.getRefusal());  // unknown values are valid
+    // A later release may add values, so none is invalid.
+    read.refusal = static_cast<JoinReply::Refusal>(source.getRefusal());
     read.nonce = source.getNonce();
     return read;
 }

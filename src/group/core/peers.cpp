@@ -23,7 +23,7 @@ Peer& Peers::at(MemberId id, Nanos now) {
 const Peer& Peers::introduce(MemberId id, const wire::Introduction& intro, Nanos now) {
     Peer& peer = at(id, now);
     peer.intro = intro;
-    if (peer.address.version == Address::outdated) locate(id, intro.endpoint, now);
+    if (peer.address.endpoint.empty()) locate(id, intro.endpoint, now);
     return peer;
 }
 

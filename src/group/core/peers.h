@@ -27,15 +27,15 @@ using base::Nanos;
 /// Where a peer listens, and whether it was declared dead there (docs/internals/members.md,
 /// Addresses).
 struct Address {
-    /// The version of an endpoint that was recorded before the peer or this member restarted. Any
-    /// report replaces such an endpoint, and the peer's absence from it is no evidence of death.
+    /// The version of an endpoint that was recorded before the peer or this member restarted. The
+    /// peer's absence from such an endpoint is no evidence of death.
     static constexpr Nanos outdated = base::long_ago;
 
     std::string endpoint;  ///< Empty if unknown.
     /// The time of the evidence for `endpoint`, on this member's clock: when this member sent the
     /// Hello that the peer answered there, or else when it learned of the endpoint.
     Nanos version = outdated;
-    /// The version at which the peer was declared dead, or base::never.
+    /// When the peer was declared dead, or base::never. A higher version clears the death.
     Nanos dead_at = base::never;
 
     bool is_known_before(Nanos time) const { return version != outdated && version < time; }
@@ -143,7 +143,7 @@ public:
 
     // ---- information about peers ----
     /// Records the peer's name and role, as reported by the peer or by the roster. Adopts the
-    /// reported endpoint only if the peer's address is outdated.
+    /// reported endpoint only if the peer has none yet.
     const Peer& introduce(MemberId id, const wire::Introduction& intro, Nanos now);
     /// Records that the peer listens at `endpoint`, unless its address has a higher version. That
     /// clears a death at another endpoint or at a lower version, except after a Farewell.
@@ -170,8 +170,7 @@ public:
     bool mark_dead(MemberId id, bool sent_farewell, Nanos now);
     void revive(MemberId id);
     void mark_left(MemberId id);
-    /// Records that a durable peer has restarted. Its earlier Farewell and endpoint no longer
-    /// apply.
+    /// Records that a durable peer has restarted. Its address is then outdated.
     void starts_again(MemberId id, base::Start start, Nanos now);
     /// Marks every peer's address as outdated.
     void forget_endpoints();
@@ -215,8 +214,10 @@ public:
     /// `keep` returns true, are retained.
     template <class Keep>
     void forget_silent(Nanos now, Nanos silence, Keep&& keep) {
+        for (auto& [id, peer] : peers_) peer.kept = peer.kept && keep(id);
         std::erase_if(peers_, [&](const auto& entry) {
-            return entry.second.heard_at + silence < now && !keep(entry.first);
+            return entry.second.heard_at + silence < now && !entry.second.kept &&
+                   !keep(entry.first);
         });
         std::erase_if(targets_, [&](const auto& entry) {
             const HelloTarget& target = entry.second;

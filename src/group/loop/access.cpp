@@ -57,14 +57,13 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
         sender_.send(frame.header.sender, hello->self.endpoint,
                      wire::OtherDeployment{hello->nonce});
     } else if (const auto* answer = std::get_if<wire::OtherDeployment>(&frame.body)) {
-        for (const auto& [endpoint, greeting] : peers_.targets()) {
-            if (greeting.asked_at(answer->nonce) == base::long_ago) continue;
-            // A token mismatch counts as a rejection of this member only if the peer is a
-            // configured seed. Other peers may belong to a separate deployment that shares the
-            // network, and perhaps the keys.
-            const std::string message = name + "the member at " + endpoint;
-            return greeting.seed ? refused(message) : post_notice(message);
-        }
+        const auto* asked = peers_.find_target(answer->nonce);
+        if (asked == nullptr) return;
+        // A token mismatch counts as a rejection of this member only if the peer is a configured
+        // seed. Other peers may belong to a separate deployment that shares the network, and
+        // perhaps the keys.
+        const std::string message = name + "the member at " + asked->first;
+        asked->second.seed ? refused(message) : post_notice(message);
     }
 }
 
@@ -80,15 +79,13 @@ void Access::refuse_reader(const io::FrameArrived& arrived, const wire::Frame& f
 }
 
 void Access::take_refusal(const wire::OtherDeployment& refusal) {
-    if (!refusal.read_only) return;
-    for (const auto& [endpoint, greeting] : peers_.targets()) {
-        if (greeting.asked_at(refusal.nonce) == base::long_ago) continue;
-        const std::string message =
-            "the member at " + endpoint +
-            " accepts this key only for queries: to join, use a key that is not in the "
-            "subdirectory `readers` of its authorized keys";
-        return greeting.hinted ? post_notice(message) : refused(message);
-    }
+    const auto* asked = peers_.find_target(refusal.nonce);
+    if (!refusal.read_only || asked == nullptr) return;
+    const std::string message =
+        "the member at " + asked->first +
+        " accepts this key only for queries: to join, use a key that is not in the "
+        "subdirectory `readers` of its authorized keys";
+    asked->second.hinted ? post_notice(message) : refused(message);
 }
 
 bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Frame& frame) {

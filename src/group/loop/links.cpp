@@ -64,13 +64,11 @@ void Links::on_heartbeat() {
     }
     if (tidied_at_ + context_.timing().peer_timeout > context_.now()) return;
     tidied_at_ = context_.now();
-    // The Hello that should have verified a member's new endpoint in the roster may have been lost.
-    for (const MemberRecord& member : group_.roster()) {
-        if (sender_.endpoint_of(member.id) != member.endpoint && !sender_.has_started_since(member))
-            peers_.request_reply(member.endpoint, context_.now());
-    }
     std::erase_if(retry_at_, [&](const auto& entry) { return !group_.counts(entry.first); });
     std::vector<std::string_view>& in_use = in_use_;
+    for (const MemberRecord& member : group_.roster()) {
+        if (talks_to(member.id)) in_use.push_back(sender_.endpoint_of(member.id));
+    }
     for (const auto& [id, peer] : peers_.all()) {
         if ((!peer.is_dead() || group_.counts(id)) && talks_to(id))
             in_use.push_back(peer.address.endpoint);

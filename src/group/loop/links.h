@@ -18,7 +18,7 @@ namespace quorate::group {
 
 class Links {
 public:
-    Links(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
+    Links(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
           io::Transport& transport, const HelloScheduler& hellos, const Messages& messages,
           const Joining& joining, Inspections& inspections)
         : context_(context),
@@ -54,7 +54,7 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    Peers& peers_;
+    const Peers& peers_;
     FrameSender& sender_;
     io::Transport& transport_;
     const HelloScheduler& hellos_;

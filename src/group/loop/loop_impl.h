@@ -231,7 +231,10 @@ private:
 
     // ---- services for the component ----
     Messages messages_;
-    MessageDrain drain_{context_, group_, peers_, sender_, discovery_.hellos()};
+    MessageDrain drain_{context_, group_, peers_, [this](MemberId id, std::uint64_t nonce) {
+                            discovery_.hellos().challenge(sender_.endpoint_of(id), nonce,
+                                                          HelloScheduler::Order::behind_messages);
+                        }};
     RequestResponse questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
     Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};

@@ -102,6 +102,9 @@ void GroupLoop::Impl::accept_start(MemberId id, base::Start start) {
     if (start == known) return;
     if (start.run == known.run && known.token == 0) return peers_.set_start(id, start);
     failure_detector_.starts_again(id, start);
+    // After a switch back from a clone, the roster has the endpoint.
+    const MemberRecord* member = group_.find(id);
+    if (member != nullptr && member->start() == start) discovery_.meet(*member);
     messages_.starts_again(id);
     joining_.on_restart_of(id);
     if (group_.raft) group_.raft->on_restart_of(id);

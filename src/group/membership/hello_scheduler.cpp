@@ -90,6 +90,7 @@ bool HelloScheduler::is_known(MemberId id) const {
 }
 
 void HelloScheduler::on_turn() {
+    std::erase_if(challenges_, [this](const auto& each) { return each.second <= context_.now(); });
     for (auto& [endpoint, target] : peers_.targets()) {
         if (context_.now() < due_at(target)) continue;
         // A silent member may later receive and answer all Hellos at once. Back off exponentially,
@@ -140,11 +141,10 @@ bool HelloScheduler::dial(const std::string& endpoint, const base::PublicKey& ke
 }
 
 void HelloScheduler::challenge(const std::string& endpoint, std::uint64_t nonce, Order order) {
-    std::erase_if(challenges_, [this](const auto& each) { return each.second <= context_.now(); });
-    const auto [repeat, is_due] =
-        challenges_.try_emplace({nonce, endpoint}, context_.now() + context_.timing().heartbeat);
-    context_.wake_at(repeat->second);
-    if (!is_due) return;
+    Nanos& repeat_at = challenges_.try_emplace({nonce, endpoint}, context_.now()).first->second;
+    if (context_.now() < repeat_at) return context_.wake_at(repeat_at);
+    repeat_at = context_.now() + context_.timing().heartbeat;
+    context_.wake_at(repeat_at);
     wire::Hello hello = make_hello_(nullptr);
     hello.nonce = nonce;
     if (order == Order::ahead) {

@@ -23,6 +23,7 @@ public:
     static constexpr Nanos resting_interval = std::chrono::seconds(1);
     /// Returns a Hello with a new nonce. It lists no contacts if the target is null.
     using MakeHello = std::function<wire::Hello(const HelloTarget*)>;
+    /// A Hello normally overtakes queued messages. Behind them, its reply proves their arrival.
     enum class Order : std::uint8_t { ahead, behind_messages };
 
     HelloScheduler(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
@@ -52,7 +53,9 @@ public:
     bool dial(const std::string& endpoint, const base::PublicKey& key);
     Nanos next_dial_at() const { return dialled_at_ + context_.timing().heartbeat; }
 
+    /// Requests a Hello back to the sender of a Hello, unless that sender has already replied.
     void on_hello(MemberId id, const std::string& endpoint);
+    /// Records a timely reply from `id`, and ends the target's back-off.
     void on_reply(MemberId id, HelloTarget& target, std::uint64_t nonce);
     /// Postpones the next Hello to a peer whose replies all arrive too late. Its link is congested,
     /// possibly by the Hellos themselves.

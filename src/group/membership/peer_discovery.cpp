@@ -30,18 +30,27 @@ Nanos PeerDiscovery::next_deadline() const {
 void PeerDiscovery::introduce(const wire::Header& from, const wire::Introduction& self) {
     const Peer& peer = peers_.introduce(from.sender, self, context_.now());
     transport_.learn_key(self.endpoint, peer.key);
-    if (peer.address.endpoint == self.endpoint) return;
-    // The frame may be stale or forged, and must not divert the frames of a member.
-    if (group_.counts(from.sender)) return verify(self.endpoint);
-    peers_.locate(from.sender, self.endpoint, context_.now());
+    const bool is_outdated = peer.address.version == Address::outdated;
+    const bool differs = peer.address.endpoint != self.endpoint;
+    // The frame may be stale or forged, and must not divert the frames of a member. Only a member
+    // that has restarted since its Join has no endpoint yet to protect.
+    const MemberRecord* record = group_.find(from.sender);
+    const bool is_new_run = is_outdated && from.run == peers_.run_of(from.sender) &&
+                            (record == nullptr || sender_.has_started_since(*record));
+    if (differs && group_.counts(from.sender) && !is_new_run) return verify(self.endpoint);
+    if (differs || is_outdated) peers_.locate(from.sender, self.endpoint, context_.now());
 }
 
 void PeerDiscovery::meet(const MemberRecord& member) {
     const Peer& peer = peers_.introduce(
         member.id, {member.name, member.endpoint, member.role, member.level}, context_.now());
-    if (peer.address.endpoint == member.endpoint) return;
-    // The record may be old, for example while this member catches up with the log.
-    if (answers(context_, peers_, peer)) return verify(member.endpoint);
+    peers_.keep(member.id, true);
+    const bool is_outdated = peer.address.version == Address::outdated;
+    if (peer.address.endpoint == member.endpoint && (!is_outdated || peer.is_dead())) return;
+    // A newcomer passes through old rosters, which only suggest where to ask. Afterwards, a record
+    // is recent evidence, because the leader has verified its endpoint.
+    if (!context_.joined && !is_outdated && answers(context_, peers_, peer))
+        return verify(member.endpoint);
     failure_detector_.locate(member.id, member.endpoint, context_.now());
 }
 
@@ -199,7 +208,7 @@ void PeerDiscovery::found_several(const io::SeveralAddresses& seed) {
 void PeerDiscovery::learn_contacts(const std::vector<wire::Contact>& contacts) {
     if (hellos_.reaches_leader()) return;
     for (const wire::Contact& contact : contacts) {
-        // A dead peer may only have moved, unless it is volatile and has sent a Farewell.
+        // A dead peer may live at another endpoint, unless it is volatile and has sent a Farewell.
         const Peer* peer = peers_.find(contact.id);
         const bool is_gone = peer != nullptr && peer->is_dead() &&
                              (contact.endpoint == peer->address.endpoint ||

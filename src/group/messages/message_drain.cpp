@@ -23,8 +23,7 @@ bool MessageDrain::on_turn() {
     const Nanos deadline = began_at_ + context_.options.drain_timeout;
     if (pending_.empty() || context_.now() >= deadline) return true;
     if (!nonce_) nonce_ = context_.random.next();
-    for (const MemberId id : pending_)
-        hellos_.challenge(sender_.endpoint_of(id), *nonce_, HelloScheduler::Order::behind_messages);
+    for (const MemberId id : pending_) challenge_(id, *nonce_);
     context_.wake_at(deadline);
     return false;
 }

@@ -5,18 +5,20 @@
 // every protocol level reply to a Hello. Used only by the loop's thread.
 #pragma once
 
+#include <functional>
+#include <utility>
 #include <vector>
 
-#include "group/membership/hello_scheduler.h"
 #include "group/messages/messages.h"
 
 namespace quorate::group {
 
 class MessageDrain {
 public:
-    MessageDrain(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
-                 HelloScheduler& hellos)
-        : context_(context), group_(group), peers_(peers), sender_(sender), hellos_(hellos) {}
+    /// Requests a Hello with the given nonce, queued behind the messages to the given member.
+    using Challenge = std::function<void(MemberId, std::uint64_t)>;
+    MessageDrain(Context& context, const GroupState& group, const Peers& peers, Challenge challenge)
+        : context_(context), group_(group), peers_(peers), challenge_(std::move(challenge)) {}
 
     /// Starts waiting for an acknowledgement from each member that was recently sent a message.
     /// Call Messages::flush() first.
@@ -36,8 +38,7 @@ private:
     Context& context_;
     const GroupState& group_;
     const Peers& peers_;
-    FrameSender& sender_;
-    HelloScheduler& hellos_;
+    const Challenge challenge_;
     std::vector<MemberId> pending_;
     /// Every resent Hello reuses this nonce, so that a late reply to an earlier Hello still counts.
     std::optional<std::uint64_t> nonce_;

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "group/membership/peer_discovery.h"
 #include "tests/unit/group/among_others.h"
 
 namespace quorate::group {
@@ -65,16 +66,6 @@ TEST(Links, LinkToAnEvictedVoterIsReopenedPeriodically) {
     EXPECT_TRUE(here.links.reaches(member(2)));
     here.mark_dead(2);
     EXPECT_FALSE(here.links.reaches(member(2)));
-}
-
-TEST(Links, KeepAskingAtTheRostersEndpointWhileTheAddressDiffers) {
-    Linked here;
-    here.peers.locate(member(2), "tcp://10.0.0.99:1", here.context.now());
-    here.links.on_heartbeat();
-    here.introductions.on_turn();
-    const auto hellos = here.sent<wire::Hello>();
-    ASSERT_EQ(hellos.size(), 1U);
-    EXPECT_EQ(hellos[0].endpoint, Linked::endpoint_of(2));
 }
 
 }  // namespace

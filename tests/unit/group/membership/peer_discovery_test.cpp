@@ -98,7 +98,7 @@ TEST(PeerDiscovery, FollowsAMemberOnlyAfterItHasRepliedAtItsNewEndpoint) {
     EXPECT_EQ(here.post.endpoint_of(member(2)), moved.endpoint);
 }
 
-TEST(PeerDiscovery, TheRosterReplacesOnlyTheEndpointOfAMemberThatDoesNotReply) {
+TEST(PeerDiscovery, AnOldRosterDoesNotReplaceTheEndpointOfAPeerThatReplies) {
     Stranger here;
     here.meet(2);
     MemberRecord record = consensus::record(2);
@@ -111,6 +111,23 @@ TEST(PeerDiscovery, TheRosterReplacesOnlyTheEndpointOfAMemberThatDoesNotReply) {
     here.introductions.meet(record);
     EXPECT_EQ(here.post.endpoint_of(member(2)), record.endpoint);
     EXPECT_FALSE(here.peers.is_dead(member(2)));
+}
+
+TEST(PeerDiscovery, VerifiesANewEndpointAlsoAfterItsOwnRestart) {
+    Stranger here;
+    here.enter(3);
+    here.introductions.meet(consensus::record(2));
+    here.peers.forget_endpoints();
+    here.introductions.introduce(here.from(2), {"relay-2", "tcp://10.0.0.99:1"});
+    EXPECT_EQ(here.post.endpoint_of(member(2)), Stranger::endpoint_of(2));
+}
+
+TEST(PeerDiscovery, AFullPeerTableKeepsTheAddressesOfMembers) {
+    Stranger here;
+    here.introductions.meet(consensus::record(2));
+    here.pass(1ms);
+    for (std::uint64_t number = 10; number < 200; ++number) here.meet(number);
+    EXPECT_EQ(here.post.endpoint_of(member(2)), Stranger::endpoint_of(2));
 }
 
 TEST(HelloScheduler, RepeatsARequestedHelloOrAChallengeOncePerHeartbeat) {
