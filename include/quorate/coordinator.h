@@ -9,7 +9,7 @@
 //   while (running()) coordinator.dispatch(10ms);
 //
 // Threads: a Coordinator and its groups' handlers belong to one thread, the component's. Handlers run in
-// dispatch() alone, on the thread that called it, never re-entrantly. group.h says what other threads may
+// dispatch(), and a Replicated's also in await(), never re-entrantly. group.h says what other threads may
 // call. Each group has a worker thread of its own, for its timers and its network: a component that is
 // busy for seconds costs it nothing. After fork() the child makes a Coordinator of its own.
 #pragma once
