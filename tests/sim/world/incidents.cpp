@@ -99,6 +99,7 @@ void Incidents::step() {
     }
     const Incident incident = incidents_[random_.below(incidents_.size())];
     for (const Node node : affected) {
+        stop(node);  // It may have been started as the source of another victim's clone.
         if (!random_.one_in(4)) (this->*incident)(node);
     }
     for (const Node node : is_site_off ? members_ : affected) {
