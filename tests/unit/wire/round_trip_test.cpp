@@ -138,8 +138,9 @@ TEST(Founding, ArrivesAsItWasSent) {
 }
 
 TEST(Joining, ArrivesAsItWasSent) {
-    const auto reply = sent_and_received(
-        JoinReply{JoinReply::Answer::refused, member(3), "tcp://10.0.0.3:1", "--size differs", 44, JoinReply::Refusal::spec});
+    const auto reply =
+        sent_and_received(JoinReply{JoinReply::Answer::refused, member(3), "tcp://10.0.0.3:1",
+                                    "--size differs", 44, JoinReply::Refusal::spec});
     EXPECT_EQ(reply.answer, JoinReply::Answer::refused);
     EXPECT_EQ(reply.refusal, JoinReply::Refusal::spec);
     EXPECT_EQ(reply.leader, member(3));

@@ -98,8 +98,9 @@ TEST(PeerDiscovery, FollowsAMemberOnlyAfterItHasRepliedAtItsNewEndpoint) {
     EXPECT_EQ(here.post.endpoint_of(member(2)), moved.endpoint);
 }
 
-TEST(PeerDiscovery, AnOldRosterDoesNotReplaceTheEndpointOfAPeerThatReplies) {
+TEST(PeerDiscovery, OnlyANewcomerPrefersTheEndpointOfAPeerThatRepliesToTheRosters) {
     Stranger here;
+    here.context.joined = false;
     here.meet(2);
     MemberRecord record = consensus::record(2);
     record.endpoint = "tcp://10.0.0.99:1";
@@ -107,9 +108,11 @@ TEST(PeerDiscovery, AnOldRosterDoesNotReplaceTheEndpointOfAPeerThatReplies) {
     EXPECT_EQ(here.post.endpoint_of(member(2)), Stranger::endpoint_of(2));
     here.introductions.on_turn();
     EXPECT_EQ(here.sent<wire::Hello>().at(0).endpoint, record.endpoint);
-    here.mark_dead(2);
+    here.context.joined = true;
     here.introductions.meet(record);
     EXPECT_EQ(here.post.endpoint_of(member(2)), record.endpoint);
+    here.mark_dead(2);
+    here.introductions.meet(consensus::record(2));
     EXPECT_FALSE(here.peers.is_dead(member(2)));
 }
 
