@@ -1,4 +1,8 @@
 include(GoogleTest)
+# Without these two options, ccache caches nothing that uses a precompiled header. No test uses __DATE__ or __TIME__.
+if(CMAKE_CXX_COMPILER_LAUNCHER MATCHES "ccache$")
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros)
+endif()
 # Test code only compares and waits, so its compile time matters more than its speed. The code under test is built as
 # the preset specifies.
 add_library(test_flags INTERFACE)
@@ -12,6 +16,14 @@ endif()
 # Gives a test program its own network namespace. CONTRIBUTING.md explains which programs link it.
 add_library(own_network OBJECT EXCLUDE_FROM_ALL own_network.cpp)
 target_link_libraries(own_network PRIVATE GTest::gtest test_flags)
+
+# Precompiles the headers that most tests include. It is a program, so that its flags match those of the tests. The project's
+# own headers stay out, because a change to one would recompile every test.
+file(CONFIGURE OUTPUT test_headers.cpp CONTENT "")
+add_executable(test_headers EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/test_headers.cpp)
+target_link_libraries(test_headers PRIVATE GTest::gtest_main test_flags)
+target_precompile_headers(test_headers PRIVATE <gtest/gtest.h> <algorithm> <chrono> <deque> <filesystem> <fstream> <functional>
+                          <future> <map> <optional> <random> <ranges> <set> <span> <thread> <unordered_map> <variant>)
 
 # quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL] [SLOTS N] [BUSY PATTERNS…]): a GoogleTest program whose tests ctest
 # runs one by one.
@@ -34,6 +46,7 @@ function(quorate_test name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ${arg_LINK} GTest::gtest GTest::gtest_main test_flags)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_precompile_headers(${name} REUSE_FROM test_headers)
   if(arg_LABELS MATCHES "slow$" AND NOT QUORATE_SLOW_TESTS)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
