@@ -182,7 +182,7 @@ struct FinishResize {
     std::uint64_t judged = 0;  ///< index
 };
 
-/// Asks for another timing, which holds from this entry on (docs/internals/protocol.md, Retiming).
+/// Asks for another timing, which holds from this entry on (docs/internals/leases.md, Retiming).
 struct Retime {
     MemberId requester;
     std::uint64_t request = 0;

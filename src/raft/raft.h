@@ -17,7 +17,7 @@
 // Inputs accumulate: entries proposed in one turn leave in one Append a follower. take_output must
 // be called after every turn, before time passes; what an owner leaves for the next turn waits for
 // nothing else. Not thread-safe; never blocks; copies share payloads. What each rule is and where
-// it stands: docs/internals/protocol.md, Raft.
+// it stands: docs/internals/raft.md.
 #pragma once
 
 #include <algorithm>
