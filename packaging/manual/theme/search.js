@@ -35,10 +35,13 @@ function element(tag, ...children) {
 
 function excerpt(text) {
   const anyWord = new RegExp(`(${words.join("|")})`, "i");
-  const exact = text.search(new RegExp(phrase, "i"));
-  const start = text.lastIndexOf(" ", (exact >= 0 ? exact : text.search(anyWord)) - 80) + 1;
-  const parts = text.slice(start, start + 240).split(anyWord).map((part, i) => i % 2 ? element("mark", part) : part);
-  return element("p", start ? "… " : "", ...parts, start + 240 < text.length ? " …" : "");
+  // Shows the whole query if the text contains it, and otherwise its rarest word.
+  const rarestFirst = [...words].sort((one, other) => count(one, text) - count(other, text));
+  const match = [phrase, ...rarestFirst].map(pattern => text.search(new RegExp(pattern, "i"))).find(at => at >= 0) ?? 0;
+  const start = text.lastIndexOf(" ", match - 80) + 1;
+  const end = `${text} `.indexOf(" ", Math.min(start + 240, text.length));
+  const parts = text.slice(start, end).split(anyWord).map((part, i) => i % 2 ? element("mark", part) : part);
+  return element("p", start ? "… " : "", ...parts, end < text.length ? " …" : "");
 }
 
 const found = sections.map(section => ({...section, score: score(section)})).filter(section => section.score > 0);
