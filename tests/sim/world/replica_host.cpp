@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <ranges>
 #include <stdexcept>
 #include <utility>
 
@@ -82,9 +83,18 @@ struct ReplicaHost::Machine final : StateMachine {
     }
 
     /// The group does not wait for an absent observer, for a member that a resize adds later, or
-    /// for a member whose place a spare has taken.
+    /// for a member whose place a spare has taken. For a replica that has never run in the
+    /// incarnation, whose version is thus unknown, it waits only 10 s.
     bool is_awaited() const {
-        return host.process_.node < host.world_.profile().spec.size && !record.spare_took_over;
+        return host.process_.node < host.world_.profile().spec.size && !record.spare_took_over &&
+               note_arrival() <= 10s;
+    }
+    /// Returns how long after the incarnation's first replica this machine's replica first ran.
+    Nanos note_arrival() const {
+        auto& arrivals = record.arrivals[view().incarnation];
+        const Nanos now = host.world_.scheduler().now();
+        const Nanos own = arrivals.try_emplace(host.process_.node, now).first->second;
+        return own - std::ranges::min(std::views::values(arrivals));
     }
 
     void on_error(const Error& error) {
@@ -280,6 +290,7 @@ void ReplicaHost::dispatch() {
     if (!replicas_.empty()) replicas_.run(budget);
     if (violation_) broken(violation_->rule, violation_->details);
     for (const auto& [name, local] : open_) {
+        local->note_arrival();
         local->replica->check_invariants();
         if (local->unreported) broken("a replica reports exceptions", local->who + " did not");
         if (local->replica->status().retries_restore && !local->replica->problem()) {

@@ -30,6 +30,8 @@ struct MachineRecord {
     std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> skips = {};
     /// True once a spare machine has completed the roster, and so has taken another member's place.
     bool spare_took_over = false;
+    /// For each incarnation, the time at which each machine first ran a replica in it.
+    std::map<IncarnationId, std::map<Node, Nanos>> arrivals = {};
     bool has_new_commands = false;  ///< see ReplicaHost::submits_new_commands
 };
 
