@@ -4,8 +4,13 @@
 namespace quorate::channel {
 
 bool Channel::is_lossy(Nanos now) const {
-    return timers_.lossy.is_running(now) && !timers_.throttled.is_running(now) &&
-           !speed_.is_congested(now);
+    if (!timers_.lossy.is_running(now) || timers_.throttled.is_running(now) ||
+        speed_.is_congested(now))
+        return false;
+    // A slow link with a lossless path keeps its frames on TCP, which can move to that path. A gap
+    // may also be just a spare copy that waits in the other path's queue.
+    const bool has_several_paths = std::ranges::count(paths(), PathState::up, &Path::state) > 1;
+    return !speed_.is_slow(now) || !has_several_paths || paths_.all_lose(0.005);
 }
 
 Channel::Mode Channel::mode(Nanos now) const {

@@ -182,6 +182,16 @@ TEST(NoWorseThanTcp, IfOnlyUdpIsThrottled) {
                              {.bits_per_second = 160'000, .shared = true, .limits_udp_only = true});
 }
 
+TEST(NoWorseThanTcp, IfUdpIsShapedOnBothOfTwoLans) {
+    Profile profile;
+    profile.lans = 2;
+    profile.spec.size = 2;
+    profile.weather.delay_min = 50us;
+    profile.weather.delay_max = 200us;
+    profile.links = {.bits_per_second = 320'000, .limits_udp_only = true, .queue = 500ms};
+    compare_seeds(profile, 5);
+}
+
 TEST(NoWorseThanTcp, IfAPolicerDropsOnlyTheBurstsOfUdp) {
     Profile profile;
     profile.lans = 1;
