@@ -50,11 +50,15 @@ std::vector<Payload> bulk_data_of(const UserMachines& machines) {
 
 bool UserMachinesParser::expect(std::vector<Expected> machines, std::uint64_t index_base,
                                 std::uint64_t applied) {
+    if (index_base >> 62 != 0) return false;  // Adding a log index must not overflow.
     std::set<std::string_view> names;
     for (const Expected& machine : machines) {
         if (!is_consistent(machine) || !names.insert(machine.control.name.view()).second) {
             return false;
         }
+        // The next checkpoint's id is index_base plus its log index, and must exceed this one's.
+        const std::uint64_t id = machine.control.checkpoint.id;
+        if (id - std::min(id, index_base) > applied) return false;
     }
     expected_ = std::move(machines);
     parsed_.index_base_ = index_base;

@@ -289,6 +289,11 @@ Result<StateMachine> StateMachine::restore_beginning(std::string_view bytes,
         machine.raised_epoch_ = std::min<std::uint64_t>(state.getEpoch(), max_epoch);
         if (!read_roster(state.getRoster(), machine.roster_)) return bad;
         if (!read_roster(state.getDeparted(), machine.departed_)) return bad;
+        // Drop the departed record of a member that is in the roster. Otherwise its Leave would add
+        // a second one, and the next snapshot could not be restored.
+        std::erase_if(machine.departed_, [&machine](const MemberRecord& member) {
+            return machine.find_member(member.id) != nullptr;
+        });
         if (!read_growing(state.getGrowing(), machine.spec(), machine.growing_)) return bad;
         if (state.hasRetiming() &&
             !read_retiming(state.getRetiming(), machine.spec(), machine.retiming_.emplace())) {

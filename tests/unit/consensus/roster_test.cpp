@@ -71,6 +71,25 @@ TEST(Roster, AcceptsAMissingStartTokenOnlyForTheRecordedRun) {
     EXPECT_EQ(join({2, 9}), (base::Start{2, 8}));
 }
 
+TEST(Roster, StaysRestorableIfASnapshotListsAMemberAsDepartedToo) {
+    GroupStory group(1, {.size = 3});
+    MemberRecord present = record(2);
+    MemberRecord departed = record(3);
+    present.id = {0x2222222222222222, 1};
+    departed.id = {0x3333333333333333, 1};
+    present.token = departed.token = 7;
+    group.apply(Join{present});
+    group.apply(Join{departed});
+    group.apply(Leave{departed.id, Departure::left});
+    std::string bytes(group.machine.serialize().view());
+    bytes.replace(bytes.find("33333333"), 8, 8, '\x22');
+
+    auto restored = StateMachine::restore(Payload(bytes));
+    ASSERT_TRUE(restored.ok());
+    restored->apply(restored->applied() + 1, encode(Leave{present.id, Departure::left}));
+    EXPECT_TRUE(StateMachine::restore(restored->serialize()).ok());
+}
+
 TEST(Roster, HasPlacesForTheDeploymentAndForObserversBesides) {
     GroupStory group(2, {.size = 3});
     EXPECT_NE(only<RosterJoined>(group.join(3, Role::witness)), nullptr);
