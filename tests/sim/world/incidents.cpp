@@ -1,5 +1,6 @@
 #include "tests/sim/world/incidents.h"
 
+#include "raft/quorum.h"
 #include "storage/startup.h"
 #include "tests/sim/rules/rule_broken.h"
 #include "tests/sim/world/liveness.h"
@@ -7,6 +8,19 @@
 namespace quorate::sim {
 
 using namespace std::chrono_literals;
+
+namespace {
+
+/// Returns whether a quorum of the voters of `member` runs, though their disks may be stalled.
+bool has_running_quorum(const World& world, const Process& member) {
+    return raft::is_quorum(member.loop->raft()->configuration(), [&](MemberId id) {
+        return std::ranges::any_of(world.processes(), [&](const Process* each) {
+            return each->loop->id() == id && each->incarnation() == member.incarnation();
+        });
+    });
+}
+
+}  // namespace
 
 Incidents::Incidents(World& world, std::uint64_t seed)
     : world_(world), random_(seed ^ 0x12c1de27ULL) {
@@ -196,7 +210,7 @@ void Incidents::settle() {
     const auto is_lost_recovery = [&](const Process& process) {
         return is_blocked_by_recovery_ && world_.scheduler().now() > gives_up_recovery_at &&
                process.incarnation() && process.loop->machine()->founding().is_recovery() &&
-               !process.mailbox.status().quorum;
+               !process.mailbox.status().quorum && !has_running_quorum(world_, process);
     };
     const Process* leader = nullptr;
     const bool has_ended = world_.run_until(liveness_bound(profile, false), [&] {
