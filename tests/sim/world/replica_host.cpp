@@ -59,6 +59,7 @@ struct ReplicaHost::Machine final : StateMachine {
             throw std::runtime_error("injected");
         }
         if (version != 0 && bytes.ends_with(new_format)) {
+            note_arrival();
             if (version == 1 && is_awaited())
                 guarded([&] {
                     broken("older replicas work during an update",
@@ -87,18 +88,21 @@ struct ReplicaHost::Machine final : StateMachine {
     /// incarnation, whose version is thus unknown, it waits only 10 s.
     bool is_awaited() const {
         return host.process_.node < host.world_.profile().spec.size && !record.spare_took_over &&
-               note_arrival() <= 10s;
+               lateness() <= 10s;
+    }
+    void note_arrival() {
+        record.arrivals[view().incarnation].try_emplace(host.process_.node,
+                                                        host.world_.scheduler().now());
     }
     /// Returns how long after the incarnation's first replica this machine's replica first ran.
-    Nanos note_arrival() const {
-        auto& arrivals = record.arrivals[view().incarnation];
-        const Nanos now = host.world_.scheduler().now();
-        const Nanos own = arrivals.try_emplace(host.process_.node, now).first->second;
-        return own - std::ranges::min(std::views::values(arrivals));
+    Nanos lateness() const {
+        const auto& arrivals = record.arrivals.at(view().incarnation);
+        return arrivals.at(host.process_.node) - std::ranges::min(std::views::values(arrivals));
     }
 
     void on_error(const Error& error) {
         trace("reports: " + error.message);
+        note_arrival();
         if (error.code == ErrorCode::machine_failed) unreported = false;
         if (error.code == ErrorCode::lost) {
             furthest = 0;
