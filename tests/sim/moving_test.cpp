@@ -218,6 +218,41 @@ TEST(MovingDuringAPowerCut, AMemberWhoseAddressAnotherHasIsNotEvictedBeforeThePe
     group.expect_all_together();
 }
 
+class MovingDuringACatchUp : public testing::Test, protected SmallWorld {
+protected:
+    MovingDuringACatchUp() : SmallWorld(with_short_log()) {}
+
+    static Profile with_short_log() {
+        Profile profile = group_of(3, true);
+        profile.compaction = {.after_entries = 40, .keep_entries = 1, .keep_entries_needed = 1};
+        return profile;
+    }
+};
+
+TEST_F(MovingDuringACatchUp, AnOlderSnapshotDoesNotRestoreTheLeadersFormerAddress) {
+    for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
+    run_for(5s);
+    Process& leader = *world_.process(world_.leader().value());
+    const Process& follower = *world_.process((leader.node + 1) % 3);
+    const raft::Index applied = follower.applied();
+    world_.network().weather.hold_when_cut = false;
+    world_.network().cut(leader.node, follower.node);
+    for (std::uint64_t number = 1; number <= 50; ++number) {
+        world_.submit(leader,
+                      io::SendOrdered{0, Payload(compose_message('o', leader.life, number, 20))});
+        run_for(1ms);
+    }
+    ASSERT_GT(leader.loop->raft()->log().first_index(), applied + 1);
+    world_.renumber(leader.node, 50, false);
+    run_for(300ms);
+    world_.network().mend_all();
+
+    // The rest of the log, with the leader's Join, follows only if the replies reach the leader.
+    ASSERT_TRUE(world_.run_until(1s, [&] { return follower.applied() > applied; }));
+    run_for(world_.profile().spec.timing.heartbeat);
+    EXPECT_EQ(follower.applied(), leader.applied());
+}
+
 class RestartAtANewPort : public testing::Test, protected SmallWorld {
 protected:
     RestartAtANewPort() : SmallWorld(group_of(5, true)) {}

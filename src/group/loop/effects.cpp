@@ -1,6 +1,7 @@
 // Handles the effects of applied entries and installed snapshots: updates the parts of the loop and
 // posts events to the component.
 
+#include <algorithm>
 #include <set>
 
 #include "codec/snapshot_image.h"
@@ -306,6 +307,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     }
     std::set<PollId> known_actions;
     for (const auto& [id, action] : machine.actions()) known_actions.insert(id);
+    const std::vector<MemberRecord> known_members = machine.roster();
     machine = restored;
     inside_->syncs.invalidate();
     client_proxy_.reset();
@@ -315,7 +317,10 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     armed_actions_.restored(machine, known_actions);
     own_votes.restored();
     inside_->admission.restored();
-    for (const MemberRecord& member : machine.roster()) meet(member);
+    // An unchanged record is no new evidence, and must not replace an address verified since.
+    for (const MemberRecord& member : machine.roster()) {
+        if (std::ranges::count(known_members, member) == 0) meet(member);
+    }
     proposer_.fail_all(
         "the request's outcome is unknown: this member fell behind and caught up from a snapshot");
     context_.membership_changed();

@@ -73,8 +73,8 @@ void Links::on_heartbeat() {
         if ((!peer.is_dead() || group_.counts(id)) && talks_to(id))
             in_use.push_back(peer.address.endpoint);
     }
-    for (const auto& [endpoint, greeting] : peers_.targets()) {
-        if (talks_to(greeting.owner)) in_use.push_back(endpoint);
+    for (const auto& [endpoint, target] : peers_.targets()) {
+        if (talks_to(target.owner)) in_use.push_back(endpoint);
     }
     if (const std::string* asked = joining_.asked_endpoint()) in_use.push_back(*asked);
     for (const auto& [endpoint, until] : inspections_.askers()) in_use.push_back(endpoint);
