@@ -321,6 +321,12 @@ TEST(Seeds, AStrayProcessEndsNoMemberOfALeaderlessGroup) {
     }
 }
 
+TEST(Seeds, ARestartedMemberOfALeaderlessGroupAwaitsItsPeersBesideAStrayGroup) {
+    const Verdict verdict = run_packet_seed(1799062969, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    EXPECT_EQ(verdict.counters.mistakes, 1U);
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

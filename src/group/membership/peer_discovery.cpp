@@ -178,7 +178,7 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
 /// leaving. Otherwise the first matching rule applies:
 /// 1. If the peer is alone, it may be a stray process. This member then stays if its own
 ///    leaderless group has size 1 or has ever had another member. It also stays during its first
-///    election_min, so that its own group has time to reply.
+///    peer_timeout, because its own group may need that long to reconnect to it.
 /// 2. This member yields if the peer is in an incarnation that has a quorum.
 /// 3. This member stays if it is in a leaderless group with other members.
 /// 4. This member yields if the peer is in a leaderless group with other members.
@@ -191,7 +191,7 @@ bool PeerDiscovery::gives_way(MemberId id, const Peer& peer, const GroupSpec& th
     const bool is_alone = peer.standing.quorum ? theirs.size == 1 : !peer.standing.company;
     const bool has_worked =
         had_company_ || group_.members_met.size() > 1 || (ours && context_.options.spec.size == 1);
-    const bool is_new = context_.now() - context_.timing().election_min < started_at_;
+    const bool is_new = context_.now() - context_.timing().peer_timeout < started_at_;
     if (is_alone && (has_worked || is_new)) return false;
     if (peer.standing.quorum) return true;
     if (group_.members_met.size() > 1) return false;
