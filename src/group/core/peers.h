@@ -35,7 +35,8 @@ struct Address {
     /// The time of the evidence for `endpoint`, on this member's clock: when this member sent the
     /// Hello that the peer answered there, or else when it learned of the endpoint.
     Nanos version = outdated;
-    /// When the peer was declared dead, or base::never. A higher version clears the death.
+    /// When the peer was declared dead, or base::never. A later version or another endpoint clears
+    /// the death, unless the peer has sent a Farewell.
     Nanos dead_at = base::never;
 
     bool is_known_before(Nanos time) const { return version != outdated && version < time; }
@@ -100,7 +101,7 @@ struct HelloTarget {
     /// True if the endpoint is known only from beacon announcements. It gets no periodic Hellos,
     /// and each announcement causes at most one connection attempt.
     bool hinted = false;
-    /// True if PeerDiscovery::share_founders() has yet to send this peer the other members'
+    /// True if HelloScheduler::share_founders() has yet to send this peer the other members'
     /// endpoints. It is set if the peer made contact first: such a peer probably uses this member
     /// as its seed, and may know no other member.
     bool needs_founders = false;

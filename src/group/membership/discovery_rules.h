@@ -12,6 +12,9 @@
 
 namespace quorate::group {
 
+/// The most contacts that one Hello or HelloReply lists.
+inline constexpr std::size_t contacts_in_a_frame = 64;
+
 /// Returns whether the number of peers exceeds LoopOptions::crowd. In such a large group, a member
 /// limits its discovery traffic.
 inline bool in_a_crowd(const Context& context, const Peers& peers) {

@@ -1,6 +1,7 @@
 #include "group/membership/hello_scheduler.h"
 
 #include <algorithm>
+#include <span>
 
 #include "group/membership/discovery_rules.h"
 #include "group/membership/hubs.h"
@@ -90,6 +91,7 @@ bool HelloScheduler::is_known(MemberId id) const {
 }
 
 void HelloScheduler::on_turn() {
+    if (std::exchange(connected_slowly_, false)) share_founders();
     std::erase_if(challenges_, [this](const auto& each) { return each.second <= context_.now(); });
     for (auto& [endpoint, target] : peers_.targets()) {
         if (context_.now() < due_at(target)) continue;
@@ -107,6 +109,32 @@ void HelloScheduler::on_turn() {
         if (known && context_.now() < target.required_at) continue;
         target.required_at = base::never;
         if (endpoint != sender_.own_endpoint()) sender_.send({}, endpoint, prepare(target));
+    }
+}
+
+/// Speeds up a founding on a high-latency network. Once all members have replied, sends their
+/// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
+/// peer to peer, with a connection handshake at each hop.
+void HelloScheduler::share_founders() {
+    if (group_.raft || context_.is_leaderless() ||
+        visible_outsiders(context_, peers_).size() + (may_found(context_) ? 1 : 0) !=
+            context_.options.spec.size)
+        return;
+    const auto all = peers_.contacts(context_.now(), fresh_for(context_, peers_), SIZE_MAX);
+    const auto hubs = hub_contacts(context_, peers_);
+    for (auto& [endpoint, target] : peers_.targets()) {
+        if (!std::exchange(target.needs_founders, false)) continue;
+        // The members of a large group must not all connect to each other. Only the peer with the
+        // smallest id gets all endpoints, because it may be the founder. The others get the hubs'.
+        const bool is_smallest = !hubs.empty() && hubs.front().id == target.owner;
+        std::span rest(uses_hubs(context_) && !is_smallest ? hubs : all);
+        wire::Hello hello = prepare(target);
+        while (!rest.empty()) {
+            const auto batch = rest.first(std::min(rest.size(), contacts_in_a_frame));
+            rest = rest.subspan(batch.size());
+            hello.contacts.assign(batch.begin(), batch.end());
+            sender_.send({}, endpoint, hello);
+        }
     }
 }
 
@@ -179,6 +207,8 @@ void HelloScheduler::on_hello(MemberId id, const std::string& endpoint) {
 void HelloScheduler::on_reply(MemberId id, HelloTarget& target, std::uint64_t nonce) {
     // A slow first reply is no sign of congestion, because both members had to connect first.
     const bool was_answered = std::exchange(target.answered, true);
+    connected_slowly_ |=
+        !was_answered && context_.now() - target.added_at > context_.timing().election_min / 10;
     const Nanos asked_at = target.asked_at(nonce);
     if (was_answered && asked_at >= context_.stall_ended_at &&
         context_.now() - asked_at > context_.timing().election_min / 2)

@@ -42,8 +42,6 @@ public:
     /// Sends the periodic and the required Hellos that are due.
     void on_turn();
     Nanos next_deadline() const;
-    /// Returns a Hello for `target`, and records it as sent.
-    wire::Hello prepare(HelloTarget& target);
     /// Sends a Hello with the caller's `nonce`, at most once per heartbeat. Call it in every
     /// iteration while the reply is missing.
     void challenge(const std::string& endpoint, std::uint64_t nonce, Order order = Order::ahead);
@@ -77,6 +75,9 @@ public:
     bool is_backing_off(const HelloTarget& target) const;
 
 private:
+    /// Returns a Hello for `target`, and records it as sent.
+    wire::Hello prepare(HelloTarget& target);
+    void share_founders();
     Nanos leaderless_beat() const;
     Nanos interval_of(const HelloTarget& target) const;
     void end_backoff(HelloTarget& target);
@@ -92,6 +93,7 @@ private:
     const Joining& joining_;
     const MakeHello make_hello_;
     Nanos dialled_at_ = base::long_ago;
+    bool connected_slowly_ = false;  ///< true from a peer's slow first reply until on_turn()
     /// When each recent challenge may be repeated, by nonce and endpoint.
     std::map<std::pair<std::uint64_t, std::string>, Nanos> challenges_;
 };

@@ -136,8 +136,6 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
     const bool is_growing =
         (!target->answered || reply.standing.quorum) && !group_.was_inside && uses_hubs(context_);
     if (is_growing) prolong_use_of_hubs(context_, false);
-    const bool connected_slowly = !target->answered && context_.now() - target->added_at >
-                                                           context_.timing().election_min / 10;
     hellos_.on_reply(from.sender, *target, reply.nonce);
     introduce(from, reply.self);
     peers_.add_target(reply.self.endpoint, context_.now());
@@ -167,9 +165,6 @@ const Peer* PeerDiscovery::answered(const wire::Header& from, const wire::HelloR
         for (const wire::Contact& contact : reply.contacts)
             peers_.heard_indirectly(contact.id, context_.now());
     }
-    // On a high-latency network, periodic Hellos could take longer than an election timeout to
-    // spread the members' endpoints. So send all endpoints at once.
-    if (connected_slowly) share_founders();
     return &peer;
 }
 

@@ -94,7 +94,6 @@ private:
     std::vector<wire::Contact> some_of(const std::vector<MemberRecord>& members, std::size_t most);
     std::vector<wire::Contact> hubs_and_leader();
     void learn_contacts(const std::vector<wire::Contact>& contacts);
-    void share_founders();
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
     Nanos announcement_interval() const;
 

@@ -1,7 +1,6 @@
 // The part of PeerDiscovery that composes Hellos and HelloReplies: this member's status, and the
 // contacts (endpoints of other members) that the receiver needs.
 #include <algorithm>
-#include <span>
 
 #include "base/ids.h"
 #include "group/membership/auto_repair.h"
@@ -13,7 +12,6 @@
 namespace quorate::group {
 
 namespace {
-constexpr std::size_t contacts_in_a_frame = 64;
 /// The number of contacts in a Hello to a peer that is already known, in a large or leaderless
 /// group. Hellos are periodic, so a short list is enough for a member to learn of all peers
 /// eventually.
@@ -229,32 +227,6 @@ void PeerDiscovery::send_reply(const wire::Header& from, const wire::Hello& hell
         }
     }
     sender_.send(from.sender, hello.self.endpoint, std::move(reply));
-}
-
-/// Speeds up a founding on a high-latency network. Once all members have replied, sends their
-/// endpoints to the peers that use this member as a seed. Otherwise the endpoints would spread from
-/// peer to peer, with a connection handshake at each hop.
-void PeerDiscovery::share_founders() {
-    if (group_.raft || context_.is_leaderless() ||
-        visible_outsiders(context_, peers_).size() + (may_found(context_) ? 1 : 0) !=
-            context_.options.spec.size)
-        return;
-    const auto all = peers_.contacts(context_.now(), fresh_for(context_, peers_), SIZE_MAX);
-    const auto hubs = hub_contacts(context_, peers_);
-    for (auto& [endpoint, target] : peers_.targets()) {
-        if (!std::exchange(target.needs_founders, false)) continue;
-        // The members of a large group must not all connect to each other. Only the peer with the
-        // smallest id gets all endpoints, because it may be the founder. The others get the hubs'.
-        const bool is_smallest = !hubs.empty() && hubs.front().id == target.owner;
-        std::span rest(uses_hubs(context_) && !is_smallest ? hubs : all);
-        wire::Hello hello = hellos_.prepare(target);
-        while (!rest.empty()) {
-            const auto batch = rest.first(std::min(rest.size(), contacts_in_a_frame));
-            rest = rest.subspan(batch.size());
-            hello.contacts.assign(batch.begin(), batch.end());
-            sender_.send({}, endpoint, hello);
-        }
-    }
 }
 
 }  // namespace quorate::group
