@@ -177,7 +177,10 @@ void Channel::choose_route(Nanos now) {
         if (is_burst && mode(now) != Mode::impaired) return stream_all(now);
         routed_ = queue_.end();
     }
-    if (age_of(stalled_since_, now) >= stall_time(now)) stream_all(now);
+    // Without recent loss, the datagrams are probably just queued, and a repair would add to the
+    // queue. The margin is short, so that the lease survives if a firewall starts to block UDP.
+    const Nanos margin = is_lossy(now) ? Nanos{} : heartbeat_ / 5;
+    if (age_of(stalled_since_, now) >= stall_time(now) + margin) stream_all(now);
 }
 
 void Channel::stream_all(Nanos now) {

@@ -9,8 +9,7 @@ bool Channel::is_lossy(Nanos now) const {
         return false;
     // A slow link with a lossless path keeps its frames on TCP, which can move to that path. A gap
     // may also be just a spare copy that waits in the other path's queue.
-    const bool has_several_paths = std::ranges::count(paths(), PathState::up, &Path::state) > 1;
-    return !speed_.is_slow(now) || !has_several_paths || paths_.all_lose(0.005);
+    return !speed_.is_slow(now) || paths_.count_up() < 2 || paths_.all_lose(0.005);
 }
 
 Channel::Mode Channel::mode(Nanos now) const {
@@ -62,9 +61,10 @@ Nanos Channel::probe_interval(Nanos now) const {
     // their probes would prolong any overload of a shared network.
     if (silence > Nanos{} && !timers_.heartbeats.is_running(silent_since_) && !is_hurried(now))
         return std::max({timeout, heartbeat_, silence / 4});
-    const Nanos backoff = timers_.backoff.is_running(now)
-                              ? std::max({silence, 2 * timeout, heartbeat_ / 10})
-                              : silence / 4;
+    // Without recent loss, the packets are probably just queued, and probes would add to the queue.
+    Nanos backoff = is_lossy(now) ? silence / 4 : std::max(silence, heartbeat_ / 10);
+    if (timers_.backoff.is_running(now))
+        backoff = std::max({silence, 2 * timeout, heartbeat_ / 10});
     // Cap the back-off, so that a probe detects the end of a short outage before the leader's lease
     // expires. In a long outage, `silence / 64` exceeds the cap and slows the probes further.
     return std::max({timeout, std::min(backoff, heartbeat_ / 5), silence / 64});

@@ -60,8 +60,8 @@ Nanos Path::timeout() const {
     return round_trip + std::max(4 * variation, least_timeout_margin);
 }
 
-bool Paths::any_is_up() const {
-    return std::ranges::count(all(), PathState::up, &Path::state) > 0;
+std::ptrdiff_t Paths::count_up() const {
+    return std::ranges::count(all(), PathState::up, &Path::state);
 }
 
 bool Paths::peer_uses_several() const {

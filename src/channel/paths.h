@@ -42,7 +42,8 @@ public:
     explicit Paths(std::size_t count = 0) : count_(count) {}
 
     std::span<const Path> all() const { return std::span(outgoing_).first(count_); }
-    bool any_is_up() const;
+    std::ptrdiff_t count_up() const;
+    bool any_is_up() const { return count_up() > 0; }
     /// Returns whether the peer's packets have arrived on more than one path.
     bool peer_uses_several() const;
     /// Returns whether every path that is up loses at least `fraction` of its packets.

@@ -245,6 +245,12 @@ TEST(Seeds, FramesMoveToTcpBeforeANarrowLinkBuildsAQueue) {
     expect_packet_seeds_pass({94000413});
 }
 
+TEST(Seeds, TcpDoesNotRepeatDatagramsThatAreOnlyQueued) {
+    const Verdict verdict = run_packet_seed(1799062805, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok() && !verdict.tcp_shortfall) << verdict.describe();
+    EXPECT_EQ(verdict.counters.tcp_comparisons, 1U);
+}
+
 TEST(Seeds, SpareCopiesBypassALossyLan) {
     expect_packet_seeds_pass({121000597, 121001315});
 }
