@@ -333,6 +333,12 @@ TEST(Seeds, ARestartedMemberOfALeaderlessGroupAwaitsItsPeersBesideAStrayGroup) {
     EXPECT_EQ(verdict.counters.mistakes, 1U);
 }
 
+TEST(Seeds, ARestartedMemberTakesItsPlaceBackWhenASpareStops) {
+    const Verdict verdict = run_packet_seed(1799068388, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    EXPECT_EQ(verdict.counters.mistakes, 1U);
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

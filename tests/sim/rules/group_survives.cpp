@@ -28,17 +28,22 @@ void GroupSurvives::write(Process& process) {
 }
 
 /// Returns whether a spare has taken the place of a restarting member, as spares are meant to.
-bool GroupSurvives::has_lost_place(const Refused& refused) const {
+bool GroupSurvives::has_admitted_spare() const {
     const Process* leader = lease_holder();
-    return refused.reason.starts_with(group::group_full) && leader != nullptr &&
-           std::ranges::any_of(world_.processes(), [&](const Process* each) {
+    return leader != nullptr && std::ranges::any_of(world_.processes(), [&](const Process* each) {
                return each->node >= world_.profile().machines && lists_member(*leader, *each);
            });
 }
 
+bool GroupSurvives::awaits_lost_place(const Process& process) const {
+    return !entered_.contains(process.life) && has_admitted_spare() &&
+           process.mailbox.status().join_problem.find("(group_full)") != std::string::npos;
+}
+
 void GroupSurvives::on_event(const Process& process, const Event& event) {
     if (const auto* refused = std::get_if<Refused>(&event)) {
-        if (suspects_.contains(process.node) || has_lost_place(*refused)) return;
+        if (suspects_.contains(process.node)) return;
+        if (refused->reason.starts_with(group::group_full) && has_admitted_spare()) return;
         broken(group_survives, process.label() + " is refused: " + refused->reason);
     }
     const auto* done = std::get_if<RequestDone>(&event);
@@ -58,6 +63,7 @@ void GroupSurvives::on_frame(const Process& process, const wire::Header& header)
 void GroupSurvives::on_turned(const Process& process) {
     const IncarnationId current = process.incarnation();
     const IncarnationId previous = std::exchange(last_incarnations_[process.life], current);
+    if (current && current == incarnation_) entered_.insert(process.life);
     if (process.holds_lease()) {
         const GroupStatus& status = process.mailbox.status();
         FencingToken& highest = highest_tokens_[current];

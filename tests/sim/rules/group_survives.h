@@ -29,6 +29,9 @@ public:
     void on_turned(const Process& process);
     void on_frame(const Process& process, const wire::Header& header);
 
+    /// Returns whether `process` has restarted, and waits for the place that a spare has taken. It
+    /// waits instead of being refused if a rival admitted it first.
+    bool awaits_lost_place(const Process& process) const;
     /// Returns the group's lease holder, or null if there is none.
     Process* lease_holder() const;
     /// Runs the world until the members on `nodes` work together: they follow one lease holder, and
@@ -42,7 +45,7 @@ public:
     void expect_rivals_ended(Nanos timeout);
 
 private:
-    bool has_lost_place(const Refused& refused) const;
+    bool has_admitted_spare() const;
     std::optional<std::string> find_idle_member(const std::vector<Node>& nodes);
     const Process* find_rival() const;
 
@@ -51,6 +54,7 @@ private:
     std::set<Node> suspects_;
     bool allows_rivals_ = true;
     std::map<Life, IncarnationId> last_incarnations_;  ///< after each process's previous turn
+    std::set<Life> entered_;  ///< the processes that have been in the group's incarnation
 
     std::uint64_t written_ = 0;
     std::map<std::pair<Life, RequestId>, std::uint64_t> pending_;  ///< the writes' numbers

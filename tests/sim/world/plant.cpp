@@ -188,7 +188,9 @@ void Plant::expect_working() {
     std::vector<Node> nodes = intact_nodes();
     // The checker lets an intact member exit only if a spare has taken its place.
     checker_.expect_working(nodes, timeout(), [&] {
-        std::erase_if(nodes, [&](Node node) { return !world_.runs(node); });
+        std::erase_if(nodes, [&](Node node) {
+            return !world_.runs(node) || checker_.awaits_lost_place(*world_.process(node));
+        });
     });
 }
 
