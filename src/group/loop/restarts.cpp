@@ -215,6 +215,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
         raft.withhold(context_.time.raw + context_.timing().election_max);
+        discovery_.ask_again(reply);
         context_.set_join_problem(
             "a peer has met another copy of this data directory, so this member does not vote: "
             "start all members. If they elect no leader, stop the clone and run `quorate repair` "
@@ -271,6 +272,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
         if (!reply->standing.leader_endpoint.empty())
             peers_.add_target(reply->standing.leader_endpoint, now());
         if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two");
+        discovery_.ask_again(*reply);
         return raft.withhold(context_.time.raw + 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);

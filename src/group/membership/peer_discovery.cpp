@@ -78,6 +78,11 @@ void PeerDiscovery::verify(const std::string& endpoint) {
     peers_.request_reply(endpoint, context_.now(), context_.now() - context_.timing().heartbeat);
 }
 
+void PeerDiscovery::ask_again(const wire::HelloReply& reply) {
+    if (const auto* asked = peers_.find_target(reply.nonce))
+        peers_.request_within(asked->first, context_.timing().election_min / 2);
+}
+
 void PeerDiscovery::greeted(const wire::Header& from, const wire::Hello& hello) {
     // If a newly started peer appears while this member has no quorum, close the link to its
     // endpoint and reply on a new one. The peer's host may have rebooted, leaving the old link
