@@ -339,6 +339,11 @@ TEST(Seeds, ARestartedMemberTakesItsPlaceBackWhenASpareStops) {
     EXPECT_EQ(verdict.counters.mistakes, 1U);
 }
 
+TEST(Seeds, AnIsolatedSoleVoterTrustsItsWrongClockOnlyAfterEvictingTheOthers) {
+    const Verdict verdict = run_packet_seed(1799070189, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

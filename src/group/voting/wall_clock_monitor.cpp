@@ -45,6 +45,15 @@ std::size_t for_each_counted_clock(const GroupState& group, const Visit& visit) 
     }
     return voters + learners;
 }
+
+/// Returns whether a member that has left the roster may perform an action after `time_of_day`.
+bool shares_action_with_departed(const GroupState& group, Nanos time_of_day) {
+    return std::ranges::any_of(group.machine->actions(), [&](const auto& each) {
+        const consensus::Action& action = each.second;
+        return action.terms.at > time_of_day - action.terms.tolerance &&
+               !std::ranges::all_of(action.electorate, [&](MemberId id) { return group.has(id); });
+    });
+}
 }  // namespace
 
 void WallClockMonitor::on_raft_step() {
@@ -171,7 +180,17 @@ void WallClockMonitor::update_median() {
     measured_on_ = {};
     if (!clock_.leads() || !collect_samples()) return;
     const std::size_t missing = for_each_counted_clock(group_, [](MemberId) {}) - samples_.size();
-    const base::ClockMedian median = find_median(samples_, missing, known_median());
+    const std::optional<base::ClockMedian> known = known_median();
+    const base::ClockMedian median = find_median(samples_, missing, known);
+    // An isolated sole voter must not overrule the stored median with its own clock, while other
+    // members may still act on that median.
+    if (samples_.size() == 1 && known &&
+        std::chrono::abs(median.offset - known->offset) >
+            median.error + known->error + known->spread &&
+        (missing > 0 ||
+         shares_action_with_departed(
+             group_, context_.time.raw + context_.wall_clocks.majority_time.median.offset)))
+        return;
     // If the samples so far disagree or are no majority, give the other members time to report.
     if (missing > 0 && (median.spread > median.error || missing >= samples_.size()) &&
         context_.now() < led_since_ + first_report_time(context_.timing()))

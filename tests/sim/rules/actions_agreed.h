@@ -29,6 +29,10 @@ public:
     void decided(MemberId member, PollId poll);
     /// A member's state, at this true time of day.
     void remembers(const consensus::StateMachine& machine, Nanos truth);
+    /// Returns whether the action is agreed on, and only one member may perform it.
+    bool has_one_actor(PollId poll) const {
+        return agreed_.contains(poll) && agreed_.at(poll).electorate.size() == 1;
+    }
     /// What the alarm of `member` found.
     void woke(MemberId member, const io::AlarmSetting& setting, const io::ActionWoke& woke,
               Nanos truth, Nanos skew = {});

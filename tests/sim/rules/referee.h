@@ -163,7 +163,7 @@ private:
     void look_at_group_time(Process& process);
     /// By the clock that this world's actions are timed by, if it had no error.
     Nanos true_action_time(const Process& process) const;
-    Nanos hidden_clock_error(const Process& process) const;
+    Nanos hidden_clock_error(const Process& process, bool is_alone) const;
     /// Returns true if `process` is applying a Leave that an earlier run of its member proposed.
     bool applies_leave_of_former_run(const Process& process) const;
     void note_commit(Watch& seen, raft::Index commit) const;

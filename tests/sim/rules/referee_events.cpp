@@ -299,8 +299,9 @@ void Referee::told(Process& process, const VoteResult& event) {
 
 void Referee::woke(Process& process, const io::AlarmSetting& setting, const io::ActionWoke& woke) {
     if (is_dismissed_) return;
-    const Nanos hidden =
-        setting.clock == ActionClock::group ? Nanos{} : hidden_clock_error(process);
+    const Nanos hidden = setting.clock == ActionClock::group
+                             ? Nanos{}
+                             : hidden_clock_error(process, actions_.has_one_actor(setting.poll));
     actions_.woke(process.loop->id(), setting, woke, true_action_time(process),
                   wall_skew_ + hidden);
     if (woke.found != io::ActionWoke::Found::in_time) return;

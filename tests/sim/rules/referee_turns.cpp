@@ -161,8 +161,9 @@ void Referee::look_at_log(Process& process) {
             const bool own = raft.role() == raft::Role::leader && entry.term == raft.term();
             if (first && own && entry.kind == raft::EntryKind::command) {
                 if (const auto command = consensus::decode(entry.data)) {
+                    const bool is_alone = process.loop->machine()->deployed() == 1;
                     actions_.appended(entry.index, *command, true_action_time(process),
-                                      wall_skew_ + hidden_clock_error(process));
+                                      wall_skew_ + hidden_clock_error(process, is_alone));
                     stamps_.appended(process.life, entry.term, *command);
                 }
             }
@@ -272,8 +273,8 @@ Nanos Referee::true_action_time(const Process& process) const {
 }
 
 /// Returns the part of a clock's error that its reported bound conceals, and that is below the
-/// resolution of the member's measurement.
-Nanos Referee::hidden_clock_error(const Process& process) const {
+/// resolution of the member's measurement. A member that `is_alone` has no clock to compare with.
+Nanos Referee::hidden_clock_error(const Process& process, bool is_alone) const {
     if (!profile_.dimensions.clocks) return {};
     const group::WallClock wall{process.clock, profile_.member.clock, process.stated_clock_error,
                                 process.mailbox.group_time().majority_time.load()};
@@ -281,7 +282,7 @@ Nanos Referee::hidden_clock_error(const Process& process) const {
     // TimeServices corrects the sound clocks only every 100 ms.
     const Nanos jitter = std::chrono::microseconds(200);
     if (error <= wall.reported_error().value_or(error)) return jitter;
-    const auto measured = wall.deviation();
+    const auto measured = is_alone ? std::nullopt : wall.deviation();
     return jitter + (measured ? std::min(error, 2 * measured->error) : error);
 }
 
