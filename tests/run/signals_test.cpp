@@ -42,7 +42,8 @@ void expect_signals_forwarded(const std::string& program, const std::string& pre
 
 void expect_signals_discarded(const std::string& program) {
     SCOPED_TRACE(program);
-    Process run(shell("exec $quorate run $alone --once -- " + program));
+    // With a short lease, a busy machine can delay the guard until it reports SIGKILL instead.
+    Process run(shell("exec $quorate run $long_lease --once -- " + program));
     ASSERT_FALSE(program_event(run, "active").is_null());
     ASSERT_TRUE(run.await_error("listening"));
     run.send_signal(SIGUSR1);
