@@ -55,6 +55,29 @@ TEST(NoWorseThanTcp, TwelveMembersKeepCommittingBehindASharedPolicer) {
         EXPECT_LE(measure_links(profile, seed, true, Story(false)).failed, 1U) << "seed " << seed;
 }
 
+TEST(BlockedUdp, TheLeaderSurvivesItsFirstBulkMessages) {
+    Profile profile;
+    profile.machines = profile.spec.size = 5;
+    profile.lans = 1;
+    profile.weather.passes_datagrams = false;
+    const Story story(false);
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        Counters counters;
+        World world(profile, seed, story, counters);
+        world.dismiss_referee();
+        for (Node node = 0; node < world.machines(); ++node) world.start(node);
+        world.run_for(3s);
+        Process& leader = *world.process(world.leader().value());
+        const LinkModel links(world.network(), {.bits_per_second = 100'000'000, .queue = 10ms},
+                              seed);
+        for (std::uint64_t number = 1; number <= 10; ++number) {
+            const Payload message(compose_message('g', leader.life, number, 1 << 20));
+            world.submit(leader, io::SendToGroup{0, message});
+        }
+        EXPECT_FALSE(world.run_until(1s, [&] { return !leader.holds_lease(); })) << "seed " << seed;
+    }
+}
+
 /// Cuts the only LAN for `outage`, and expects a leader with a lease within 15 s of its repair.
 void expect_recovery(std::uint32_t members, const LinkConditions& conditions, Nanos outage) {
     Profile profile;

@@ -296,7 +296,7 @@ TEST(Seeds, ALostSynLetsNoCopiedDirectoryPrevail) {
 }
 
 TEST(Seeds, AVoteDoesNotWaitForTheSecondConnection) {
-    expect_packet_seeds_pass({144000046});
+    expect_packet_seeds_pass({144000046, 1799070771});
 }
 
 TEST(Seeds, StaleHellosAndPreVotesDoNotPreventAnElection) {

@@ -51,6 +51,7 @@ public:
 private:
     bool in_a_crowd() const;
     bool talks_to(MemberId id) const;
+    bool needs_second_connection(MemberId id) const;
 
     Context& context_;
     const GroupState& group_;

@@ -519,6 +519,8 @@ std::size_t StreamLinks::advance(std::span<const pollfd> polled, base::Nanos now
 void StreamLinks::redial(Link& link, base::Nanos now) {
     if (!link.stream.is_disconnected()) abort_connection(link.stream.socket());
     link.stream.hang_up();
+    // An idle second connection has probably failed too, but would notice only when it is needed.
+    link.ahead.reset();
     link.dial_at = now;
 }
 

@@ -53,10 +53,10 @@ public:
     /// invalid, the link's queue is full, or there are too many links.
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
     /// Queues a heartbeat. If the link is congested or full, the frame goes as a datagram, or over
-    /// a second connection that is opened on first use, so that it does not wait behind long
-    /// frames. Without `prefers_datagram`, a datagram carries only a copy, and only until that
-    /// connection is open. While dials fail, newer frames supersede the frame (deferred_frames.h).
-    /// Returns false if the frame could not be queued.
+    /// a second connection, so that it does not wait behind long frames. That connection is opened
+    /// on first use, or by prepare_ahead(). Without `prefers_datagram`, a datagram carries only a
+    /// copy, and only until the connection is open. While dials fail, newer frames supersede the
+    /// frame (deferred_frames.h). Returns false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
                     bool prefers_datagram = true);
     bool is_held_up(const std::string& endpoint) const;
@@ -119,8 +119,9 @@ public:
     /// Redials `endpoint` at once if its link has no connection. Call it when the peer has proved
     /// to be up: a SYN that was lost while its host booted would delay all replies by up to 1 s.
     void expedite_dial(const std::string& endpoint, base::Nanos now);
-    /// These two functions implement io::Transport::monitor() and io::Transport::paths().
+    /// These three functions implement those of io::Transport.
     void monitor(const std::string& endpoint);
+    void prepare_ahead(const std::string& endpoint);
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);
 
     // ---- CURVE keys ----

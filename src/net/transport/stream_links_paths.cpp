@@ -118,7 +118,6 @@ void StreamLinks::choose_path(Link& link, base::Nanos now) {
     if (!channel::decide_redial(channel, connection, link.path_of(best), link, now)) return;
     link.at = best;
     link.search.start_again();
-    link.ahead.reset();
     redial(link, now);
     link.peer->channel().redialled();
     deadline_ = std::min(deadline_, channel.deadline());
@@ -131,6 +130,15 @@ void StreamLinks::monitor(const std::string& endpoint) {
     if (link == nullptr) return;
     link->wants_dial = link->stream.is_disconnected();
     if (link->peer != nullptr) link->peer->monitor();
+}
+
+void StreamLinks::prepare_ahead(const std::string& endpoint) {
+    if (std::ranges::count(paths(endpoint), PathState::tcp_only, &io::MeasuredPath::state) == 0)
+        return;
+    Link& link = links_.at(endpoint);
+    if (link.is_reverse) return;  // This member's dials do not reach the peer.
+    if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
+    link.ahead->wants_dial = link.ahead->stream.is_disconnected();
 }
 
 std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint) {

@@ -16,6 +16,7 @@ constexpr Nanos longest_dial_time = 1s;
 constexpr Nanos longest_handshake_time = 5s;
 constexpr Nanos dead_connection_check = 500ms;
 constexpr Nanos idle_marker_interval = 1s;
+constexpr Nanos time_to_find_datagrams = 1s;
 constexpr std::size_t rounds_per_long_dial = 64;
 constexpr std::size_t rounds_until_suspension = 16;
 constexpr std::size_t stream_header_bytes = 9;
@@ -46,17 +47,24 @@ bool PacketLink::send(const Payload& frame, Network::Order order) {
     return true;
 }
 
+void PacketLink::dial_second_connection() {
+    second_ = std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
+    second_->dial(endpoints_.front(), history_.segment_limit);
+    second_dialled_at_ = now();
+    unsent_ahead_.clear();
+}
+
+void PacketLink::prepare_ahead() {
+    if (!second_ && now() >= open_since_ + time_to_find_datagrams &&
+        paths()[lan_].state == PathState::tcp_only)
+        dial_second_connection();
+}
+
 /// Sends `frame` over a second TCP connection, so that it overtakes the frames queued on the main
 /// connection. If the second connection is not open yet, queues the frame until it opens and
 /// returns false. send() then also sends the frame over the main connection.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
-    if (!second_) {
-        second_ =
-            std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
-        second_->dial(endpoints_.front(), history_.segment_limit);
-        second_dialled_at_ = now();
-        unsent_ahead_.clear();
-    }
+    if (!second_) dial_second_connection();
     if (second_->state() != TcpConnection::State::open) {
         unsent_ahead_.push_back(frame);
         return false;

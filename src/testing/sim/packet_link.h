@@ -23,6 +23,7 @@ public:
     bool is_held_up() const { return is_backlogged() || channel_.is_held_up(now()); }
     bool may_be_held_up() const { return is_backlogged() || channel_.may_be_held_up(now()); }
     void monitor();
+    void prepare_ahead();
     void report_no_progress() { channel_.report_no_progress(now()); }
     /// Closes the link, but lets TCP finish sending the queued frames. The next send() or monitor()
     /// reopens the link.
@@ -54,6 +55,7 @@ private:
 
     Nanos now() const { return network_.scheduler().now(); }
     bool is_backlogged() const { return is_open_ && connection_->backlog() > 0; }
+    void dial_second_connection();
     bool send_over_second_connection(const Payload& frame);
     std::function<void()> waker() const;
     void dial();

@@ -165,6 +165,26 @@ TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
     EXPECT_TRUE(eventually({&bert}, [&] { return std::ranges::count(texts(bert), "urgent") > 0; }));
 }
 
+TEST(Channels, OpenTheSecondConnectionInAdvanceWithoutDatagrams) {
+    Node anna(with_channels()), older;
+    ASSERT_TRUE(eventually({&anna, &older},
+                           [&] { return first_path_is(PathState::tcp_only, anna, older); }));
+    anna.transport->prepare_ahead(older.endpoint());
+    // Each exchange outlasts a step of the second connection's handshake.
+    constexpr std::size_t exchanges = 8;
+    for (std::size_t count = 1; count <= exchanges; ++count) {
+        ASSERT_TRUE(anna.send(older.endpoint(), "short"));
+        ASSERT_TRUE(eventually({&anna, &older}, [&] { return older.frames.size() == count; }));
+    }
+    ASSERT_TRUE(anna.send(older.endpoint(), std::string(50'000'000, 'x')));
+    ASSERT_TRUE(eventually({&anna}, [&] { return anna.transport->is_held_up(older.endpoint()); }));
+    ASSERT_TRUE(anna.transport->send_ahead(older.endpoint(), Payload("alive")));
+    anna.turn({});
+    // No handshake can complete while only the receiver runs.
+    ASSERT_TRUE(eventually({&older}, [&] { return older.frames.size() > exchanges; }));
+    EXPECT_EQ(older.frames.back().bytes.str(), "alive");
+}
+
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
     Node anna(with_channels()), older;
     ASSERT_TRUE(eventually({&anna, &older},
