@@ -37,56 +37,94 @@ TEST_P(WrongClock, DoesNotTieWithTheOnlyOtherVoterUnderASeccompFilter) {
 
 INSTANTIATE_TEST_SUITE_P(EitherMember, WrongClock, ::testing::Values(0U, 1U));
 
-/// The parameter is the time from the partition to the step. The eviction takes a second.
-class IsolatedSoleVoter : public ::testing::TestWithParam<int>, protected SmallWorld {
+class ActionsWithOneSeat : protected SmallWorld {
 protected:
-    IsolatedSoleVoter() : SmallWorld(with_one_seat()) {}
+    explicit ActionsWithOneSeat(std::uint32_t members) : SmallWorld(with_one_seat(members)) {
+        world_.dismiss_referee();
+        for (Node node = 0; node < members; ++node) world_.start(node);
+        run_for(5s);
+        voter_ = world_.leader().value();
+        for (Node node = 0; node < members; ++node) {
+            if (node != voter_) learners_.insert(node);
+        }
+    }
 
-    static Profile with_one_seat() {
-        Profile profile = group_of(3);
+    static Profile with_one_seat(std::uint32_t members) {
+        Profile profile = group_of(members);
         profile.spec.max_voters = 1;
         return profile;
     }
-    /// Requests an action in `delay`, and counts who performs and misses it.
-    void request_action(Process& process, Nanos delay) {
+    /// Requests an action in `delay`, and records which members perform and miss it.
+    void request_action(Nanos delay) {
         world_.on_event = [this](Process& each, const Event& event) {
             if (const auto* request = std::get_if<VoteRequest>(&event))
                 world_.submit(each, io::SendVote{0, request->poll, true});
             if (std::holds_alternative<ActionDue>(event)) performed_.insert(each.node);
             if (std::holds_alternative<ActionMissed>(event)) missed_.insert(each.node);
         };
-        world_.submit(process, io::RequestAction{.topic = "close",
-                                                 .timeout = 1s,
-                                                 .at = process.clock.realtime() + delay,
-                                                 .tolerance = 100ms});
+        world_.submit(*world_.process(voter_),
+                      io::RequestAction{.topic = "close",
+                                        .timeout = 1s,
+                                        .at = world_.clock(voter_).realtime() + delay,
+                                        .tolerance = 100ms});
     }
 
+    Node voter_ = 0;
+    std::set<Node> learners_;
     std::set<Node> performed_;
     std::set<Node> missed_;
 };
 
-TEST_P(IsolatedSoleVoter, MissesASharedActionAfterAStepButPerformsItsOwn) {
-    world_.dismiss_referee();
-    for (Node node = 0; node < 3; ++node) world_.start(node);
-    run_for(5s);
-    Process& voter = *world_.process(world_.leader().value());
-    request_action(voter, 6s);
-    run_for(1s);
-    for (const Node other : {(voter.node + 1) % 3, (voter.node + 2) % 3}) {
-        world_.network().cut(voter.node, other);
-        world_.network().cut(other, voter.node);
-    }
-    run_for(std::chrono::milliseconds(GetParam()));
-    world_.clock(voter.node).step_realtime(-1s);
-    run_for(7s - std::chrono::milliseconds(GetParam()));
-    EXPECT_EQ(missed_, std::set{voter.node});
-    EXPECT_EQ(performed_, (std::set{(voter.node + 1) % 3, (voter.node + 2) % 3}));
+/// The parameters are the number of members, and the milliseconds from the partition to the step.
+/// The eviction takes a second.
+class IsolatedSoleVoter : public ::testing::TestWithParam<std::tuple<std::uint32_t, int>>,
+                          protected ActionsWithOneSeat {
+protected:
+    IsolatedSoleVoter() : ActionsWithOneSeat(std::get<0>(GetParam())) {}
+};
 
-    request_action(voter, 2s);
-    EXPECT_TRUE(world_.run_until(3s, [&] { return performed_.contains(voter.node); }));
+TEST_P(IsolatedSoleVoter, MissesASharedActionAfterAStepButPerformsItsOwn) {
+    const std::chrono::milliseconds until_step(std::get<1>(GetParam()));
+    request_action(6s);
+    run_for(1s);
+    for (const Node learner : learners_) {
+        world_.network().cut(voter_, learner);
+        world_.network().cut(learner, voter_);
+    }
+    run_for(until_step);
+    world_.clock(voter_).step_realtime(-1s);
+    run_for(7s - until_step);
+    EXPECT_EQ(missed_, std::set{voter_});
+    EXPECT_EQ(performed_, learners_);
+
+    request_action(2s);
+    EXPECT_TRUE(world_.run_until(3s, [&] { return performed_.contains(voter_); }));
 }
 
-INSTANTIATE_TEST_SUITE_P(BeforeAndAfterTheEviction, IsolatedSoleVoter, ::testing::Values(0, 3000));
+INSTANTIATE_TEST_SUITE_P(BeforeAndAfterTheEviction, IsolatedSoleVoter,
+                         ::testing::Combine(::testing::Values(2U, 3U),
+                                            ::testing::Values(0, 600, 3000)));
+
+class SoleVoterOfTwo : public ::testing::Test, protected ActionsWithOneSeat {
+protected:
+    SoleVoterOfTwo() : ActionsWithOneSeat(2) {
+        request_action(6s);
+        run_for(1s);
+    }
+};
+
+TEST_F(SoleVoterOfTwo, MissesASharedActionAfterAStepOfItsOwnClock) {
+    world_.clock(voter_).step_realtime(-1s);
+    run_for(7s);
+    EXPECT_EQ(missed_, std::set{voter_});
+    EXPECT_EQ(performed_, learners_);
+}
+
+TEST_F(SoleVoterOfTwo, FollowsACorrectionOfBothClocks) {
+    for (Node node = 0; node < 2; ++node) world_.clock(node).step_realtime(-1s);
+    run_for(7s);
+    EXPECT_EQ(performed_, (std::set<Node>{0, 1}));
+}
 
 }  // namespace
 }  // namespace quorate::sim

@@ -46,14 +46,6 @@ std::size_t for_each_counted_clock(const GroupState& group, const Visit& visit) 
     return voters + learners;
 }
 
-/// Returns whether a member that has left the roster may perform an action after `time_of_day`.
-bool shares_action_with_departed(const GroupState& group, Nanos time_of_day) {
-    return std::ranges::any_of(group.machine->actions(), [&](const auto& each) {
-        const consensus::Action& action = each.second;
-        return action.terms.at > time_of_day - action.terms.tolerance &&
-               !std::ranges::all_of(action.electorate, [&](MemberId id) { return group.has(id); });
-    });
-}
 }  // namespace
 
 void WallClockMonitor::on_raft_step() {
@@ -176,21 +168,34 @@ bool WallClockMonitor::collect_samples() {
     return raft::is_quorum(configuration, [this](MemberId id) { return reports_.contains(id); });
 }
 
+/// Returns whether a step of the median `from` one time `to` another could make members perform a
+/// pending action at different times. That is so unless all of its electorate report clocks that
+/// are nearer to the new time: a member that misses the step still acts on the old one.
+bool WallClockMonitor::would_split_action(const base::ClockMedian& from,
+                                          const base::ClockMedian& to) const {
+    using std::chrono::abs;
+    if (abs(to.offset - from.offset) <= to.error + from.error + from.spread) return false;
+    const auto follows_step = [&](MemberId id) {
+        const auto report = reports_.find(id);
+        if (report == reports_.end()) return false;
+        const Nanos offset = report->second.sample.offset;
+        return abs(offset - to.offset) < abs(offset - from.offset);
+    };
+    const Nanos time_of_day = context_.time.raw + clock_.known().offset + from.offset;
+    return std::ranges::any_of(group_.machine->actions(), [&](const auto& each) {
+        const consensus::Action& action = each.second;
+        return action.terms.at > time_of_day - action.terms.tolerance &&
+               !std::ranges::all_of(action.electorate, follows_step);
+    });
+}
+
 void WallClockMonitor::update_median() {
     measured_on_ = {};
     if (!clock_.leads() || !collect_samples()) return;
     const std::size_t missing = for_each_counted_clock(group_, [](MemberId) {}) - samples_.size();
     const std::optional<base::ClockMedian> known = known_median();
     const base::ClockMedian median = find_median(samples_, missing, known);
-    // An isolated sole voter must not overrule the stored median with its own clock, while other
-    // members may still act on that median.
-    if (samples_.size() == 1 && known &&
-        std::chrono::abs(median.offset - known->offset) >
-            median.error + known->error + known->spread &&
-        (missing > 0 ||
-         shares_action_with_departed(
-             group_, context_.time.raw + context_.wall_clocks.majority_time.median.offset)))
-        return;
+    if (samples_.size() == 1 && known && would_split_action(*known, median)) return;
     // If the samples so far disagree or are no majority, give the other members time to report.
     if (missing > 0 && (median.spread > median.error || missing >= samples_.size()) &&
         context_.now() < led_since_ + first_report_time(context_.timing()))

@@ -55,6 +55,7 @@ private:
     void store(MemberId id, const wire::WallSample& sample);
     void forget_median();
     bool collect_samples();
+    bool would_split_action(const base::ClockMedian& from, const base::ClockMedian& to) const;
     std::optional<base::ClockMedian> known_median() const;
     void adopt(base::ClockMedian median);
 
