@@ -237,6 +237,7 @@ TEST_F(MovingDuringACatchUp, AnOlderSnapshotDoesNotRestoreTheLeadersFormerAddres
     const raft::Index applied = follower.applied();
     world_.network().weather.hold_when_cut = false;
     world_.network().cut(leader.node, follower.node);
+    world_.submit(leader, io::SetProperty{0, {"mode", "manual"}});
     for (std::uint64_t number = 1; number <= 50; ++number) {
         world_.submit(leader,
                       io::SendOrdered{0, Payload(compose_message('o', leader.life, number, 20))});

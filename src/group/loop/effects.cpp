@@ -317,9 +317,13 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     armed_actions_.restored(machine, known_actions);
     own_votes.restored();
     inside_->admission.restored();
-    // An unchanged record is no new evidence, and must not replace an address verified since.
+    // A record without a new Join is no new evidence, and must not replace an address verified
+    // since.
     for (const MemberRecord& member : machine.roster()) {
-        if (std::ranges::count(known_members, member) == 0) meet(member);
+        const auto known = std::ranges::find(known_members, member.id, &MemberRecord::id);
+        if (known == known_members.end() || known->endpoint != member.endpoint ||
+            known->start() != member.start())
+            meet(member);
     }
     proposer_.fail_all(
         "the request's outcome is unknown: this member fell behind and caught up from a snapshot");
