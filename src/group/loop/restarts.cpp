@@ -214,8 +214,7 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
     // the peer's. In those cases, ignore the objection unless the peer reports a leader lease.
     if ((context_.admitted || has_diverged) && !reply.standing.lease) return true;
     if (theirs.objection == wire::Objection::suspected) {
-        raft.withhold(context_.time.raw + context_.timing().election_max);
-        discovery_.ask_again(reply);
+        discovery_.withhold_vote(reply, context_.timing().election_max);
         context_.set_join_problem(
             "a peer has met another copy of this data directory, so this member does not vote: "
             "start all members. If they elect no leader, stop the clone and run `quorate repair` "
@@ -272,8 +271,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
         if (!reply->standing.leader_endpoint.empty())
             peers_.add_target(reply->standing.leader_endpoint, now());
         if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two");
-        discovery_.ask_again(*reply);
-        return raft.withhold(context_.time.raw + 2 * context_.timing().election_max);
+        return discovery_.withhold_vote(*reply, 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);
     // Send no Farewell (leave message) when stopping. It would carry the id that both processes

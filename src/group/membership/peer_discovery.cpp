@@ -78,7 +78,8 @@ void PeerDiscovery::verify(const std::string& endpoint) {
     peers_.request_reply(endpoint, context_.now(), context_.now() - context_.timing().heartbeat);
 }
 
-void PeerDiscovery::ask_again(const wire::HelloReply& reply) {
+void PeerDiscovery::withhold_vote(const wire::HelloReply& reply, Nanos duration) {
+    group_.raft->withhold(context_.time.raw + duration);
     if (const auto* asked = peers_.find_target(reply.nonce))
         peers_.request_within(asked->first, context_.timing().election_min / 2);
 }

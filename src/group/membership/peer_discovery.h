@@ -72,9 +72,9 @@ public:
     void locate(MemberId id, const wire::HelloReply& reply);
     /// Requests a Hello to check a report that may be stale or forged, at most once per heartbeat.
     void verify(const std::string& endpoint);
-    /// Requests the next Hello to the sender of `reply` within election_min / 2, even if Hellos are
-    /// throttled. Call it while this member withholds its vote because of that reply.
-    void ask_again(const wire::HelloReply& reply);
+    /// Withholds this member's vote for `duration` because of `reply`. Queries the sender again
+    /// early enough for its next reply to renew the wait, even if Hellos are throttled.
+    void withhold_vote(const wire::HelloReply& reply, Nanos duration);
     /// Returns whether this member must leave because `peer` uses the same group name with a
     /// conflicting spec. Always returns false unless at least one of the two specs is leaderless.
     /// See peer_discovery.cpp for the rules that decide which member leaves.
