@@ -27,7 +27,7 @@ void GroupSurvives::write(Process& process) {
     pending_[{process.life, process.last_request}] = written_;
 }
 
-/// Returns whether a spare has taken the place of a restarting member, as spares are meant to.
+/// Returns whether the lease holder's roster lists a spare, which then occupies a member's place.
 bool GroupSurvives::has_admitted_spare() const {
     const Process* leader = lease_holder();
     return leader != nullptr && std::ranges::any_of(world_.processes(), [&](const Process* each) {

@@ -186,7 +186,7 @@ void Plant::retime(const Timing& timing) {
 
 void Plant::expect_working() {
     std::vector<Node> nodes = intact_nodes();
-    // The checker lets an intact member exit only if a spare has taken its place.
+    // The checker lets an intact member exit, or wait outside, only if a spare has its place.
     checker_.expect_working(nodes, timeout(), [&] {
         std::erase_if(nodes, [&](Node node) {
             return !world_.runs(node) || checker_.awaits_lost_place(*world_.process(node));
