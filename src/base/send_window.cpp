@@ -1,6 +1,7 @@
 #include "base/send_window.h"
 
 #include <chrono>
+#include <utility>
 
 namespace quorate::base {
 
@@ -43,7 +44,7 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
     const Piece newest = *std::prev(end);
     pieces_.erase(pieces_.begin(), end);
     used_at_ = now;
-    delivery_time_ = std::max(now - newest.sent_at, Nanos{1});
+    const Nanos previous = std::exchange(delivery_time_, std::max(now - newest.sent_at, Nanos{1}));
     least_delivery_time_ = std::min(least_delivery_time_, delivery_time_);
 
     // The link has delivered `newest.in_flight` bytes within `delivery_time_`. Scale that to the
@@ -52,8 +53,12 @@ void SendWindow::acknowledge(Nanos now, std::uint64_t position, const Limits& li
     const Nanos allowed =
         std::clamp(limits.delay * 3 / 2, least_delivery_time_ + limits.delay * 2 / 3,
                    least_delivery_time_ + limits.delay);
-    const double factor = std::min(
-        2.0, static_cast<double>(allowed.count()) / static_cast<double>(delivery_time_.count()));
+    // A piece seems fast if the previous acknowledgement was late, because `in_flight` then counted
+    // bytes that had already arrived. The window therefore grows by the slower of the two samples.
+    const Nanos sample =
+        delivery_time_ <= allowed ? std::max(delivery_time_, previous) : delivery_time_;
+    const double factor =
+        std::min(2.0, static_cast<double>(allowed.count()) / static_cast<double>(sample.count()));
     const std::size_t fitting =
         static_cast<std::size_t>(factor * static_cast<double>(newest.in_flight)) + fair_share_bytes;
     if (delivery_time_ <= allowed) {

@@ -63,6 +63,16 @@ TEST(SendWindow, ShrinksWhenTheLinkSlowsDown) {
     EXPECT_GT(link.utilization, 0.9);
 }
 
+TEST(SendWindow, DoesNotOverfillTheLinkAfterALateAcknowledgement) {
+    WindowedLink link;
+    link.run_for(2s);
+    link.run_for(1s);
+    const Nanos usual = link.longest;
+    link.acknowledgements.front().first += 20ms;
+    link.run_for(1s);
+    EXPECT_LT(link.longest, usual * 21 / 20);
+}
+
 TEST(SendWindow, IsNotStarvedByADelayWithAnotherCause) {
     WindowedLink link{.rate = 100'000'000};
     link.run_for(1s);
