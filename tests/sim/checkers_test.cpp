@@ -114,6 +114,27 @@ TEST(LogWatch, finds_what_was_rewritten_and_nothing_else) {
     EXPECT_EQ(begun, 1);
 }
 
+TEST(LogWatch, BeginsAgainIfReplacedEntriesAreAlreadyCompacted) {
+    LogWatch watch;
+    int begun = 0;
+    raft::Log log = log_of({entry(1, 1, "a"), entry(2, 1, "b"), entry(3, 1, "c")});
+    const auto compact_and_look = [&](raft::Index index) {
+        raft::Snapshot snapshot = *log.snapshot();
+        snapshot.index = index;
+        snapshot.term = log.at(index).term;
+        log.compact(std::make_shared<raft::Snapshot>(snapshot), 0);
+        watch.look(
+            log, [&](const raft::Snapshot&) { ++begun; }, [](auto&&...) {});
+    };
+    compact_and_look(1);
+    compact_and_look(2);
+    EXPECT_EQ(begun, 1);
+    log.truncate_from(3);
+    log.append(entry(3, 2, "x"));
+    compact_and_look(3);
+    EXPECT_EQ(begun, 2);
+}
+
 TEST(CommittedEntries, a_change_is_caught) {
     CommittedEntries rule;
     const raft::Entry one = entry(5, 2, "open");
