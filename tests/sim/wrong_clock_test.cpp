@@ -39,19 +39,21 @@ INSTANTIATE_TEST_SUITE_P(EitherMember, WrongClock, ::testing::Values(0U, 1U));
 
 class ActionsWithOneSeat : protected SmallWorld {
 protected:
-    explicit ActionsWithOneSeat(std::uint32_t members) : SmallWorld(with_one_seat(members)) {
+    ActionsWithOneSeat(std::uint32_t members, std::uint32_t observers)
+        : SmallWorld(with_one_seat(members, observers)) {
         world_.dismiss_referee();
-        for (Node node = 0; node < members; ++node) world_.start(node);
+        for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
         run_for(5s);
         voter_ = world_.leader().value();
-        for (Node node = 0; node < members; ++node) {
+        for (Node node = 0; node < world_.machines(); ++node) {
             if (node != voter_) learners_.insert(node);
         }
     }
 
-    static Profile with_one_seat(std::uint32_t members) {
+    static Profile with_one_seat(std::uint32_t members, std::uint32_t observers) {
         Profile profile = group_of(members);
         profile.spec.max_voters = 1;
+        profile.machines += profile.observers = observers;
         return profile;
     }
     /// Requests an action in `delay`, and records which members perform and miss it.
@@ -68,6 +70,12 @@ protected:
                                         .at = world_.clock(voter_).realtime() + delay,
                                         .tolerance = 100ms});
     }
+    void isolate_voter() {
+        for (const Node learner : learners_) {
+            world_.network().cut(voter_, learner);
+            world_.network().cut(learner, voter_);
+        }
+    }
 
     Node voter_ = 0;
     std::set<Node> learners_;
@@ -75,55 +83,68 @@ protected:
     std::set<Node> missed_;
 };
 
-/// The parameters are the number of members, and the milliseconds from the partition to the step.
-/// The eviction takes a second.
-class IsolatedSoleVoter : public ::testing::TestWithParam<std::tuple<std::uint32_t, int>>,
-                          protected ActionsWithOneSeat {
+/// The parameters are the numbers of members and of observers.
+class SteppedSoleVoter : public ::testing::TestWithParam<std::pair<std::uint32_t, std::uint32_t>>,
+                         protected ActionsWithOneSeat {
 protected:
-    IsolatedSoleVoter() : ActionsWithOneSeat(std::get<0>(GetParam())) {}
+    SteppedSoleVoter() : ActionsWithOneSeat(GetParam().first, GetParam().second) {
+        request_action(6s);
+        run_for(1s);
+    }
+    void expect_only_the_voter_to_miss() {
+        run_for(7s);
+        EXPECT_EQ(missed_, std::set{voter_});
+        EXPECT_EQ(performed_, learners_);
+    }
+    /// Isolates the voter, and steps its clock after `delay`. The eviction takes a second.
+    void step_in_isolation(Nanos delay) {
+        isolate_voter();
+        run_for(delay);
+        world_.clock(voter_).step_realtime(-1s);
+    }
 };
 
-TEST_P(IsolatedSoleVoter, MissesASharedActionAfterAStepButPerformsItsOwn) {
-    const std::chrono::milliseconds until_step(std::get<1>(GetParam()));
-    request_action(6s);
-    run_for(1s);
-    for (const Node learner : learners_) {
-        world_.network().cut(voter_, learner);
-        world_.network().cut(learner, voter_);
-    }
-    run_for(until_step);
-    world_.clock(voter_).step_realtime(-1s);
-    run_for(7s - until_step);
-    EXPECT_EQ(missed_, std::set{voter_});
-    EXPECT_EQ(performed_, learners_);
+TEST_P(SteppedSoleVoter, MissesASharedActionAtTheStartOfAPartition) {
+    step_in_isolation(1ms);
+    expect_only_the_voter_to_miss();
+}
 
+TEST_P(SteppedSoleVoter, MissesASharedActionBeforeTheEviction) {
+    step_in_isolation(600ms);
+    expect_only_the_voter_to_miss();
+}
+
+TEST_P(SteppedSoleVoter, MissesASharedActionAfterTheEvictionButPerformsItsOwn) {
+    step_in_isolation(3s);
+    expect_only_the_voter_to_miss();
     request_action(2s);
     EXPECT_TRUE(world_.run_until(3s, [&] { return performed_.contains(voter_); }));
 }
 
-INSTANTIATE_TEST_SUITE_P(BeforeAndAfterTheEviction, IsolatedSoleVoter,
-                         ::testing::Combine(::testing::Values(2U, 3U),
-                                            ::testing::Values(0, 600, 3000)));
+TEST_P(SteppedSoleVoter, FollowsACorrectionOfAllClocks) {
+    for (Node node = 0; node < world_.machines(); ++node) world_.clock(node).step_realtime(-1s);
+    run_for(7s);
+    EXPECT_EQ(performed_.size(), world_.machines());
+}
+
+INSTANTIATE_TEST_SUITE_P(WithLearnersOrAnObserver, SteppedSoleVoter,
+                         ::testing::Values(std::pair(2U, 0U), std::pair(3U, 0U),
+                                           std::pair(1U, 1U)));
 
 class SoleVoterOfTwo : public ::testing::Test, protected ActionsWithOneSeat {
 protected:
-    SoleVoterOfTwo() : ActionsWithOneSeat(2) {
-        request_action(6s);
-        run_for(1s);
-    }
+    SoleVoterOfTwo() : ActionsWithOneSeat(2, 0) {}
 };
 
-TEST_F(SoleVoterOfTwo, MissesASharedActionAfterAStepOfItsOwnClock) {
+TEST_F(SoleVoterOfTwo, MissesASharedActionIfAPartitionFollowsItsStep) {
+    request_action(6s);
+    run_for(1s);
     world_.clock(voter_).step_realtime(-1s);
-    run_for(7s);
+    run_for(1s);
+    isolate_voter();
+    run_for(6s);
     EXPECT_EQ(missed_, std::set{voter_});
     EXPECT_EQ(performed_, learners_);
-}
-
-TEST_F(SoleVoterOfTwo, FollowsACorrectionOfBothClocks) {
-    for (Node node = 0; node < 2; ++node) world_.clock(node).step_realtime(-1s);
-    run_for(7s);
-    EXPECT_EQ(performed_, (std::set<Node>{0, 1}));
 }
 
 }  // namespace

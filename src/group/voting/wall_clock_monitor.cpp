@@ -168,20 +168,24 @@ bool WallClockMonitor::collect_samples() {
     return raft::is_quorum(configuration, [this](MemberId id) { return reports_.contains(id); });
 }
 
-/// Returns whether a step of the median `from` one time `to` another could make members perform a
-/// pending action at different times. That is so unless all of its electorate report clocks that
-/// are nearer to the new time: a member that misses the step still acts on the old one.
-bool WallClockMonitor::would_split_action(const base::ClockMedian& from,
-                                          const base::ClockMedian& to) const {
+/// Returns whether replacing `known` with `median` is a step that could make members perform a
+/// pending action at different times. The step is safe once each member of the action's electorate
+/// reports a clock that is nearer to `median`. A member that sends no reports, such as an observer,
+/// must instead have replied since the previous call saw the step, so that the new median reaches
+/// it.
+bool WallClockMonitor::would_split_action(const base::ClockMedian& known,
+                                          const base::ClockMedian& median) {
     using std::chrono::abs;
-    if (abs(to.offset - from.offset) <= to.error + from.error + from.spread) return false;
+    if (abs(median.offset - known.offset) <= median.error + known.error + known.spread)
+        return false;
+    const Nanos seen_at = std::exchange(step_seen_at_, context_.now());
     const auto follows_step = [&](MemberId id) {
         const auto report = reports_.find(id);
-        if (report == reports_.end()) return false;
+        if (report == reports_.end()) return group_.raft->heard_at(id) > seen_at;
         const Nanos offset = report->second.sample.offset;
-        return abs(offset - to.offset) < abs(offset - from.offset);
+        return abs(offset - median.offset) < abs(offset - known.offset);
     };
-    const Nanos time_of_day = context_.time.raw + clock_.known().offset + from.offset;
+    const Nanos time_of_day = context_.time.raw + clock_.known().offset + known.offset;
     return std::ranges::any_of(group_.machine->actions(), [&](const auto& each) {
         const consensus::Action& action = each.second;
         return action.terms.at > time_of_day - action.terms.tolerance &&
@@ -196,6 +200,7 @@ void WallClockMonitor::update_median() {
     const std::optional<base::ClockMedian> known = known_median();
     const base::ClockMedian median = find_median(samples_, missing, known);
     if (samples_.size() == 1 && known && would_split_action(*known, median)) return;
+    step_seen_at_ = base::never;
     // If the samples so far disagree or are no majority, give the other members time to report.
     if (missing > 0 && (median.spread > median.error || missing >= samples_.size()) &&
         context_.now() < led_since_ + first_report_time(context_.timing()))
