@@ -70,11 +70,16 @@ TEST(BlockedUdp, TheLeaderSurvivesItsFirstBulkMessages) {
         Process& leader = *world.process(world.leader().value());
         const LinkModel links(world.network(), {.bits_per_second = 100'000'000, .queue = 10ms},
                               seed);
+        int delivered = 0;
+        world.on_event = [&](Process& each, const Event& event) {
+            delivered += each.node != leader.node && std::holds_alternative<Message>(event);
+        };
         for (std::uint64_t number = 1; number <= 10; ++number) {
             const Payload message(compose_message('g', leader.life, number, 1 << 20));
             world.submit(leader, io::SendToGroup{0, message});
         }
-        EXPECT_FALSE(world.run_until(1s, [&] { return !leader.holds_lease(); })) << "seed " << seed;
+        EXPECT_FALSE(world.run_until(3s, [&] { return !leader.holds_lease(); })) << "seed " << seed;
+        EXPECT_EQ(delivered, 4 * 10) << "seed " << seed;
     }
 }
 

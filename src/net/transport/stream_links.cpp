@@ -155,6 +155,7 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     if (!link.stream.is_open() || (link.peer != nullptr && link.peer->channel().is_blocked()))
         return false;
     if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
+    link.ahead->is_used = true;
     // The handshakes take three round trips or more. Until they end, only a datagram can overtake.
     if (!prefers_datagram && link.peer != nullptr && !link.ahead->stream.is_open())
         link.peer->channel().send_copy_ahead(frame, channels_->now());

@@ -165,6 +165,7 @@ private:
         std::size_t place = 0;                 ///< the index of the link's socket in the poll list
         /// The second link, for heartbeats while this one is congested
         std::unique_ptr<Link> ahead = {};
+        bool is_used = false;  ///< on a second link: send_ahead() has needed it
 
         PeerChannel* peer = nullptr;       ///< set while the link is attached to a channel
         std::vector<std::string> further;  ///< the peer's endpoints on redundant networks

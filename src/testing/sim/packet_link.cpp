@@ -51,10 +51,13 @@ void PacketLink::dial_second_connection() {
     second_ = std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
     second_->dial(endpoints_.front(), history_.segment_limit);
     second_dialled_at_ = now();
+    is_second_used_ = false;
     unsent_ahead_.clear();
 }
 
 void PacketLink::prepare_ahead() {
+    if (second_ && !is_second_used_ && channel_.is_up())
+        std::exchange(second_, nullptr)->abort(true);
     if (!second_ && now() >= open_since_ + time_to_find_datagrams &&
         paths()[lan_].state == PathState::tcp_only)
         dial_second_connection();
@@ -65,6 +68,7 @@ void PacketLink::prepare_ahead() {
 /// returns false. send() then also sends the frame over the main connection.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) dial_second_connection();
+    is_second_used_ = true;
     if (second_->state() != TcpConnection::State::open) {
         unsent_ahead_.push_back(frame);
         return false;

@@ -165,24 +165,47 @@ TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
     EXPECT_TRUE(eventually({&bert}, [&] { return std::ranges::count(texts(bert), "urgent") > 0; }));
 }
 
-TEST(Channels, OpenTheSecondConnectionInAdvanceWithoutDatagrams) {
-    Node anna(with_channels()), older;
-    ASSERT_TRUE(eventually({&anna, &older},
-                           [&] { return first_path_is(PathState::tcp_only, anna, older); }));
-    anna.transport->prepare_ahead(older.endpoint());
-    // Each exchange outlasts a step of the second connection's handshake.
-    constexpr std::size_t exchanges = 8;
-    for (std::size_t count = 1; count <= exchanges; ++count) {
-        ASSERT_TRUE(anna.send(older.endpoint(), "short"));
-        ASSERT_TRUE(eventually({&anna, &older}, [&] { return older.frames.size() == count; }));
+/// Exchanges enough short frames for the handshake of a second connection to complete meanwhile.
+void prepare_second_connection(Node& from, Node& to) {
+    from.transport->prepare_ahead(to.endpoint());
+    for (int count = 0; count < 16; ++count) {
+        ASSERT_TRUE(from.send(to.endpoint(), "short"));
+        ASSERT_TRUE(eventually({&from, &to}, [&] { return !to.frames.empty(); }));
+        to.frames.clear();
     }
-    ASSERT_TRUE(anna.send(older.endpoint(), std::string(50'000'000, 'x')));
-    ASSERT_TRUE(eventually({&anna}, [&] { return anna.transport->is_held_up(older.endpoint()); }));
-    ASSERT_TRUE(anna.transport->send_ahead(older.endpoint(), Payload("alive")));
-    anna.turn({});
+}
+
+void expect_second_connection_in_advance(Node& from, Node& to) {
+    ASSERT_TRUE(
+        eventually({&from, &to}, [&] { return first_path_is(PathState::tcp_only, from, to); }));
+    prepare_second_connection(from, to);
+    ASSERT_TRUE(from.send(to.endpoint(), std::string(50'000'000, 'x')));
+    ASSERT_TRUE(eventually({&from}, [&] { return from.transport->is_held_up(to.endpoint()); }));
+    ASSERT_TRUE(from.transport->send_ahead(to.endpoint(), Payload("alive")));
+    from.turn({});
     // No handshake can complete while only the receiver runs.
-    ASSERT_TRUE(eventually({&older}, [&] { return older.frames.size() > exchanges; }));
-    EXPECT_EQ(older.frames.back().bytes.str(), "alive");
+    ASSERT_TRUE(eventually({&to}, [&] { return !to.frames.empty(); }));
+    EXPECT_EQ(to.frames.front().bytes.str(), "alive");
+}
+
+TEST(Channels, OpenTheSecondConnectionInAdvanceToAPeerWithoutChannels) {
+    Node anna(with_channels()), older;
+    expect_second_connection_in_advance(anna, older);
+}
+
+TEST(Channels, CloseAnUnusedSecondConnectionWhenDatagramsReturn) {
+    Node anna(with_channels()), bert(with_channels());
+    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
+    // While bert pauses, his path counts as TCP-only for some seconds, and then as down.
+    ASSERT_TRUE(eventually({&anna}, [&] {
+        if (first_path_is(PathState::down, anna, bert)) bert.turn({});
+        return first_path_is(PathState::tcp_only, anna, bert);
+    }));
+    prepare_second_connection(anna, bert);
+    EXPECT_TRUE(eventually({&anna, &bert}, [&] {
+        anna.transport->prepare_ahead(bert.endpoint());
+        return both_paths_are(PathState::up, anna, bert) && !bert.closed.empty();
+    }));
 }
 
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
@@ -288,6 +311,16 @@ TEST_F(ChannelsWithKeys, EncryptDatagramsAndIgnoreReplaysAndForgeries) {
     bert.turn({});
     EXPECT_TRUE(bert.frames.empty());
     EXPECT_EQ(stranger.read(), "");
+}
+
+TEST_F(ChannelsWithKeys, OpenTheSecondConnectionInAdvanceIfTheUdpPortIsTaken) {
+    const TcpOptions of_anna = options_for("anna");
+    TcpOptions of_carl = options_for("carl");
+    of_carl.listen = Node().endpoint();
+    const DatagramTap occupant(base::parse_endpoint(of_carl.listen)->port);
+    Node carl(of_carl), anna(of_anna);
+    ASSERT_TRUE(await_paths(PathState::tcp_only, anna, carl));
+    expect_second_connection_in_advance(anna, carl);
 }
 
 TEST_F(ChannelsWithKeys, DropTheDatagramsOfARevokedKey) {
