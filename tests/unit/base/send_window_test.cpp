@@ -63,14 +63,20 @@ TEST(SendWindow, ShrinksWhenTheLinkSlowsDown) {
     EXPECT_GT(link.utilization, 0.9);
 }
 
-TEST(SendWindow, DoesNotOverfillTheLinkAfterALateAcknowledgement) {
+TEST(SendWindow, GrowsOnlyAfterTwoFastSamples) {
     WindowedLink link;
     link.run_for(2s);
-    link.run_for(1s);
-    const Nanos usual = link.longest;
-    link.acknowledgements.front().first += 20ms;
-    link.run_for(1s);
-    EXPECT_LT(link.longest, usual * 21 / 20);
+    link.window.clear();
+    // Sends a whole window, acknowledges it after `time`, and returns the next piece's size.
+    const auto deliver_in = [&](Nanos time) {
+        while (const std::size_t bytes = link.window.next_piece(link.now, link.limits))
+            link.window.sent(link.now, link.offset += bytes, bytes);
+        link.window.acknowledge(link.now += time, link.offset, link.limits);
+        return link.window.next_piece(link.now, link.limits);
+    };
+    const std::size_t usual = deliver_in(link.window.delivery_time());
+    EXPECT_LT(deliver_in(25ms), usual * 21 / 20);
+    EXPECT_GT(deliver_in(25ms), usual * 5 / 4);
 }
 
 TEST(SendWindow, IsNotStarvedByADelayWithAnotherCause) {
