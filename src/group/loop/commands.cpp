@@ -182,8 +182,12 @@ struct GroupLoop::Impl::Commands {
         const auto terms = loop.action_clocks_.terms_for(
             command, command.is_relative && loop.inside_ &&
                          supports_level(loop.group_, loop.peers_, consensus::level_of_fleets));
-        if (!terms) return context.failed(command.request, terms.error());
-        open_poll(command, id, *terms);
+        if (terms) return open_poll(command, id, *terms);
+        // The measurement that would accept this clock needs a leader, so do not blame the clock.
+        const std::optional<Error> cause = loop.action_clocks_.must_wait(command)
+                                               ? loop.proposer_.check_can_commit()
+                                               : std::nullopt;
+        context.failed(command.request, cause.value_or(terms.error()));
     }
 
     void operator()(io::CallOffAction& command) const {
