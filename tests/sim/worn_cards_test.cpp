@@ -303,6 +303,16 @@ TEST_F(Cards, ALeaderThatCannotCommitIsReplacedOnlyIfTheOthersCan) {
     EXPECT_TRUE(has(follower, "/after"));
 }
 
+TEST_F(Cards, ALeaderThatCannotCommitIsReplacedIfOnlyAVotersRepliesAreLost) {
+    const Node leader = world_.leader().value();
+    const Node follower = (leader + 1) % 3;
+    world_.process(leader)->disk->hold_for(200s);
+    world_.network().cut((leader + 2) % 3, leader);
+    run_for(15s);
+    write(follower, "/after");
+    EXPECT_TRUE(has(follower, "/after"));
+}
+
 TEST_F(Cards, SlowDisksElectALeader) {
     expect_failover([](Node) { return 80ms; });
 }

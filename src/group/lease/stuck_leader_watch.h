@@ -7,6 +7,9 @@
 // So a follower (C) drops the leader's Appends if commits have stalled and another voter (D or E)
 // reports having no leader. That is as safe as a network partition. Without such a voter no
 // election could succeed, so the follower lets the leader keep its lease.
+//
+// If only D's replies are lost, D still hears A and would report nothing. So a stuck leader stops
+// sending to members that it does not hear, as it would after their eviction if it could commit.
 #pragma once
 
 #include <utility>
@@ -28,6 +31,11 @@ public:
         }
     }
 
+    /// Returns whether entries have been waiting for their commit for longer than a request may.
+    bool is_stuck(const Context& context) const {
+        return progressed_at_ <= context.now() - request_timeout - context.timing().election_max;
+    }
+
     /// Handles another voter's report that it has no leader. If such reports persist while commits
     /// are stalled, makes this follower ignore the leader's Appends for 4 * election_max.
     void on_leaderless_voter(const Context& context, const raft::Raft& raft) {
@@ -38,8 +46,7 @@ public:
         // One report does not show that the leader is stuck, because a voter that has just started
         // may not have heard from the leader yet. Wait until voters have reported having no leader
         // for two election timeouts.
-        if (now < first_reported_at_ + 2 * timeout ||
-            progressed_at_ > now - request_timeout - timeout ||
+        if (now < first_reported_at_ + 2 * timeout || !is_stuck(context) ||
             raft.role() != raft::Role::follower || !raft.leader() ||
             raft.writing_since() != base::never)
             return;

@@ -414,8 +414,12 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
     bool built_with_tick = false;
+    const bool is_stuck = group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_);
     for (const raft::Outgoing& outgoing : messages) {
         if (!links_.reaches(outgoing.to)) continue;
+        if (is_stuck &&
+            failure_detector_.last_heard_at(outgoing.to) + context_.timing().peer_timeout < now())
+            continue;
         diagnostics_.sent(outgoing.to, outgoing.message);
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&
