@@ -296,7 +296,7 @@ TEST(Seeds, ALostSynLetsNoCopiedDirectoryPrevail) {
 }
 
 TEST(Seeds, AVoteDoesNotWaitForTheSecondConnection) {
-    expect_packet_seeds_pass({144000046, 1799070771});
+    expect_packet_seeds_pass({144000046});
 }
 
 TEST(Seeds, StaleHellosAndPreVotesDoNotPreventAnElection) {
@@ -341,6 +341,16 @@ TEST(Seeds, ARestartedMemberTakesItsPlaceBackWhenASpareStops) {
 
 TEST(Seeds, AnIsolatedSoleVoterTrustsItsWrongClockOnlyAfterEvictingTheOthers) {
     const Verdict verdict = run_packet_seed(1799070189, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
+TEST(Seeds, ALeaderWithoutUdpSurvivesItsBulkMessages) {
+    const Verdict verdict = run_packet_seed(1799070771, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
+TEST(Seeds, AMemberThatRestartsAsATieBreakerLeavesTheElectorateWithItsJoin) {
+    const Verdict verdict = run_packet_seed(1799080131, {.dimensions = default_dimensions});
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 

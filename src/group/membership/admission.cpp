@@ -192,6 +192,10 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
     if (is_tie_breaker(context_, peers_, id)) {
         adopt_level_7();
         properties = {consensus::tie_breaker_property()};
+        // A Join keeps the properties of a listed member, which may not have been a tie-breaker.
+        const MemberRecord* listed = group_.find(id);
+        if (listed != nullptr && !consensus::is_tie_breaker(*listed))
+            propose_(consensus::SetProperties{id, properties});
     }
     propose_(consensus::Join{{id, request.self.name, request.self.endpoint, request.self.role,
                               std::move(properties), start.run, request.self.level,
