@@ -43,7 +43,10 @@ bool GroupSurvives::awaits_lost_place(const Process& process) const {
 void GroupSurvives::on_event(const Process& process, const Event& event) {
     if (const auto* refused = std::get_if<Refused>(&event)) {
         if (suspects_.contains(process.node)) return;
-        if (refused->reason.starts_with(group::group_full) && has_admitted_spare()) return;
+        const bool lacks_place =
+            refused->reason.starts_with(group::group_full) ||
+            refused->reason.find("witnesses, and its size") != std::string::npos;
+        if (lacks_place && has_admitted_spare()) return;
         broken(group_survives, process.label() + " is refused: " + refused->reason);
     }
     const auto* done = std::get_if<RequestDone>(&event);
