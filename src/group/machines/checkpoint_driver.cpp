@@ -253,9 +253,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
                 own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
             // A replica that opens a checkpoint without new commands, as one of version 0.3.0 does,
             // would otherwise keep doing so.
-            const bool is_wanted =
-                machine.upload.size() > 0 || progress.compared_at == checkpoint.offset ||
-                is_worth_uploading(replica, machine) || is_daily_upload_due(replica, machine);
+            const bool is_wanted = machine.upload.size() > 0 ||
+                                   progress.compared_at == checkpoint.offset ||
+                                   needs_upload(replica, machine);
             return has_bytes && is_wanted && may_upload(own, machine) ? Step::upload
                                                                       : Step::abandon;
         }
@@ -265,6 +265,15 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     if (!replica.valid || replica.passed < checkpoint.id) return std::nullopt;
     if (!machine.control->has_replica(context_.self)) return Step::attach;
     return is_due(replica, machine, waited) ? std::optional(Step::open) : std::nullopt;
+}
+
+bool CheckpointDriver::needs_upload(const io::LocalReplica& replica,
+                                    const UserMachine& machine) const {
+    const auto is_catching_up = [this](MemberId id) {
+        return group_.leads() && group_.raft->transfer_to(context_.time, id).has_value();
+    };
+    return is_worth_uploading(replica, machine, is_catching_up) ||
+           is_daily_upload_due(replica, machine);
 }
 
 /// Uses the commands' timestamps, which survive restarts. A wrong clock only causes extra uploads.
@@ -302,11 +311,10 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     // the fault was transient, the next checkpoint can succeed.
     //
     // A checkpoint that had nothing to upload has not failed.
-    const bool needs_upload =
-        checkpoint.phase == Checkpoint::Phase::abandoned &&
-        (is_worth_uploading(replica, machine) || is_daily_upload_due(replica, machine));
+    const bool has_failed =
+        checkpoint.phase == Checkpoint::Phase::abandoned && needs_upload(replica, machine);
     if (checkpoint.phase == Checkpoint::Phase::abandoned &&
-        (needs_upload || replica.wants_checkpoint) && checkpoint.id != replica.replayed_after &&
+        (has_failed || replica.wants_checkpoint) && checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
         return false;
     }
@@ -328,7 +336,7 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     const Nanos period = checkpoint_period(replica, machine);
     if (machine.commands.size() == 0 || period == Nanos::zero() || waited < period) return false;
     // Without new commands, comparing the replicas again would show nothing new.
-    return machine.commands.end() > checkpoint.offset || needs_upload;
+    return machine.commands.end() > checkpoint.offset || has_failed;
 }
 
 bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,

@@ -206,7 +206,8 @@ MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoin
     return {};
 }
 
-bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMachine& machine) {
+bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                        const std::function<bool(MemberId)>& is_catching_up) {
     const consensus::UserMachine::Control& control = *machine.control;
     const consensus::Checkpoint& checkpoint = control.checkpoint;
     if (!checkpoint.chosen || control.snapshot_id == 0) return true;
@@ -229,7 +230,8 @@ bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMa
         const bool has_fault = !note.problem.empty() && note.problem != stalled_replica &&
                                note.problem != slowly_restoring_replica &&
                                note.problem != repaired_replica && !keeps_no_state;
-        return has_fault || note.unverified || note.version < control.required_version();
+        return (has_fault && !is_catching_up(note.replica)) || note.unverified ||
+               note.version < control.required_version();
     };
     return std::ranges::any_of(checkpoint.reports, differs) ||
            std::ranges::any_of(control.notes, needs_snapshot);

@@ -8,6 +8,7 @@
 // user.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -71,7 +72,10 @@ MemberId find_dissenter(const io::LocalSnapshot& own, const consensus::Checkpoin
 
 /// Returns whether the snapshot that the latest checkpoint has chosen should replace the stored
 /// one, or none was chosen. Otherwise the checkpoint has served only to compare the replicas.
-bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMachine& machine);
+/// The fault of a member that `is_catching_up` does not count, because the stored snapshot may
+/// still repair it.
+bool is_worth_uploading(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                        const std::function<bool(MemberId)>& is_catching_up);
 
 /// Returns whether this replica may upload its snapshot `own`, which the checkpoint has chosen. The
 /// upload replaces the stored snapshot, and drops the commands before the checkpoint.
