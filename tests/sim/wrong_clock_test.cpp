@@ -104,6 +104,18 @@ protected:
     }
 };
 
+TEST_P(SteppedSoleVoter, MissesASharedActionWhileConnected) {
+    world_.clock(voter_).step_realtime(-1s);
+    expect_only_the_voter_to_miss();
+}
+
+TEST_P(SteppedSoleVoter, MissesASharedActionIfAPartitionFollowsItsStep) {
+    world_.clock(voter_).step_realtime(-1s);
+    run_for(1s);
+    isolate_voter();
+    expect_only_the_voter_to_miss();
+}
+
 TEST_P(SteppedSoleVoter, MissesASharedActionAtTheStartOfAPartition) {
     step_in_isolation(1ms);
     expect_only_the_voter_to_miss();
@@ -130,22 +142,6 @@ TEST_P(SteppedSoleVoter, FollowsACorrectionOfAllClocks) {
 INSTANTIATE_TEST_SUITE_P(WithLearnersOrAnObserver, SteppedSoleVoter,
                          ::testing::Values(std::pair(2U, 0U), std::pair(3U, 0U),
                                            std::pair(1U, 1U)));
-
-class SoleVoterOfTwo : public ::testing::Test, protected ActionsWithOneSeat {
-protected:
-    SoleVoterOfTwo() : ActionsWithOneSeat(2, 0) {}
-};
-
-TEST_F(SoleVoterOfTwo, MissesASharedActionIfAPartitionFollowsItsStep) {
-    request_action(6s);
-    run_for(1s);
-    world_.clock(voter_).step_realtime(-1s);
-    run_for(1s);
-    isolate_voter();
-    run_for(6s);
-    EXPECT_EQ(missed_, std::set{voter_});
-    EXPECT_EQ(performed_, learners_);
-}
 
 }  // namespace
 }  // namespace quorate::sim

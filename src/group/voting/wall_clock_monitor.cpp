@@ -101,8 +101,10 @@ void WallClockMonitor::forget_median() {
 }
 
 std::optional<wire::WallSample> WallClockMonitor::sample() {
-    if (!context_.uses_wall_clock() || context_.options.member.role == Role::observer)
-        return std::nullopt;
+    // An observer's clock never counts, but would_split_action() compares it with a sole voter's.
+    const bool is_needed = context_.options.member.role != Role::observer ||
+                           group_.raft->configuration().voters.size() == 1;
+    if (!context_.uses_wall_clock() || !is_needed) return std::nullopt;
     const WallClock wall = context_.wall_clock();
     const WallReading reading = wall.read();
     const GroupTime& known = clock_.known();
@@ -169,19 +171,16 @@ bool WallClockMonitor::collect_samples() {
 }
 
 /// Returns whether replacing `known` with `median` is a step that could make members perform a
-/// pending action at different times. The step is safe once each member of the action's electorate
-/// reports a clock that is nearer to `median`. A member that sends no reports, such as an observer,
-/// must instead have replied since the previous call saw the step, so that the new median reaches
-/// it.
+/// pending action at different times. The step is safe only if each member of the action's
+/// electorate reports a clock that is nearer to `median`.
 bool WallClockMonitor::would_split_action(const base::ClockMedian& known,
-                                          const base::ClockMedian& median) {
+                                          const base::ClockMedian& median) const {
     using std::chrono::abs;
     if (abs(median.offset - known.offset) <= median.error + known.error + known.spread)
         return false;
-    const Nanos seen_at = std::exchange(step_seen_at_, context_.now());
     const auto follows_step = [&](MemberId id) {
         const auto report = reports_.find(id);
-        if (report == reports_.end()) return group_.raft->heard_at(id) > seen_at;
+        if (report == reports_.end()) return false;
         const Nanos offset = report->second.sample.offset;
         return abs(offset - median.offset) < abs(offset - known.offset);
     };
@@ -200,7 +199,6 @@ void WallClockMonitor::update_median() {
     const std::optional<base::ClockMedian> known = known_median();
     const base::ClockMedian median = find_median(samples_, missing, known);
     if (samples_.size() == 1 && known && would_split_action(*known, median)) return;
-    step_seen_at_ = base::never;
     // If the samples so far disagree or are no majority, give the other members time to report.
     if (missing > 0 && (median.spread > median.error || missing >= samples_.size()) &&
         context_.now() < led_since_ + first_report_time(context_.timing()))

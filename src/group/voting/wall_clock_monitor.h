@@ -28,7 +28,7 @@ public:
     /// once GroupClock::lead() or GroupClock::rest() has recorded whether this member leads.
     void on_raft_step();
     /// Returns the offset of this member's wall clock from the group clock, or nullopt if the
-    /// member is an observer, uses no wall clock or does not know the group time.
+    /// member uses no wall clock, does not know the group time or is an observer of several voters.
     std::optional<wire::WallSample> sample();
 
     // ---- leader ----
@@ -55,7 +55,7 @@ private:
     void store(MemberId id, const wire::WallSample& sample);
     void forget_median();
     bool collect_samples();
-    bool would_split_action(const base::ClockMedian& known, const base::ClockMedian& median);
+    bool would_split_action(const base::ClockMedian& known, const base::ClockMedian& median) const;
     std::optional<base::ClockMedian> known_median() const;
     void adopt(base::ClockMedian median);
 
@@ -74,8 +74,6 @@ private:
     /// valid only while that clock's accumulated error (GroupTime::strayed) still equals this
     /// value. 0 if the last update_median() produced no median.
     Nanos measured_on_{};
-    /// When would_split_action() last saw a step that is still pending, or `never`.
-    Nanos step_seen_at_ = base::never;
     base::RecyclingMap<MemberId, Report> reports_;
     base::RecyclingVector<wire::WallSample> samples_;
     base::RecyclingVector<ObservedClock> observed_;  ///< the same samples, with their steps
