@@ -9,7 +9,7 @@
 // election could succeed, so the follower lets the leader keep its lease.
 //
 // If only D's replies are lost, D still hears A and would report nothing. So a stuck leader stops
-// sending to members that it does not hear, as it would after their eviction if it could commit.
+// sending to members that it does not hear, and resumes when any frame of theirs arrives.
 #pragma once
 
 #include <utility>

@@ -417,6 +417,7 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     const bool is_stuck = group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_);
     for (const raft::Outgoing& outgoing : messages) {
         if (!links_.reaches(outgoing.to)) continue;
+        // Let a member whose replies are lost time out (stuck_leader_watch.h).
         if (is_stuck &&
             failure_detector_.last_heard_at(outgoing.to) + context_.timing().peer_timeout < now())
             continue;

@@ -202,6 +202,7 @@ TEST(Channels, CloseAnUnusedSecondConnectionWhenDatagramsReturn) {
         return first_path_is(PathState::tcp_only, anna, bert);
     }));
     prepare_second_connection(anna, bert);
+    ASSERT_TRUE(bert.closed.empty());
     EXPECT_TRUE(eventually({&anna, &bert}, [&] {
         anna.transport->prepare_ahead(bert.endpoint());
         return both_paths_are(PathState::up, anna, bert) && !bert.closed.empty();
