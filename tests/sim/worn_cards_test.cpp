@@ -213,6 +213,35 @@ TEST_F(SoleVoter, RefusesItsClone) {
     write(0, "/next");
 }
 
+class OneSeatOfTwo : public testing::Test, protected SmallWorld {
+protected:
+    OneSeatOfTwo() : SmallWorld(with_one_seat()) {}
+
+    static Profile with_one_seat() {
+        Profile profile = group_of(2, true);
+        profile.spec.max_voters = 1;
+        profile.beacon = false;
+        profile.machines = 3;
+        return profile;
+    }
+};
+
+TEST_F(OneSeatOfTwo, ACloneWithoutSeedsOrPeersFindsItsOriginal) {
+    world_.dismiss_referee();
+    for (Node node = 0; node < 2; ++node) world_.start(node);
+    run_for(5s);
+    const Node voter = world_.leader().value();
+    const Node clone = 2;
+    world_.power_off(1 - voter);
+    world_.replace_disk(clone, world_.disk_image(voter));
+    world_.configure = [](Node, group::LoopOptions& options) { options.member.seeds.clear(); };
+    world_.start(clone);
+    EXPECT_TRUE(world_.run_until(
+        10s, [&] { return !world_.runs(clone) || world_.process(clone)->holds_lease(); }));
+    EXPECT_FALSE(world_.runs(clone));
+    EXPECT_TRUE(world_.process(voter)->holds_lease());
+}
+
 TEST_F(SoleVoter, PrevailsOverAnOlderImageThatStartsAtTheSameTime) {
     world_.replace_disk(1, world_.disk_image(0));
     write(0, "/late");

@@ -109,6 +109,12 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     peers_.forget_endpoints();
     // Do not wait for the seeds to name the peers: an old copy must be exposed before the election.
     watch_.greet_members();
+    // If the other members are down, only a sole voter's former endpoint leads to its original. A
+    // copy of a group of one contacts no stored address, because it may be a deployment of its own.
+    const MemberRecord* own = group_.find(context_.self);
+    if (own != nullptr && own->endpoint != sender_.own_endpoint() && is_sole_durable_voter() &&
+        group_.machine->spec().size > 1)
+        peers_.add_target(own->endpoint, now());
     if (member.replay_from) replay(std::move(again));
 }
 
