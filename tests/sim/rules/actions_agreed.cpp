@@ -6,16 +6,17 @@
 
 namespace quorate::sim {
 
+std::optional<consensus::Stamp> stamp_of(const consensus::Command& command) {
+    if (const auto* open = std::get_if<consensus::OpenPoll>(&command); open && open->action)
+        return open->stamp;
+    if (const auto* close = std::get_if<consensus::CloseAction>(&command)) return close->stamp;
+    if (const auto* cancel = std::get_if<consensus::CancelAction>(&command)) return cancel->stamp;
+    return std::nullopt;
+}
+
 void ActionsAgreed::appended(raft::Index at, const consensus::Command& command, Nanos truth,
                              Nanos skew) const {
-    std::optional<consensus::Stamp> stamp;
-    if (const auto* open = std::get_if<consensus::OpenPoll>(&command); open && open->action) {
-        stamp = open->stamp;
-    } else if (const auto* close = std::get_if<consensus::CloseAction>(&command)) {
-        stamp = close->stamp;
-    } else if (const auto* cancel = std::get_if<consensus::CancelAction>(&command)) {
-        stamp = cancel->stamp;
-    }
+    const std::optional<consensus::Stamp> stamp = stamp_of(command);
     // ActionsOnTime checks the actions that have moved from a wall clock to the group clock.
     if (stamp && stamp->strayed != Nanos{} && truth > SimClock::epoch) return;
     if (stamp && (stamp->latest < truth - skew || stamp->earliest > truth + skew)) {

@@ -18,6 +18,9 @@
 
 namespace quorate::sim {
 
+/// Returns the leader's timestamp in `command`, or nullopt if that kind of command has none.
+std::optional<consensus::Stamp> stamp_of(const consensus::Command& command);
+
 class ActionsAgreed {
 public:
     /// A leader has just appended it to its log, at this true time of day.

@@ -162,7 +162,14 @@ void Referee::look_at_log(Process& process) {
             if (first && own && entry.kind == raft::EntryKind::command) {
                 if (const auto command = consensus::decode(entry.data)) {
                     const bool is_alone = process.loop->machine()->deployed() == 1;
-                    actions_.appended(entry.index, *command, true_action_time(process),
+                    // The leader's group clock may have jumped later in the same loop iteration.
+                    base::GroupTime stamped_on = process.mailbox.known_time();
+                    if (const auto stamp = stamp_of(*command)) stamped_on.strayed = stamp->strayed;
+                    const std::optional<Nanos> truth = profile_.member.clock == ActionClock::group
+                                                           ? group_time_.truth(stamped_on)
+                                                           : std::nullopt;
+                    actions_.appended(entry.index, *command,
+                                      truth.value_or(true_action_time(process)),
                                       wall_skew_ + hidden_clock_error(process, is_alone));
                     stamps_.appended(process.life, entry.term, *command);
                 }
