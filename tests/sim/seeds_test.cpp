@@ -354,6 +354,11 @@ TEST(Seeds, AMemberThatRestartsAsATieBreakerLeavesTheElectorateWithItsJoin) {
     EXPECT_TRUE(verdict.ok()) << verdict.describe();
 }
 
+TEST(Seeds, ALaggingFollowerMayRepeatTheSpareVotersOfALeaderThatHasJustDied) {
+    const Verdict verdict = run_packet_seed(1799085021, {.dimensions = default_dimensions});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

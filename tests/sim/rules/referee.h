@@ -239,6 +239,8 @@ private:
     std::vector<std::unique_ptr<Watch>> watches_;  ///< by life
     std::map<MemberId, Life> lives_;               ///< of ids in use
     std::map<MemberId, Nanos> gone_;               ///< ids of the dead, and those given up
+    /// The index of each member's latest configuration. It outlives the process.
+    std::map<MemberId, raft::Index> configuration_indexes_;
     std::set<MemberId> handed_on_;                 ///< leaders that asked another to take over
     std::set<IncarnationId> founded_;
     std::set<std::pair<IncarnationId, std::uint64_t>> epochs_;  ///< those that leaders have used

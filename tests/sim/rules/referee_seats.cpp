@@ -110,15 +110,16 @@ void Referee::look_at_more_seats(const Process& process, std::uint32_t before) c
 /// until they miss it, and until they say so.
 void Referee::look_at_spare_voters(const Process& process) {
     Watch& seen = watch(process);
+    configuration_indexes_[seen.id] = process.loop->raft()->configuration_index();
     // Who is asked to leave has said it of a group with itself in it.
     if (seen.may_fail == 0 || process.leaving) return;
     const Timing& timing = profile_.slowest_timing();
     const raft::Raft& raft = *process.loop->raft();
     const bool leads = raft.role() == raft::Role::leader;
     // A follower repeats what its leader says, whose configuration may be newer than its own.
-    const Process* leader = leads ? nullptr : find_running(raft.leader());
-    const raft::Raft* judge = leader != nullptr ? leader->loop->raft() : nullptr;
-    if (judge != nullptr && judge->configuration_index() != raft.configuration_index()) return;
+    const auto of_leader = configuration_indexes_.find(raft.leader());
+    if (of_leader != configuration_indexes_.end() && of_leader->second != raft.configuration_index())
+        return;
     // What a follower was told may have been on its way for any time.
     if (!leads && (profile_.weather.hold_when_cut || profile_.forged_gap > Nanos(0))) return;
     Nanos unnoticed = timing.election_min + timing.election_max + 2 * timing.heartbeat;
