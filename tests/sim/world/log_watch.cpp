@@ -9,8 +9,8 @@ raft::Index LogWatch::look(const raft::Log& log, const OnBase& on_base, const On
     const raft::Index last = log.last_index();
     const bool gap = begun_ && first > first_ + terms_.size();
     // One loop iteration can replace entries and then compact the replacements away.
-    const bool is_replaced = begun_ && !gap && first > first_ &&
-                             log.term_at(first - 1) != terms_[first - 1 - first_];
+    const bool is_replaced =
+        begun_ && !gap && first > first_ && log.term_at(first - 1) != terms_[first - 1 - first_];
     if (!begun_ || gap || is_replaced || first < first_) {
         begun_ = true;
         terms_.clear();
