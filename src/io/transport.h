@@ -114,10 +114,6 @@ public:
     virtual bool stream_ahead(const std::string& endpoint, OutgoingFrame frame) {
         return send_ahead(endpoint, std::move(frame));
     }
-    /// Opens that second connection in advance if the link has no datagrams, because a handshake
-    /// behind bulk data can outlast an election timeout. Closes it if datagrams return before it is
-    /// used. Call it after each monitor().
-    virtual void prepare_ahead(const std::string& /*endpoint*/) {}
     /// So much waits on the link that a sign of life would come late behind it.
     virtual bool is_held_up(const std::string& /*endpoint*/) const { return false; }
     /// Also returns true while TCP carries frames that would hold up a slow link.

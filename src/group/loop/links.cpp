@@ -54,22 +54,12 @@ bool Links::measures(MemberId id) const {
     return id != context_.self && monitors(id) && !peers_.is_dead(id);
 }
 
-/// Returns whether the lease may depend on heartbeats between this member and `id`. The voters of a
-/// large configuration are left out, because the leader's descriptors would double.
-bool Links::needs_second_connection(MemberId id) const {
-    return group_.raft && group_.raft->is_voter() && group_.raft->configuration().is_voter(id) &&
-           !group_.raft->configuration().is_large();
-}
-
 void Links::on_heartbeat() {
     if (context_.now() >= measure_at_) {
         measure_at_ = context_.now() + path_check_interval;
         hubs_ = hubs_of(group_.roster());
         for (const MemberRecord& member : group_.roster()) {
-            if (!measures(member.id)) continue;
-            transport_.monitor(sender_.endpoint_of(member.id));
-            if (needs_second_connection(member.id))
-                transport_.prepare_ahead(sender_.endpoint_of(member.id));
+            if (measures(member.id)) transport_.monitor(sender_.endpoint_of(member.id));
         }
     }
     if (tidied_at_ + context_.timing().peer_timeout > context_.now()) return;

@@ -51,7 +51,6 @@ public:
 private:
     bool in_a_crowd() const;
     bool talks_to(MemberId id) const;
-    bool needs_second_connection(MemberId id) const;
 
     Context& context_;
     const GroupState& group_;

@@ -44,6 +44,9 @@ constexpr std::size_t written_at_once = 1024 * 1024;
 constexpr std::size_t least_share = 64 * 1024;
 /// A frame that is queued behind at most this many bytes is not noticeably delayed.
 constexpr std::size_t short_wait_bytes = 64 * 1024;
+/// How long a backlog waits for a second connection. This covers a handshake on a LAN, where
+/// election timeouts are too short for TCP to repair a lost one.
+constexpr base::Nanos handshake_head_start = std::chrono::milliseconds(5);
 /// The maximum number of addresses that knock() dials for one host name. The name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
 constexpr std::ptrdiff_t max_addresses_per_dial = 4;
@@ -141,6 +144,7 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     if (found == links_.end() || frame.size() > limits_.frame_bytes)
         return send(endpoint, std::move(frame));
     Link& link = found->second;
+    link.carries_heartbeats = true;
     if (prefers_datagram && link.peer != nullptr &&
         link.peer->channel().send_ahead(frame, channels_->now()))
         return true;
@@ -155,7 +159,6 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     if (!link.stream.is_open() || (link.peer != nullptr && link.peer->channel().is_blocked()))
         return false;
     if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
-    link.ahead->is_used = true;
     // The handshakes take three round trips or more. Until they end, only a datagram can overtake.
     if (!prefers_datagram && link.peer != nullptr && !link.ahead->stream.is_open())
         link.peer->channel().send_copy_ahead(frame, channels_->now());
@@ -163,6 +166,23 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     // arrives if the second connection fails.
     const bool comes_late = !link.ahead->stream.is_open() && push(link, frame);
     return push(*link.ahead, std::move(frame)) || comes_late;
+}
+
+/// Dials the second connection of a backlogged link without datagrams, which its next heartbeat
+/// needs. Returns true while the backlog must wait for that handshake. It would otherwise fill the
+/// network's queues, which would delay or drop the handshake's packets.
+bool StreamLinks::awaits_second_connection(Link& link, base::Nanos now) {
+    if (!link.carries_heartbeats || !is_backlogged(link) ||
+        (link.peer != nullptr && link.peer->channel().is_up()))
+        return false;
+    if (!link.ahead) {
+        link.ahead = std::make_unique<Link>(second_link_to(link));
+        link.ahead->wants_dial = true;
+    }
+    const base::Nanos until = link.ahead->opened + handshake_head_start;
+    if (link.ahead->stream.is_open() || now >= until) return false;
+    deadline_ = std::min(deadline_, until);
+    return true;
 }
 
 void StreamLinks::flush() {
@@ -472,7 +492,7 @@ void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now)
     if (link.by_name && now >= link.follow_name_at) follow_name(link, now, false);
     if (link.peer != nullptr) choose_path(link, now);
     OutgoingStream& stream = link.stream;
-    stream.write(write_budget_per_link());
+    if (!awaits_second_connection(link, now)) stream.write(write_budget_per_link());
     const auto needs_connection = [&] {
         return stream.waiting() > 0 || link.wants_dial ||
                (link.peer != nullptr && link.peer->channel().is_up());

@@ -53,10 +53,10 @@ public:
     /// invalid, the link's queue is full, or there are too many links.
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
     /// Queues a heartbeat. If the link is congested or full, the frame goes as a datagram, or over
-    /// a second connection, so that it does not wait behind long frames. That connection is opened
-    /// on first use, or by prepare_ahead(). Without `prefers_datagram`, a datagram carries only a
-    /// copy, and only until the connection is open. While dials fail, newer frames supersede the
-    /// frame (deferred_frames.h). Returns false if the frame could not be queued.
+    /// a second connection that the first backlog opens, so that it does not wait behind long
+    /// frames. Without `prefers_datagram`, a datagram carries only a copy, and only until that
+    /// connection is open. While dials fail, newer frames supersede the frame (deferred_frames.h).
+    /// Returns false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
                     bool prefers_datagram = true);
     bool is_held_up(const std::string& endpoint) const;
@@ -119,9 +119,8 @@ public:
     /// Redials `endpoint` at once if its link has no connection. Call it when the peer has proved
     /// to be up: a SYN that was lost while its host booted would delay all replies by up to 1 s.
     void expedite_dial(const std::string& endpoint, base::Nanos now);
-    /// These three functions implement those of io::Transport.
+    /// These two functions implement io::Transport::monitor() and io::Transport::paths().
     void monitor(const std::string& endpoint);
-    void prepare_ahead(const std::string& endpoint);
     std::span<const io::MeasuredPath> paths(const std::string& endpoint);
 
     // ---- CURVE keys ----
@@ -165,7 +164,7 @@ private:
         std::size_t place = 0;                 ///< the index of the link's socket in the poll list
         /// The second link, for heartbeats while this one is congested
         std::unique_ptr<Link> ahead = {};
-        bool is_used = false;  ///< on a second link: send_ahead() has needed it
+        bool carries_heartbeats = false;  ///< send_ahead() has been called for this link
 
         PeerChannel* peer = nullptr;       ///< set while the link is attached to a channel
         std::vector<std::string> further;  ///< the peer's endpoints on redundant networks
@@ -191,6 +190,7 @@ private:
     std::size_t write_budget_per_link() const;
     void begin_close(Link&& link, base::Nanos until, base::Nanos now);
     void prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now);
+    bool awaits_second_connection(Link& link, base::Nanos now);
     static void redial(Link& link, base::Nanos now);
     void check_connections(base::Nanos now);
     bool is_backlogged(const Link& link) const;

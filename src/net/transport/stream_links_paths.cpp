@@ -132,20 +132,6 @@ void StreamLinks::monitor(const std::string& endpoint) {
     if (link->peer != nullptr) link->peer->monitor();
 }
 
-void StreamLinks::prepare_ahead(const std::string& endpoint) {
-    const auto found = links_.find(endpoint);
-    if (found == links_.end()) return;
-    Link& link = found->second;
-    if (link.ahead && !link.ahead->is_used && link.peer != nullptr && link.peer->channel().is_up())
-        link.ahead.reset();
-    // This member's dials do not reach a peer that had to offer a reverse connection.
-    if (link.is_reverse ||
-        std::ranges::count(paths(endpoint), PathState::tcp_only, &io::MeasuredPath::state) == 0)
-        return;
-    if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
-    link.ahead->wants_dial = link.ahead->stream.is_disconnected();
-}
-
 std::span<const io::MeasuredPath> StreamLinks::paths(const std::string& endpoint) {
     const auto found = links_.find(endpoint);
     if (found == links_.end()) return {};

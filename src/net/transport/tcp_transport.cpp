@@ -277,10 +277,6 @@ void TcpTransport::probe(const std::string& endpoint) {
     impl_->prober_.probe(endpoint, io::read_monotonic(), further, impl_->links_.sources());
 }
 
-void TcpTransport::prepare_ahead(const std::string& endpoint) {
-    impl_->links_.prepare_ahead(endpoint);
-}
-
 void TcpTransport::monitor(const std::string& endpoint) {
     impl_->links_.monitor(endpoint);
 }

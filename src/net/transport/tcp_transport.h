@@ -71,7 +71,6 @@ public:
     bool send(const std::string& endpoint, io::OutgoingFrame frame) override;
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
     bool stream_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
-    void prepare_ahead(const std::string& endpoint) override;
     bool is_held_up(const std::string& endpoint) const override;
     bool may_be_held_up(const std::string& endpoint) const override;
     void flush() override;

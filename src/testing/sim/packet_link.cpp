@@ -16,7 +16,7 @@ constexpr Nanos longest_dial_time = 1s;
 constexpr Nanos longest_handshake_time = 5s;
 constexpr Nanos dead_connection_check = 500ms;
 constexpr Nanos idle_marker_interval = 1s;
-constexpr Nanos time_to_find_datagrams = 1s;
+constexpr Nanos handshake_head_start = 5ms;
 constexpr std::size_t rounds_per_long_dial = 64;
 constexpr std::size_t rounds_until_suspension = 16;
 constexpr std::size_t stream_header_bytes = 9;
@@ -29,6 +29,7 @@ PacketLink::PacketLink(PacketTransport& owner, std::string endpoint)
 }
 
 bool PacketLink::send(const Payload& frame, Network::Order order) {
+    carries_heartbeats_ |= order != Network::Order::kept;
     if (order == Network::Order::ahead && channel_.send_ahead(frame, now())) return true;
     if (order != Network::Order::kept && is_backlogged() && !channel_.is_blocked()) {
         if (send_over_second_connection(frame)) return true;
@@ -51,16 +52,7 @@ void PacketLink::dial_second_connection() {
     second_ = std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
     second_->dial(endpoints_.front(), history_.segment_limit);
     second_dialled_at_ = now();
-    is_second_used_ = false;
     unsent_ahead_.clear();
-}
-
-void PacketLink::prepare_ahead() {
-    if (second_ && !is_second_used_ && channel_.is_up())
-        std::exchange(second_, nullptr)->abort(true);
-    if (!second_ && now() >= open_since_ + time_to_find_datagrams &&
-        paths()[lan_].state == PathState::tcp_only)
-        dial_second_connection();
 }
 
 /// Sends `frame` over a second TCP connection, so that it overtakes the frames queued on the main
@@ -68,7 +60,6 @@ void PacketLink::prepare_ahead() {
 /// returns false. send() then also sends the frame over the main connection.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) dial_second_connection();
-    is_second_used_ = true;
     if (second_->state() != TcpConnection::State::open) {
         unsent_ahead_.push_back(frame);
         return false;
@@ -103,6 +94,13 @@ Nanos PacketLink::serve() {
     if (needs_dial && now() < dial_at_) return std::min(dial_at_, channel_.deadline());
     if (needs_dial) dial();
     if (!connection_) return channel_.deadline();
+    // See StreamLinks::awaits_second_connection().
+    if (carries_heartbeats_ && is_backlogged() && !channel_.is_up()) {
+        if (!second_) dial_second_connection();
+        const Nanos until = second_dialled_at_ + handshake_head_start;
+        if (second_->state() != TcpConnection::State::open && now() < until)
+            return std::min({until, check_at_, channel_.deadline()});
+    }
     connection_->transmit();
     return std::min(check_at_, channel_.deadline());
 }

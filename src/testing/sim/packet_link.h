@@ -23,7 +23,6 @@ public:
     bool is_held_up() const { return is_backlogged() || channel_.is_held_up(now()); }
     bool may_be_held_up() const { return is_backlogged() || channel_.may_be_held_up(now()); }
     void monitor();
-    void prepare_ahead();
     void report_no_progress() { channel_.report_no_progress(now()); }
     /// Closes the link, but lets TCP finish sending the queued frames. The next send() or monitor()
     /// reopens the link.
@@ -86,7 +85,7 @@ private:
     /// `connection_` has a backlog and the frame cannot be sent as a datagram.
     std::shared_ptr<TcpConnection> second_;
     Nanos second_dialled_at_{};
-    bool is_second_used_ = false;
+    bool carries_heartbeats_ = false;
     std::vector<Payload> unsent_ahead_;  ///< frames that wait for `second_` to open
     channel::DeferredFrames deferred_;
     std::shared_ptr<Incoming> far_end_;

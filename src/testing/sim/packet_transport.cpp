@@ -63,10 +63,6 @@ void PacketTransport::monitor(const std::string& to) {
     wake();
 }
 
-void PacketTransport::prepare_ahead(const std::string& to) {
-    link(to).prepare_ahead();
-}
-
 void PacketTransport::report_no_progress() {
     for (auto& [to, each] : links_) each.report_no_progress();
 }

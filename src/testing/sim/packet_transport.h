@@ -27,7 +27,6 @@ public:
     void close(const std::string& to) override;
     void close_others(const std::function<bool(const std::string&)>& keeps) override;
     void monitor(const std::string& to) override;
-    void prepare_ahead(const std::string& to) override;
     void report_no_progress() override;
     std::span<const io::MeasuredPath> paths(const std::string& to) const override;
     void begin_turn(const Timing& timing) override;

@@ -1,4 +1,6 @@
 // Tests channels, which send short frames over UDP, between real transports on the loopback.
+#include <filesystem>
+
 #include "key_box.h"
 #include "net/transport/shared_port.h"
 #include "node.h"
@@ -165,48 +167,18 @@ TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
     EXPECT_TRUE(eventually({&bert}, [&] { return std::ranges::count(texts(bert), "urgent") > 0; }));
 }
 
-/// Exchanges enough short frames for the handshake of a second connection to complete meanwhile.
-void prepare_second_connection(Node& from, Node& to) {
-    from.transport->prepare_ahead(to.endpoint());
-    for (int count = 0; count < 16; ++count) {
-        ASSERT_TRUE(from.send(to.endpoint(), "short"));
-        ASSERT_TRUE(eventually({&from, &to}, [&] { return !to.frames.empty(); }));
-        to.frames.clear();
-    }
-}
-
-void expect_second_connection_in_advance(Node& from, Node& to) {
-    ASSERT_TRUE(
-        eventually({&from, &to}, [&] { return first_path_is(PathState::tcp_only, from, to); }));
-    prepare_second_connection(from, to);
-    ASSERT_TRUE(from.send(to.endpoint(), std::string(50'000'000, 'x')));
-    ASSERT_TRUE(eventually({&from}, [&] { return from.transport->is_held_up(to.endpoint()); }));
-    ASSERT_TRUE(from.transport->send_ahead(to.endpoint(), Payload("alive")));
-    from.turn({});
-    // No handshake can complete while only the receiver runs.
-    ASSERT_TRUE(eventually({&to}, [&] { return !to.frames.empty(); }));
-    EXPECT_EQ(to.frames.front().bytes.str(), "alive");
-}
-
-TEST(Channels, OpenTheSecondConnectionInAdvanceToAPeerWithoutChannels) {
+TEST(Channels, DialTheSecondConnectionAtTheFirstBacklogWithoutDatagrams) {
     Node anna(with_channels()), older;
-    expect_second_connection_in_advance(anna, older);
-}
-
-TEST(Channels, CloseAnUnusedSecondConnectionWhenDatagramsReturn) {
-    Node anna(with_channels()), bert(with_channels());
-    ASSERT_TRUE(await_paths(PathState::up, anna, bert));
-    // While bert pauses, his path counts as TCP-only for some seconds, and then as down.
-    ASSERT_TRUE(eventually({&anna}, [&] {
-        if (first_path_is(PathState::down, anna, bert)) bert.turn({});
-        return first_path_is(PathState::tcp_only, anna, bert);
+    ASSERT_TRUE(anna.transport->send_ahead(older.endpoint(), Payload("alive")));
+    ASSERT_TRUE(eventually({&anna, &older}, [&] {
+        return first_path_is(PathState::tcp_only, anna, older) && !older.frames.empty();
     }));
-    prepare_second_connection(anna, bert);
-    ASSERT_TRUE(bert.closed.empty());
-    EXPECT_TRUE(eventually({&anna, &bert}, [&] {
-        anna.transport->prepare_ahead(bert.endpoint());
-        return both_paths_are(PathState::up, anna, bert) && !bert.closed.empty();
-    }));
+    const auto descriptors = [] {
+        return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd"));
+    };
+    const auto before = descriptors();
+    ASSERT_TRUE(anna.send(older.endpoint(), std::string(50'000'000, 'x')));
+    EXPECT_TRUE(eventually({&anna}, [&] { return descriptors() == before + 1; }));
 }
 
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
@@ -312,16 +284,6 @@ TEST_F(ChannelsWithKeys, EncryptDatagramsAndIgnoreReplaysAndForgeries) {
     bert.turn({});
     EXPECT_TRUE(bert.frames.empty());
     EXPECT_EQ(stranger.read(), "");
-}
-
-TEST_F(ChannelsWithKeys, OpenTheSecondConnectionInAdvanceIfTheUdpPortIsTaken) {
-    const TcpOptions of_anna = options_for("anna");
-    TcpOptions of_carl = options_for("carl");
-    of_carl.listen = Node().endpoint();
-    const DatagramTap occupant(base::parse_endpoint(of_carl.listen)->port);
-    Node carl(of_carl), anna(of_anna);
-    ASSERT_TRUE(await_paths(PathState::tcp_only, anna, carl));
-    expect_second_connection_in_advance(anna, carl);
 }
 
 TEST_F(ChannelsWithKeys, DropTheDatagramsOfARevokedKey) {
