@@ -206,7 +206,8 @@ struct JoinReply {
     std::string reason;
     std::uint64_t nonce = 0;
     /// The kind of `reason`. Leaders of 0.3.0 and earlier leave it `unstated`.
-    enum class Refusal : std::uint8_t { unstated, other, group_full, spec, timing } refusal = {};
+    enum class Refusal : std::uint8_t { unstated, other, group_full, spec, timing, witnesses };
+    Refusal refusal = {};
 };
 
 /// The group's own time, from its leader to one follower (group/voting/group_clock.h).

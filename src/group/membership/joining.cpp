@@ -168,9 +168,11 @@ bool Joining::waits_after(const wire::JoinReply& reply) {
     // Retry after a spec mismatch if this member learned the group's size from a peer
     // (note_size()). That size may be outdated, and the next HelloReply corrects it.
     if (refusal == Refusal::spec || refusal == Refusal::timing) return wanted_size_ != 0;
-    if (refusal != Refusal::group_full) return false;
-    // The group is full. Wait for a vacancy only if configured to, or if rejoining.
-    if (!context_.options.member.waits_for_place && !was_admitted_) return false;
+    // If the group is full, wait for a vacancy if configured to, or if rejoining. A new witness
+    // beyond the limit is a configuration error, but an evicted one has only lost its place.
+    if (refusal != Refusal::group_full && refusal != Refusal::witnesses) return false;
+    const bool is_spare = context_.options.member.waits_for_place && refusal == Refusal::group_full;
+    if (!is_spare && !was_admitted_) return false;
     context_.set_join_problem(std::string("the group has no vacancy (group_full): stop a member") +
                               (context_.options.spec.pair ? "" : " or resize the group"));
     return true;

@@ -85,6 +85,9 @@ TEST(Joining, ReadsTheTextOfARefusalOnlyIfItHasNoCode) {
     EXPECT_TRUE(waits_after(Refusal::unstated, "group_full: from 0.3.0"));
     EXPECT_FALSE(waits_after(Refusal::other, "group_full: misleading"));
     EXPECT_FALSE(waits_after(static_cast<Refusal>(99), "from a later release"));
+    EXPECT_FALSE(waits_after(Refusal::witnesses, "a new witness is misconfigured"));
+    here.joining.admitted();
+    EXPECT_TRUE(waits_after(Refusal::witnesses, "an evicted witness awaits its place"));
 }
 
 TEST(Joining, AcceptsASnapshotOnlyFromTheRequestedIncarnation) {
