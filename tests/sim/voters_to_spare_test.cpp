@@ -48,6 +48,16 @@ TEST(VotersToSpare, accepts_a_fault_tolerance_of_one_with_three_live_voters_but_
     EXPECT_THROW(VotersToSpare::look("B", b, false, 1, {{voter_1, &a}, {voter_2, &b}}), RuleBroken);
 }
 
+TEST(VotersToSpare, JudgesALaggingFollowerInItsLeadersConfigurationToo) {
+    const raft::Raft b = replica(voter_2);
+    const raft::Configuration replaced{{voter_1, voter_2, voter_4}, {}, {}, {}, 3};
+    const std::array newer{&replaced};
+    const std::vector<Living> living{{voter_1}, {voter_2, &b}, {voter_4}};
+    EXPECT_THROW(VotersToSpare::look("B", b, false, 1, living), RuleBroken);
+    VotersToSpare::look("B", b, false, 1, living, newer);
+    EXPECT_THROW(VotersToSpare::look("B", b, false, 2, living, newer), RuleBroken);
+}
+
 /// voter_4 has replaced voter_3. While only voter_1 has the final configuration, the others have no
 /// quorum without it.
 TEST(VotersToSpare,

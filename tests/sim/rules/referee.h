@@ -162,7 +162,9 @@ private:
     void look_at_stamps(Process& process);
     void look_at_group_time(Process& process);
     /// By the clock that this world's actions are timed by, if it had no error.
-    Nanos true_action_time(const Process& process) const;
+    /// `stamp`, if given, names the group clock, which may have jumped since.
+    Nanos true_action_time(const Process& process,
+                           std::optional<consensus::Stamp> stamp = {}) const;
     Nanos hidden_clock_error(const Process& process, bool is_alone) const;
     /// Returns true if `process` is applying a Leave that an earlier run of its member proposed.
     bool applies_leave_of_former_run(const Process& process) const;
@@ -239,9 +241,9 @@ private:
     std::vector<std::unique_ptr<Watch>> watches_;  ///< by life
     std::map<MemberId, Life> lives_;               ///< of ids in use
     std::map<MemberId, Nanos> gone_;               ///< ids of the dead, and those given up
-    /// The index of each member's latest configuration. It outlives the process.
-    std::map<MemberId, raft::Index> configuration_indexes_;
-    std::set<MemberId> handed_on_;                 ///< leaders that asked another to take over
+    /// The configurations in which each member has led, by index. They outlive its process.
+    std::map<MemberId, std::map<raft::Index, raft::Configuration>> led_in_;
+    std::set<MemberId> handed_on_;  ///< leaders that asked another to take over
     std::set<IncarnationId> founded_;
     std::set<std::pair<IncarnationId, std::uint64_t>> epochs_;  ///< those that leaders have used
     std::set<std::string, std::less<>> sent_as_leader_;         ///< the data of such requests

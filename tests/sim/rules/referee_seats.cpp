@@ -110,16 +110,12 @@ void Referee::look_at_more_seats(const Process& process, std::uint32_t before) c
 /// until they miss it, and until they say so.
 void Referee::look_at_spare_voters(const Process& process) {
     Watch& seen = watch(process);
-    configuration_indexes_[seen.id] = process.loop->raft()->configuration_index();
+    const raft::Raft& raft = *process.loop->raft();
+    const bool leads = raft.role() == raft::Role::leader;
+    if (leads) led_in_[seen.id].try_emplace(raft.configuration_index(), raft.configuration());
     // Who is asked to leave has said it of a group with itself in it.
     if (seen.may_fail == 0 || process.leaving) return;
     const Timing& timing = profile_.slowest_timing();
-    const raft::Raft& raft = *process.loop->raft();
-    const bool leads = raft.role() == raft::Role::leader;
-    // A follower repeats what its leader says, whose configuration may be newer than its own.
-    const auto of_leader = configuration_indexes_.find(raft.leader());
-    if (of_leader != configuration_indexes_.end() && of_leader->second != raft.configuration_index())
-        return;
     // What a follower was told may have been on its way for any time.
     if (!leads && (profile_.weather.hold_when_cut || profile_.forged_gap > Nanos(0))) return;
     Nanos unnoticed = timing.election_min + timing.election_max + 2 * timing.heartbeat;
@@ -128,8 +124,15 @@ void Referee::look_at_spare_voters(const Process& process) {
     std::vector<VotersToSpare::Living> voters;
     // Others may have no later one yet than what is committed, and would vote by that.
     std::vector<MemberId> all = raft.log().configuration_at(raft.commit_index()).distinct_voters();
-    for (const MemberId& id : raft.configuration().distinct_voters()) {
-        if (!raft::is_among(id, all)) all.push_back(id);
+    // A follower repeats its leader's count, which may be of a configuration that it still lacks.
+    std::vector<const raft::Configuration*> counted{&raft.configuration()};
+    for (const auto& [index, configuration] : led_in_[raft.leader()]) {
+        if (!leads && index > raft.configuration_index()) counted.push_back(&configuration);
+    }
+    for (const raft::Configuration* configuration : counted) {
+        for (const MemberId& id : configuration->distinct_voters()) {
+            if (!raft::is_among(id, all)) all.push_back(id);
+        }
     }
     for (const MemberId& id : all) {
         const auto gone = gone_.find(id);
@@ -146,7 +149,8 @@ void Referee::look_at_spare_voters(const Process& process) {
     }
     const std::tuple judged_by{leads, seen.may_fail, raft.configuration_index(), voters.size()};
     if (judged_by == std::exchange(seen.judged_by, judged_by)) return;
-    VotersToSpare::look(process.label(), raft, leads, seen.may_fail, voters);
+    VotersToSpare::look(process.label(), raft, leads, seen.may_fail, voters,
+                        std::span(counted).subspan(1));
 }
 
 void Referee::look_at_size(const Process& process) {

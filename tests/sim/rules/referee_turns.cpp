@@ -162,14 +162,8 @@ void Referee::look_at_log(Process& process) {
             if (first && own && entry.kind == raft::EntryKind::command) {
                 if (const auto command = consensus::decode(entry.data)) {
                     const bool is_alone = process.loop->machine()->deployed() == 1;
-                    // The leader's group clock may have jumped later in the same loop iteration.
-                    base::GroupTime stamped_on = process.mailbox.known_time();
-                    if (const auto stamp = stamp_of(*command)) stamped_on.strayed = stamp->strayed;
-                    const std::optional<Nanos> truth = profile_.member.clock == ActionClock::group
-                                                           ? group_time_.truth(stamped_on)
-                                                           : std::nullopt;
                     actions_.appended(entry.index, *command,
-                                      truth.value_or(true_action_time(process)),
+                                      true_action_time(process, stamp_of(*command)),
                                       wall_skew_ + hidden_clock_error(process, is_alone));
                     stamps_.appended(process.life, entry.term, *command);
                 }
@@ -272,11 +266,15 @@ void Referee::look_at_group_time(Process& process) {
     group_time_.knows(process.life, known, leads, process.clock);
 }
 
-Nanos Referee::true_action_time(const Process& process) const {
+Nanos Referee::true_action_time(const Process& process,
+                                std::optional<consensus::Stamp> stamp) const {
     if (profile_.member.clock != ActionClock::group) {
         return SimClock::true_realtime(scheduler_.now());
     }
-    return group_time_.truth(process.mailbox.known_time()).value_or(Nanos{0});
+    const base::GroupTime known = process.mailbox.known_time();
+    base::GroupTime stamped_on = known;
+    if (stamp) stamped_on.strayed = stamp->strayed;
+    return group_time_.truth(stamped_on).value_or(group_time_.truth(known).value_or(Nanos{0}));
 }
 
 /// Returns the part of a clock's error that its reported bound conceals, and that is below the

@@ -36,11 +36,11 @@ bool may_be_compared(const raft::Raft& leader, const std::vector<Living>& voters
                return voter.raft != nullptr && voter.raft->term() <= leader.term();
            });
 }
-}  // namespace
 
-void VotersToSpare::look(const std::string& who, const raft::Raft& own, bool leads,
-                         std::uint32_t may_fail, const std::vector<Living>& voters) {
-    const bool comparable = leads && may_be_compared(own, voters);
+/// Returns whether a quorum of `configuration` survives any `may_fail` failures among `voters`.
+/// With `checks_successor`, the survivors must also be a quorum for the one with the best log.
+bool tolerates(const raft::Configuration& configuration, std::uint32_t may_fail,
+               const std::vector<Living>& voters, bool checks_successor) {
     // Try every set of `may_fail` failures. This covers smaller sets too.
     std::vector<bool> dies(voters.size(), false);
     std::fill_n(dies.begin(), std::min<std::size_t>(may_fail, dies.size()), true);
@@ -56,15 +56,26 @@ void VotersToSpare::look(const std::string& who, const raft::Raft& own, bool lea
         for (std::size_t i = 0; i < voters.size(); ++i) {
             if (!dies[i]) rest.push_back(voters[i]);
         }
-        const raft::Raft* next = comparable ? best_of(rest) : nullptr;
-        const bool goes_on = suffice(rest, own.configuration()) &&
-                             (next == nullptr || suffice(rest, next->configuration()));
-        if (goes_on) continue;
-        broken("so many voters may die", who + " says that " + std::to_string(may_fail) + " of " +
-                                             std::to_string(voters.size()) +
-                                             " living voters may, and " +
-                                             std::to_string(rest.size()) + " would be no quorum");
+        const raft::Raft* next = checks_successor ? best_of(rest) : nullptr;
+        if (!suffice(rest, configuration) ||
+            (next != nullptr && !suffice(rest, next->configuration())))
+            return false;
     } while (next_set());
+    return true;
+}
+}  // namespace
+
+void VotersToSpare::look(const std::string& who, const raft::Raft& own, bool leads,
+                         std::uint32_t may_fail, const std::vector<Living>& voters,
+                         std::span<const raft::Configuration* const> newer) {
+    if (tolerates(own.configuration(), may_fail, voters, leads && may_be_compared(own, voters)))
+        return;
+    for (const raft::Configuration* configuration : newer) {
+        if (tolerates(*configuration, may_fail, voters, false)) return;
+    }
+    broken("so many voters may die", who + " reports that " + std::to_string(may_fail) + " of " +
+                                         std::to_string(voters.size()) +
+                                         " living voters may fail, but no quorum would remain");
 }
 
 }  // namespace quorate::sim
