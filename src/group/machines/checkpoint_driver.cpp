@@ -298,7 +298,8 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     // If CompactionPin blocked the last checkpoint, it would block an immediate retry too. So count
     // only the commands since that checkpoint. The pin ends when the stored commands exceed
     // `max_bytes`, and a checkpoint is then due at once.
-    if (checkpoint.phase == Checkpoint::Phase::abandoned && checkpoint.chosen &&
+    const bool is_abandoned = checkpoint.phase == Checkpoint::Phase::abandoned;
+    if (is_abandoned && checkpoint.chosen &&
         checkpoint.offset - machine.commands.begin() >= threshold &&
         checkpoint.offset - machine.commands.begin() <= CompactionPin::max_bytes) {
         if (machine.commands.size() > CompactionPin::max_bytes) return true;
@@ -311,10 +312,9 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
     // the fault was transient, the next checkpoint can succeed.
     //
     // A checkpoint that had nothing to upload has not failed.
-    const bool has_failed =
-        checkpoint.phase == Checkpoint::Phase::abandoned && needs_upload(replica, machine);
-    if (checkpoint.phase == Checkpoint::Phase::abandoned &&
-        (has_failed || replica.wants_checkpoint) && checkpoint.id != replica.replayed_after &&
+    const bool has_failed = is_abandoned && needs_upload(replica, machine);
+    if (is_abandoned && (has_failed || replica.wants_checkpoint) &&
+        checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
         return false;
     }
