@@ -1,7 +1,7 @@
 // Fails one of two LANs whose round trips are so long that TCP carries the frames.
 #include <gtest/gtest.h>
 
-#include "tests/sim/world/world.h"
+#include "tests/sim/small_world.h"
 
 namespace quorate::sim {
 namespace {
@@ -21,12 +21,8 @@ void expect_unbroken_lease(const LanFailure& failure, std::uint64_t seed) {
     profile.lans = 2;
     profile.spec.timing = failure.timing;
     profile.weather.delay_min = profile.weather.delay_max = failure.delay;
-    Counters counters;
-    const Story story(false);
-    World world(profile, seed, story, counters);
-    world.dismiss_referee();
-    for (Node node = 0; node < world.machines(); ++node) world.start(node);
-    world.run_for(1s + 5 * failure.timing.election_max);
+    StartedWorld started(profile, seed, 1s + 5 * failure.timing.election_max);
+    World& world = started.world();
     ASSERT_TRUE(world.leader());
     Process& leader = *world.process(*world.leader());
     const Nanos fails_after = 1s + base::Random(seed).between(Nanos{}, failure.timing.heartbeat);
@@ -58,13 +54,9 @@ TEST(LossyLan, TheLeaseReturnsSoonAfterALongOutage) {
     Profile profile;
     profile.machines = profile.spec.size = 3;
     profile.lans = 1;
-    const Story story(false);
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-        Counters counters;
-        World world(profile, seed, story, counters);
-        world.dismiss_referee();
-        for (Node node = 0; node < world.machines(); ++node) world.start(node);
-        world.run_for(3s);
+        StartedWorld started(profile, seed, 3s);
+        World& world = started.world();
         world.network().weather.loss_one_in = 5;
         world.run_for(5s);
         world.network().cut_lan(0);
@@ -83,11 +75,8 @@ TEST(LossyLan, AMinorityKeepsUsingDatagrams) {
     profile.machines = profile.spec.size = 5;
     profile.lans = 1;
     const Story story(false);
-    Counters counters;
-    World world(profile, 1, story, counters);
-    world.dismiss_referee();
-    for (Node node = 0; node < world.machines(); ++node) world.start(node);
-    world.run_for(3s);
+    StartedWorld started(profile, 1, 3s);
+    World& world = started.world();
     world.network().weather.loss_one_in = 5;
     for (Node node = 2; node < world.machines(); ++node) world.power_off(node);
     world.run_for(5s);

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/sim/rules/rule_broken.h"
+#include "tests/sim/small_world.h"
 #include "tests/sim/world/tcp_comparison.h"
-#include "tests/sim/world/world.h"
 
 namespace quorate::sim {
 namespace {
@@ -60,13 +60,9 @@ TEST(BlockedUdp, TheLeaderSurvivesItsFirstBulkMessages) {
     profile.machines = profile.spec.size = 5;
     profile.lans = 1;
     profile.weather.passes_datagrams = false;
-    const Story story(false);
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-        Counters counters;
-        World world(profile, seed, story, counters);
-        world.dismiss_referee();
-        for (Node node = 0; node < world.machines(); ++node) world.start(node);
-        world.run_for(3s);
+        StartedWorld started(profile, seed, 3s);
+        World& world = started.world();
         Process& leader = *world.process(world.leader().value());
         const LinkModel links(world.network(), {.bits_per_second = 100'000'000, .queue = 10ms},
                               seed);
@@ -90,13 +86,9 @@ void expect_recovery(std::uint32_t members, const LinkConditions& conditions, Na
     profile.lans = 1;
     profile.weather.delay_min = 1ms;
     profile.weather.delay_max = 2ms;
-    const Story story(false);
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-        Counters counters;
-        World world(profile, seed, story, counters);
-        world.dismiss_referee();
-        for (Node node = 0; node < world.machines(); ++node) world.start(node);
-        world.run_for(3s);
+        StartedWorld started(profile, seed, 3s);
+        World& world = started.world();
         const LinkModel links(world.network(), conditions, seed);
         world.run_for(1s);
         world.network().cut_lan(0);
@@ -167,12 +159,8 @@ int count_dials(std::uint64_t seed, const std::function<bool(const Packet&)>& dr
     profile.lans = 2;
     profile.spec.timing = Timing::wan();
     profile.weather.delay_min = profile.weather.delay_max = 20ms;
-    Counters counters;
-    const Story story(false);
-    World world(profile, seed, story, counters);
-    world.dismiss_referee();
-    for (Node node = 0; node < world.machines(); ++node) world.start(node);
-    world.run_for(10s);
+    StartedWorld started(profile, seed, 10s);
+    World& world = started.world();
     const Node leader = world.leader().value();
     int greetings = 0;
     world.network().route = [&](const Packet& packet) -> std::optional<Nanos> {

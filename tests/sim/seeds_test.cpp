@@ -197,9 +197,10 @@ TEST(Seeds, AReplicaReportsTheLossOfAStateThatItRestoredButCouldNotVerify) {
     }
 }
 
-void expect_packet_seeds_pass(std::initializer_list<std::uint64_t> seeds) {
+void expect_packet_seeds_pass(std::initializer_list<std::uint64_t> seeds,
+                              const Dimensions& dimensions = without_standby()) {
     for (const std::uint64_t seed : seeds) {
-        const Verdict verdict = run_packet_seed(seed, {.dimensions = without_standby()});
+        const Verdict verdict = run_packet_seed(seed, {.dimensions = dimensions});
         EXPECT_TRUE(verdict.ok() && !verdict.tcp_shortfall) << verdict.describe();
     }
 }
@@ -340,23 +341,19 @@ TEST(Seeds, ARestartedMemberTakesItsPlaceBackWhenASpareStops) {
 }
 
 TEST(Seeds, AnIsolatedSoleVoterTrustsItsWrongClockOnlyAfterEvictingTheOthers) {
-    const Verdict verdict = run_packet_seed(1799070189, {.dimensions = default_dimensions});
-    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    expect_packet_seeds_pass({1799070189}, default_dimensions);
 }
 
 TEST(Seeds, ALeaderWithoutUdpSurvivesItsBulkMessages) {
-    const Verdict verdict = run_packet_seed(1799070771, {.dimensions = default_dimensions});
-    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    expect_packet_seeds_pass({1799070771}, default_dimensions);
 }
 
 TEST(Seeds, AMemberThatRestartsAsATieBreakerLeavesTheElectorateWithItsJoin) {
-    const Verdict verdict = run_packet_seed(1799080131, {.dimensions = default_dimensions});
-    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    expect_packet_seeds_pass({1799080131}, default_dimensions);
 }
 
 TEST(Seeds, ALaggingFollowerMayRepeatTheSpareVotersOfALeaderThatHasJustDied) {
-    const Verdict verdict = run_packet_seed(1799085021, {.dimensions = default_dimensions});
-    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+    expect_packet_seeds_pass({1799085021}, default_dimensions);
 }
 
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {

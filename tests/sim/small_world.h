@@ -33,4 +33,16 @@ protected:
     World world_{profile_, seed_, story_, counters_};
 };
 
+/// A world without a referee, whose machines have all started and run for `warm_up`.
+class StartedWorld : SmallWorld {
+public:
+    StartedWorld(const Profile& profile, std::uint64_t seed, Nanos warm_up)
+        : SmallWorld(profile, seed) {
+        world_.dismiss_referee();
+        for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
+        run_for(warm_up);
+    }
+    World& world() { return world_; }
+};
+
 }  // namespace quorate::sim

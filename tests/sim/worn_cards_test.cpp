@@ -215,9 +215,9 @@ TEST_F(SoleVoter, RefusesItsClone) {
 
 class OneSeatOfTwo : public testing::Test, protected SmallWorld {
 protected:
-    OneSeatOfTwo() : SmallWorld(with_one_seat()) {}
+    OneSeatOfTwo() : SmallWorld(with_machine_for_clone()) {}
 
-    static Profile with_one_seat() {
+    static Profile with_machine_for_clone() {
         Profile profile = group_of(2, true);
         profile.spec.max_voters = 1;
         profile.beacon = false;
