@@ -17,7 +17,6 @@ namespace quorate::net {
 namespace {
 
 constexpr base::Nanos open_within = std::chrono::seconds(5);
-constexpr int most_unsent = 128 * 1024;
 constexpr std::size_t frames_at_once = 128;
 constexpr std::size_t sealed_at_once = 64 * 1024;
 /// The capacity that the encryption buffer keeps between writes. It fits one batch of short frames,

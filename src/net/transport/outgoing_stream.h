@@ -63,6 +63,7 @@ public:
     bool is_backlogged() const { return backlogged_; }
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
+    static constexpr int most_unsent = 128 * 1024;  ///< bytes in the kernel's buffer
     /// Closes any current connection and starts to connect to `to`, giving up after `timeout`.
     /// `segment_limit` lowers TCP's maximum segment size. Returns false if no socket could be
     /// created.

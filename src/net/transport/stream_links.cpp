@@ -138,6 +138,12 @@ bool StreamLinks::is_backlogged(const Link& link) const {
            (stream.is_backlogged() ? short_wait_bytes : write_budget_per_link());
 }
 
+/// Also returns true before the write that will find the socket full.
+bool StreamLinks::expects_backlog(const Link& link) const {
+    return is_backlogged(link) ||
+           (link.stream.is_open() && link.stream.waiting_bytes() > OutgoingStream::most_unsent);
+}
+
 bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame,
                              bool prefers_datagram) {
     const auto found = links_.find(endpoint);
@@ -159,6 +165,7 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     if (!link.stream.is_open() || (link.peer != nullptr && link.peer->channel().is_blocked()))
         return false;
     if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
+    link.ahead->is_used = true;
     // The handshakes take three round trips or more. Until they end, only a datagram can overtake.
     if (!prefers_datagram && link.peer != nullptr && !link.ahead->stream.is_open())
         link.peer->channel().send_copy_ahead(frame, channels_->now());
@@ -172,7 +179,7 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
 /// needs. Returns true while the backlog must wait for that handshake. It would otherwise fill the
 /// network's queues, which would delay or drop the handshake's packets.
 bool StreamLinks::awaits_second_connection(Link& link, base::Nanos now) {
-    if (!link.carries_heartbeats || !is_backlogged(link) ||
+    if (!expects_backlog(link) || !link.carries_heartbeats ||
         (link.peer != nullptr && link.peer->channel().is_up()))
         return false;
     if (!link.ahead) {
@@ -562,6 +569,8 @@ void StreamLinks::check_connections(base::Nanos now) {
     dead_check_at_ = now + dead_check_interval;
     for_each([this, now](Link& link) {
         if (!link.stream.is_open()) return;
+        // A second connection that no heartbeat has needed must not hold a descriptor at each end.
+        if (link.ahead && !link.ahead->is_used && !expects_backlog(link)) link.ahead.reset();
         if (link.peer != nullptr && !link.further.empty() && !link.is_reverse) {
             // If a path is down, choose the source addresses again: a routing change may have made
             // the old choice unusable.

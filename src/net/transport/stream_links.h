@@ -165,6 +165,7 @@ private:
         /// The second link, for heartbeats while this one is congested
         std::unique_ptr<Link> ahead = {};
         bool carries_heartbeats = false;  ///< send_ahead() has been called for this link
+        bool is_used = false;             ///< on a second link: send_ahead() has needed it
 
         PeerChannel* peer = nullptr;       ///< set while the link is attached to a channel
         std::vector<std::string> further;  ///< the peer's endpoints on redundant networks
@@ -194,6 +195,7 @@ private:
     static void redial(Link& link, base::Nanos now);
     void check_connections(base::Nanos now);
     bool is_backlogged(const Link& link) const;
+    bool expects_backlog(const Link& link) const;
     bool has_room(const Link& link, const io::OutgoingFrame& frame) const;
     bool push(Link& link, io::OutgoingFrame frame) const;
     template <class Each>

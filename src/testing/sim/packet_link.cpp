@@ -52,6 +52,7 @@ void PacketLink::dial_second_connection() {
     second_ = std::make_shared<TcpConnection>(network_, owner_.node(), lan_, waker(), [](Life) {});
     second_->dial(endpoints_.front(), history_.segment_limit);
     second_dialled_at_ = now();
+    is_second_used_ = false;
     unsent_ahead_.clear();
 }
 
@@ -60,6 +61,7 @@ void PacketLink::dial_second_connection() {
 /// returns false. send() then also sends the frame over the main connection.
 bool PacketLink::send_over_second_connection(const Payload& frame) {
     if (!second_) dial_second_connection();
+    is_second_used_ = true;
     if (second_->state() != TcpConnection::State::open) {
         unsent_ahead_.push_back(frame);
         return false;
@@ -158,7 +160,7 @@ void PacketLink::check_connection() {
     if (state == State::closed) return hang_up();
     if (now() < check_at_) return;
     check_at_ = now() + dead_connection_check;
-    if (second_ && (second_->is_dead() ||
+    if (second_ && (second_->is_dead() || (!is_second_used_ && !is_backlogged()) ||
                     (second_->state() == TcpConnection::State::dialling &&
                      now() >= second_dialled_at_ + longest_dial_time) ||
                     second_->state() > TcpConnection::State::open))

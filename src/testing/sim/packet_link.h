@@ -85,6 +85,7 @@ private:
     /// `connection_` has a backlog and the frame cannot be sent as a datagram.
     std::shared_ptr<TcpConnection> second_;
     Nanos second_dialled_at_{};
+    bool is_second_used_ = false;
     bool carries_heartbeats_ = false;
     std::vector<Payload> unsent_ahead_;  ///< frames that wait for `second_` to open
     channel::DeferredFrames deferred_;

@@ -167,18 +167,31 @@ TEST(Channels, LetAFrameOvertakeBeforeTheSecondConnectionIsOpen) {
     EXPECT_TRUE(eventually({&bert}, [&] { return std::ranges::count(texts(bert), "urgent") > 0; }));
 }
 
-TEST(Channels, DialTheSecondConnectionAtTheFirstBacklogWithoutDatagrams) {
-    Node anna(with_channels()), older;
-    ASSERT_TRUE(anna.transport->send_ahead(older.endpoint(), Payload("alive")));
-    ASSERT_TRUE(eventually({&anna, &older}, [&] {
-        return first_path_is(PathState::tcp_only, anna, older) && !older.frames.empty();
-    }));
+/// Expects that a backlog waits for a second connection, which closes if no heartbeat needs it.
+void expect_backlog_to_await_second_connection(Node& from, Node& to) {
+    ASSERT_TRUE(
+        eventually({&from, &to}, [&] { return first_path_is(PathState::tcp_only, from, to); }));
+    ASSERT_TRUE(from.transport->send_ahead(to.endpoint(), Payload("alive")));
+    ASSERT_TRUE(eventually({&from, &to}, [&] { return to.frames.size() == 1; }));
     const auto descriptors = [] {
         return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd"));
     };
     const auto before = descriptors();
-    ASSERT_TRUE(anna.send(older.endpoint(), std::string(50'000'000, 'x')));
-    EXPECT_TRUE(eventually({&anna}, [&] { return descriptors() == before + 1; }));
+    ASSERT_TRUE(from.send(to.endpoint(), std::string(132'000, 'x')));
+    from.turn({});
+    EXPECT_GT(descriptors(), before);
+    // One write would have passed the whole frame to the kernel.
+    for (int turn = 0; turn < 20; ++turn) to.turn(1ms);
+    EXPECT_EQ(to.frames.size(), 1U);
+    // The wait has expired, although the handshake needs further round trips.
+    from.turn({});
+    EXPECT_TRUE(eventually({&to}, [&] { return to.frames.size() == 2; }));
+    EXPECT_TRUE(eventually({&from, &to}, [&] { return descriptors() <= before; }));
+}
+
+TEST(Channels, HoldABacklogForTheSecondConnectionToAPeerWithoutChannels) {
+    Node anna(with_channels()), older;
+    expect_backlog_to_await_second_connection(anna, older);
 }
 
 TEST(Channels, SendNoControlFramesToAPeerWithoutChannels) {
@@ -268,6 +281,16 @@ protected:
     KeyBox box;
     DatagramTap tap;
 };
+
+TEST_F(ChannelsWithKeys, HoldABacklogForTheSecondConnectionIfTheUdpPortIsTaken) {
+    const TcpOptions of_anna = options_for("anna");
+    TcpOptions of_carl = options_for("carl");
+    of_carl.listen = Node().endpoint();
+    const DatagramTap occupant(base::parse_endpoint(of_carl.listen)->port);
+    Node carl(of_carl), anna(of_anna);
+    ASSERT_TRUE(await_paths(PathState::tcp_only, anna, carl));
+    expect_backlog_to_await_second_connection(anna, carl);
+}
 
 TEST_F(ChannelsWithKeys, EncryptDatagramsAndIgnoreReplaysAndForgeries) {
     const TcpOptions of_anna = options_for("anna");
