@@ -165,9 +165,8 @@ void Admission::consider(MemberId id, base::Start start, const wire::JoinRequest
         if (witnesses >= most) {
             if (all_heard_since(must_be_heard_since,
                                 [](Role role) { return role == Role::witness; })) {
-                refuse(group + " has " + std::to_string(witnesses) +
-                           " witnesses, and its size of " + std::to_string(spec.size) +
-                           " allows at most " + std::to_string(most) +
+                refuse(group + " has " + std::to_string(witnesses) + std::string(witness_limit) +
+                           std::to_string(spec.size) + " allows at most " + std::to_string(most) +
                            ": start this process as a full member instead",
                        Refusal::witnesses);
             }

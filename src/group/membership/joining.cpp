@@ -15,6 +15,7 @@ using Refusal = wire::JoinReply::Refusal;
 Refusal refusal_of(const wire::JoinReply& reply) {
     if (reply.refusal != Refusal::unstated) return reply.refusal;
     if (reply.reason.starts_with(group_full)) return Refusal::group_full;
+    if (reply.reason.find(witness_limit) != std::string::npos) return Refusal::witnesses;
     if (reply.reason.find(other_specification) == std::string::npos) return Refusal::other;
     return reply.reason.find("Timing::") != std::string::npos ? Refusal::timing : Refusal::spec;
 }
@@ -168,13 +169,14 @@ bool Joining::waits_after(const wire::JoinReply& reply) {
     // Retry after a spec mismatch if this member learned the group's size from a peer
     // (note_size()). That size may be outdated, and the next HelloReply corrects it.
     if (refusal == Refusal::spec || refusal == Refusal::timing) return wanted_size_ != 0;
-    // If the group is full, wait for a vacancy if configured to, or if rejoining. A new witness
-    // beyond the limit is a configuration error, but an evicted one has only lost its place.
     if (refusal != Refusal::group_full && refusal != Refusal::witnesses) return false;
-    const bool is_spare = context_.options.member.waits_for_place && refusal == Refusal::group_full;
-    if (!is_spare && !was_admitted_) return false;
-    context_.set_join_problem(std::string("the group has no vacancy (group_full): stop a member") +
-                              (context_.options.spec.pair ? "" : " or resize the group"));
+    // The group is full. Wait for a vacancy only if configured to, or if rejoining.
+    if (!context_.options.member.waits_for_place && !was_admitted_) return false;
+    const char* const advice = refusal == Refusal::witnesses
+                                   ? "stop a witness, or start this process as a full member"
+                               : context_.options.spec.pair ? "stop a member"
+                                                            : "stop a member or resize the group";
+    context_.set_join_problem(std::string("the group has no vacancy (group_full): ") + advice);
     return true;
 }
 

@@ -1,6 +1,5 @@
 #include "tests/sim/rules/group_survives.h"
 
-#include "consensus/seats.h"
 #include "group/reconfiguration/resize_tracker.h"
 #include "tests/sim/rules/rule_broken.h"
 
@@ -36,15 +35,6 @@ bool GroupSurvives::has_admitted_spare() const {
            });
 }
 
-/// Returns whether `process` is a witness that has never entered the group, whose witnesses are at
-/// their limit. Requires a lease holder.
-bool GroupSurvives::lacks_place_for_witness(const Process& process) const {
-    const consensus::StateMachine& machine = *lease_holder()->loop->machine();
-    return world_.profile().role_of(process.node) == Role::witness &&
-           !entered_.contains(process.life) &&
-           machine.witnesses() >= consensus::max_witnesses(machine.spec());
-}
-
 bool GroupSurvives::awaits_lost_place(const Process& process) const {
     return !entered_.contains(process.life) && has_admitted_spare() &&
            process.mailbox.status().join_problem.find("(group_full)") != std::string::npos;
@@ -53,9 +43,10 @@ bool GroupSurvives::awaits_lost_place(const Process& process) const {
 void GroupSurvives::on_event(const Process& process, const Event& event) {
     if (const auto* refused = std::get_if<Refused>(&event)) {
         if (suspects_.contains(process.node)) return;
-        if (has_admitted_spare() &&
-            (refused->reason.starts_with(group::group_full) || lacks_place_for_witness(process)))
-            return;
+        const bool lacks_place = refused->reason.starts_with(group::group_full) ||
+                                 (refused->reason.find(group::witness_limit) != std::string::npos &&
+                                  !entered_.contains(process.life));
+        if (lacks_place && has_admitted_spare()) return;
         broken(group_survives, process.label() + " is refused: " + refused->reason);
     }
     const auto* done = std::get_if<RequestDone>(&event);

@@ -46,7 +46,6 @@ public:
 
 private:
     bool has_admitted_spare() const;
-    bool lacks_place_for_witness(const Process& process) const;
     std::optional<std::string> find_idle_member(const std::vector<Node>& nodes);
     const Process* find_rival() const;
 

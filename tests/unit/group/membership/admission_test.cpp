@@ -102,6 +102,7 @@ TEST(Admission, RefusesAnExtraWitnessUnlessOneIsDead) {
     const wire::JoinReply reply = here.ask(5, Role::witness);
     EXPECT_EQ(reply.answer, Answer::refused);
     EXPECT_NE(reply.reason.find("2 witnesses"), std::string::npos) << reply.reason;
+    EXPECT_EQ(reply.refusal, wire::JoinReply::Refusal::witnesses);
     here.mark_dead(4);
     EXPECT_EQ(here.ask(5, Role::witness).answer, Answer::pending);
     EXPECT_TRUE(here.take_proposed<consensus::Join>().empty()) << "it waits for that one's place";

@@ -85,9 +85,11 @@ TEST(Joining, ReadsTheTextOfARefusalOnlyIfItHasNoCode) {
     EXPECT_TRUE(waits_after(Refusal::unstated, "group_full: from 0.3.0"));
     EXPECT_FALSE(waits_after(Refusal::other, "group_full: misleading"));
     EXPECT_FALSE(waits_after(static_cast<Refusal>(99), "from a later release"));
-    EXPECT_FALSE(waits_after(Refusal::witnesses, "a new witness is misconfigured"));
+    EXPECT_TRUE(waits_after(Refusal::unstated, "g has 1 witnesses, and its size of 3 allows"));
+    here.context.options.member.waits_for_place = false;
+    EXPECT_FALSE(waits_after(Refusal::witnesses, "to a newcomer"));
     here.joining.admitted();
-    EXPECT_TRUE(waits_after(Refusal::witnesses, "an evicted witness awaits its place"));
+    EXPECT_TRUE(waits_after(Refusal::witnesses, "to an evicted witness"));
 }
 
 TEST(Joining, AcceptsASnapshotOnlyFromTheRequestedIncarnation) {
