@@ -74,7 +74,6 @@ TEST(LossyLan, AMinorityKeepsUsingDatagrams) {
     Profile profile;
     profile.machines = profile.spec.size = 5;
     profile.lans = 1;
-    const Story story(false);
     StartedWorld started(profile, 1, 3s);
     World& world = started.world();
     world.network().weather.loss_one_in = 5;

@@ -119,9 +119,9 @@ private:
     MemberId find_acknowledger(const io::LocalSnapshot& own,
                                const consensus::UserMachine::Control& control) const;
     bool must_abstain(const io::LocalSnapshot& own, const consensus::UserMachine& machine) const;
+    bool needs_upload(const io::LocalReplica& replica, const consensus::UserMachine& machine) const;
     /// Returns whether the oldest stored command would be a day old before the next periodic
     /// checkpoint.
-    bool needs_upload(const io::LocalReplica& replica, const consensus::UserMachine& machine) const;
     bool is_daily_upload_due(const io::LocalReplica& replica,
                              const consensus::UserMachine& machine) const;
     bool is_due(const io::LocalReplica& replica, const consensus::UserMachine& machine,

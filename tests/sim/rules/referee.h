@@ -241,8 +241,8 @@ private:
     std::vector<std::unique_ptr<Watch>> watches_;  ///< by life
     std::map<MemberId, Life> lives_;               ///< of ids in use
     std::map<MemberId, Nanos> gone_;               ///< ids of the dead, and those given up
-    /// The configurations in which each member has led, by index. They outlive its process.
-    std::map<MemberId, std::map<raft::Index, raft::Configuration>> led_in_;
+    /// The configurations of each leader in each term, by index. They outlive its process.
+    std::map<std::pair<MemberId, raft::Term>, std::map<raft::Index, raft::Configuration>> led_in_;
     std::set<MemberId> handed_on_;  ///< leaders that asked another to take over
     std::set<IncarnationId> founded_;
     std::set<std::pair<IncarnationId, std::uint64_t>> epochs_;  ///< those that leaders have used

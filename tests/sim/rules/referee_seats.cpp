@@ -112,7 +112,9 @@ void Referee::look_at_spare_voters(const Process& process) {
     Watch& seen = watch(process);
     const raft::Raft& raft = *process.loop->raft();
     const bool leads = raft.role() == raft::Role::leader;
-    if (leads) led_in_[seen.id].try_emplace(raft.configuration_index(), raft.configuration());
+    if (leads)
+        led_in_[{seen.id, raft.term()}].try_emplace(raft.configuration_index(),
+                                                    raft.configuration());
     // Who is asked to leave has said it of a group with itself in it.
     if (seen.may_fail == 0 || process.leaving) return;
     const Timing& timing = profile_.slowest_timing();
@@ -126,7 +128,7 @@ void Referee::look_at_spare_voters(const Process& process) {
     std::vector<MemberId> all = raft.log().configuration_at(raft.commit_index()).distinct_voters();
     // A follower repeats its leader's count, which may be of a configuration that it still lacks.
     std::vector<const raft::Configuration*> counted{&raft.configuration()};
-    for (const auto& [index, configuration] : led_in_[raft.leader()]) {
+    for (const auto& [index, configuration] : led_in_[{raft.leader(), raft.term()}]) {
         if (!leads && index > raft.configuration_index()) counted.push_back(&configuration);
     }
     for (const raft::Configuration* configuration : counted) {
