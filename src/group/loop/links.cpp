@@ -17,10 +17,13 @@ bool Links::in_a_crowd() const {
 /// follower keeps links only to the leader, to the voters that it needs for the next election, and
 /// to recent receivers of its component's messages.
 bool Links::talks_to(MemberId id) const {
-    if (!in_a_crowd() || !hellos_.is_settled()) return true;
-    if (group_.leads() || !group_.has(id)) return true;
-    const Nanos lately = 10 * context_.timing().peer_timeout;
+    if (!in_a_crowd() || !hellos_.is_settled() || group_.leads()) return true;
     const Peer* peer = peers_.find(id);
+    // A peer that left before this member joined is never declared dead here. Its link would stay
+    // open for good if another member now listens at its endpoint.
+    if (!group_.has(id))
+        return !id || (peer && peer->heard_at + context_.timing().peer_timeout > context_.now());
+    const Nanos lately = 10 * context_.timing().peer_timeout;
     return monitors(id) || messages_.sent_to_all_at() + lately > context_.now() ||
            (peer != nullptr && peer->sent_at + lately > context_.now());
 }

@@ -53,6 +53,28 @@ TEST(Links, AreClosedPeriodicallyIfUnused) {
     EXPECT_EQ(here.transport.closed.size(), 1u);
 }
 
+TEST(Links, AFollowerInALargeGroupClosesItsLinkToASilentNonMember) {
+    Linked here;
+    here.context.options.crowd = 2;
+    here.watch.entered();
+    here.meet(2);
+    here.meet(9);
+    here.transport.linked = {Linked::endpoint_of(2), Linked::endpoint_of(9)};
+    raft::Append heartbeat;
+    heartbeat.term = here.known.term() + 1;
+    const auto follow_leader = [&] {
+        here.known.raft->receive(here.context.time, member(2), heartbeat);
+        here.pump();
+        here.links.on_heartbeat();
+    };
+    follow_leader();
+    ASSERT_TRUE(here.introductions.hellos().is_settled());
+    EXPECT_TRUE(here.transport.closed.empty());
+    here.pass(here.context.timing().peer_timeout);
+    follow_leader();
+    EXPECT_EQ(here.transport.closed, std::vector<std::string>{Linked::endpoint_of(9)});
+}
+
 TEST(Links, LinkToAnEvictedVoterIsReopenedPeriodically) {
     Linked here;
     EXPECT_TRUE(here.links.reaches(member(2))) << "it is in the roster";
