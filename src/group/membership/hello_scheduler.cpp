@@ -60,7 +60,8 @@ Nanos HelloScheduler::interval_of(const HelloTarget& target) const {
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     // No founding needs fresh replies now, and Hellos could take half of a thin link.
-    if (joining_.receives_state()) return std::max<Nanos>(beat, context_.timing().peer_timeout / 2);
+    if (joining_.receives_state() || joining_.is_queued())
+        return std::max<Nanos>(beat, context_.timing().peer_timeout / 2);
     if (uses_hubs(context_)) {
         // All members send Hellos to the same few hubs. `pause` is long enough not to flood the
         // hubs, but short enough not to delay the founding.

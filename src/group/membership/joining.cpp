@@ -192,6 +192,9 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
         return std::nullopt;
     }
     using Answer = wire::JoinReply::Answer;
+    target_->pending_since = reply.answer == Answer::pending
+                                 ? std::min(target_->pending_since, context_.now())
+                                 : base::never;
     switch (reply.answer) {
         case Answer::pending:
             target_->since = context_.now();
@@ -256,6 +259,11 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
 bool Joining::receives_state() const {
     return received_bytes() > 0 && !peers_.is_dead(state_sender_) &&
            context_.now() < state_progress_at_ + context_.timing().peer_timeout;
+}
+
+bool Joining::is_queued() const {
+    return target_ && target_->pending_since < context_.now() - context_.timing().peer_timeout &&
+           context_.now() < target_->since + context_.timing().election_max;
 }
 
 void Joining::request_snapshot(const wire::Header& from, const raft::Append& append) {

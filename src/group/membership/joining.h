@@ -105,6 +105,9 @@ public:
     /// Returns whether a snapshot has made progress within peer_timeout. Its incarnation then
     /// lives and holds the group's state, so this member must take part in no other founding.
     bool receives_state() const;
+    /// Returns whether the leader has answered `pending` for over peer_timeout, and still does. It
+    /// may be unable to commit the Join until other members have received its snapshot.
+    bool is_queued() const;
     /// Returns the bytes of that snapshot that have arrived.
     std::size_t received_bytes() const { return arriving_.received(arriving_.index()); }
     /// Answers an Append with needs_snapshot, so that the leader sends its snapshot.
@@ -126,6 +129,7 @@ private:
         /// member or not at all.
         bool asked_there = false;
         Nanos began_at{};  ///< when this member, as a newcomer, chose the incarnation
+        Nanos pending_since = base::never;  ///< the first of the latest run of `pending` answers
     };
     bool decides(const Peer& peer) const;
     void check_timeouts();
