@@ -181,7 +181,7 @@ void expect_backlog_to_await_second_connection(Node& from, Node& to) {
     from.turn({});
     EXPECT_GT(descriptors(), before);
     // One write would have passed the whole frame to the kernel.
-    for (int turn = 0; turn < 20; ++turn) to.turn(1ms);
+    for (int turn = 0; turn < 20; ++turn) to.turn(std::chrono::milliseconds(1));
     EXPECT_EQ(to.frames.size(), 1U);
     // The wait has expired, although the handshake needs further round trips.
     from.turn({});
