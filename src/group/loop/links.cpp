@@ -18,14 +18,18 @@ bool Links::in_a_crowd() const {
 /// to recent receivers of its component's messages.
 bool Links::talks_to(MemberId id) const {
     if (!in_a_crowd() || !hellos_.is_settled() || group_.leads()) return true;
-    const Peer* peer = peers_.find(id);
     // A peer that left before this member joined is never declared dead here. Its link would stay
     // open for good if another member now listens at its endpoint.
-    if (!group_.has(id))
-        return !id || (peer && peer->heard_at + context_.timing().peer_timeout > context_.now());
-    const Nanos lately = 10 * context_.timing().peer_timeout;
+    if (!group_.has(id)) return !id || !is_silent(id);
+    const Peer* peer = peers_.find(id);
+    const Nanos lately = context_.forgets_after();
     return monitors(id) || messages_.sent_to_all_at() + lately > context_.now() ||
            (peer != nullptr && peer->sent_at + lately > context_.now());
+}
+
+bool Links::is_silent(MemberId id) const {
+    const Peer* peer = peers_.find(id);
+    return !peer || peer->heard_at + context_.timing().peer_timeout <= context_.now();
 }
 
 bool Links::monitors(MemberId id) const {
@@ -42,13 +46,10 @@ bool Links::monitors(MemberId id) const {
 
 bool Links::reaches(MemberId id) {
     if (peers_.is_dead(id)) return false;
-    if (group_.has(id)) return true;
-    const Nanos timeout = context_.timing().peer_timeout;
-    const Peer* peer = peers_.find(id);
-    if (peer && peer->heard_at + timeout > context_.now()) return true;
+    if (group_.has(id) || !is_silent(id)) return true;
     Nanos& again_at = retry_at_[id];
     if (context_.now() < again_at) return false;
-    again_at = context_.now() + timeout / 2;
+    again_at = context_.now() + context_.timing().peer_timeout / 2;
     sender_.close_unless_reused(sender_.endpoint_of(id));
     return true;
 }

@@ -51,6 +51,8 @@ public:
 private:
     bool in_a_crowd() const;
     bool talks_to(MemberId id) const;
+    /// Returns true if no frame from `id` has arrived within peer_timeout.
+    bool is_silent(MemberId id) const;
 
     Context& context_;
     const GroupState& group_;
