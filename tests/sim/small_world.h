@@ -34,7 +34,7 @@ protected:
 };
 
 /// A world without a referee, whose machines have all started and run for `warm_up`.
-class StartedWorld : SmallWorld {
+class StartedWorld : protected SmallWorld {
 public:
     StartedWorld(const Profile& profile, std::uint64_t seed, Nanos warm_up)
         : SmallWorld(profile, seed) {

@@ -37,13 +37,10 @@ TEST_P(WrongClock, DoesNotTieWithTheOnlyOtherVoterUnderASeccompFilter) {
 
 INSTANTIATE_TEST_SUITE_P(EitherMember, WrongClock, ::testing::Values(0U, 1U));
 
-class ActionsWithOneSeat : protected SmallWorld {
+class ActionsWithOneSeat : protected StartedWorld {
 protected:
     ActionsWithOneSeat(std::uint32_t members, std::uint32_t observers)
-        : SmallWorld(with_one_seat(members, observers)) {
-        world_.dismiss_referee();
-        for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
-        run_for(5s);
+        : StartedWorld(with_one_seat(members, observers), 1, 5s) {
         voter_ = world_.leader().value();
         for (Node node = 0; node < world_.machines(); ++node) {
             if (node != voter_) learners_.insert(node);

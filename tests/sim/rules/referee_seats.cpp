@@ -128,8 +128,11 @@ void Referee::look_at_spare_voters(const Process& process) {
     std::vector<MemberId> all = raft.log().configuration_at(raft.commit_index()).distinct_voters();
     // A follower repeats its leader's count, which may be of a configuration that it still lacks.
     std::vector<const raft::Configuration*> counted{&raft.configuration()};
-    for (const auto& [index, configuration] : led_in_[{raft.leader(), raft.term()}]) {
-        if (!leads && index > raft.configuration_index()) counted.push_back(&configuration);
+    if (const auto led = led_in_.find({raft.leader(), raft.term()});
+        !leads && led != led_in_.end()) {
+        for (const auto& [index, configuration] : led->second) {
+            if (index > raft.configuration_index()) counted.push_back(&configuration);
+        }
     }
     for (const raft::Configuration* configuration : counted) {
         for (const MemberId& id : configuration->distinct_voters()) {
