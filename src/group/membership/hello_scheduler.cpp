@@ -60,8 +60,7 @@ Nanos HelloScheduler::interval_of(const HelloTarget& target) const {
         return beat + context_.timing().heartbeat;
     if (group_.raft) return is_settled() ? std::max(resting_interval, 2 * beat) : 2 * beat;
     // No founding needs fresh replies now, and Hellos could take half of a thin link.
-    if (joining_.receives_state() || joining_.is_queued())
-        return std::max<Nanos>(beat, context_.timing().peer_timeout / 2);
+    if (awaits_admission_) return std::max<Nanos>(beat, context_.timing().peer_timeout / 2);
     if (uses_hubs(context_)) {
         // All members send Hellos to the same few hubs. `pause` is long enough not to flood the
         // hubs, but short enough not to delay the founding.
@@ -94,6 +93,10 @@ bool HelloScheduler::is_known(MemberId id) const {
 void HelloScheduler::on_turn() {
     if (std::exchange(connected_slowly_, false)) share_founders();
     std::erase_if(challenges_, [this](const auto& each) { return each.second <= context_.now(); });
+    const bool awaited =
+        std::exchange(awaits_admission_, joining_.receives_state() || joining_.is_queued());
+    // If the admission has stalled, finding the next leader needs fresh replies.
+    if (awaited && !awaits_admission_ && !group_.raft) peers_.rediscover(context_.now());
     for (auto& [endpoint, target] : peers_.targets()) {
         if (context_.now() < due_at(target)) continue;
         // A silent member may later receive and answer all Hellos at once. Back off exponentially,

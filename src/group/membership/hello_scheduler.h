@@ -94,6 +94,8 @@ private:
     const MakeHello make_hello_;
     Nanos dialled_at_ = base::long_ago;
     bool connected_slowly_ = false;  ///< true from a peer's slow first reply until on_turn()
+    /// True if the last on_turn() found this member's Join queued, or its snapshot arriving.
+    bool awaits_admission_ = false;
     /// When each recent challenge may be repeated, by nonce and endpoint.
     std::map<std::pair<std::uint64_t, std::string>, Nanos> challenges_;
 };

@@ -124,8 +124,10 @@ void Joining::send_request() {
     // for example if the reported leader is gone. A newcomer then falls back to any member of the
     // incarnation, which will redirect it.
     bool asked = false;
+    // A joined or queued member sends so few Hellos that the latest reply has usually expired.
+    const bool has_rare_replies = inside || is_queued();
     for (const auto& [id, peer] : peers_.all()) {
-        const bool there = inside ? !peer.is_dead() : answers(context_, peers_, peer);
+        const bool there = has_rare_replies ? !peer.is_dead() : answers(context_, peers_, peer);
         if (there && peer.address.endpoint == target_->endpoint) {
             asked |= sender_.send(id, target_->endpoint, request);
         }

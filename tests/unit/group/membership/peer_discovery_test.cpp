@@ -178,5 +178,51 @@ TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
     EXPECT_GT(here.introductions.next_deadline(), here.context.now());
 }
 
+/// A newcomer whose Join has been pending at leader 2 for so long that its Hellos are rare.
+struct QueuedNewcomer : Stranger {
+    QueuedNewcomer() {
+        context.options.spec.timing.peer_timeout = 30s;
+        wire::Standing standing;
+        standing.incarnation = IncarnationId{3, 1};
+        standing.quorum = true;
+        standing.leader = member(2);
+        standing.leader_endpoint = endpoint_of(2);
+        while (!joining.is_queued()) {
+            meet(2, standing);
+            answer_requests();
+        }
+        greet(2);
+    }
+    /// Lets a heartbeat pass, answers each JoinRequest with `pending`, and returns their number.
+    std::size_t answer_requests() {
+        pass(context.timing().heartbeat);
+        joining.on_turn();
+        const auto requests = sent<wire::JoinRequest>();
+        for (const auto& request : requests) {
+            wire::JoinReply reply;
+            reply.answer = wire::JoinReply::Answer::pending;
+            reply.nonce = request.body.nonce;
+            joining.answered(from(2), reply);
+        }
+        return requests.size();
+    }
+};
+
+TEST(PeerDiscovery, QueuedNewcomerRepeatsItsJoinRequestBetweenRareHellos) {
+    QueuedNewcomer here;
+    for (int heartbeat = 0; heartbeat < 100; ++heartbeat) {
+        ASSERT_EQ(here.answer_requests(), 1U) << heartbeat;
+        here.introductions.on_turn();
+        ASSERT_TRUE(here.sent<wire::Hello>().empty()) << heartbeat;
+    }
+}
+
+TEST(PeerDiscovery, QueuedNewcomerResumesItsHellosOnceTheLeaderFallsSilent) {
+    QueuedNewcomer here;
+    here.pass(here.context.timing().election_max);
+    here.introductions.on_turn();
+    EXPECT_EQ(here.sent<wire::Hello>().size(), 1U);
+}
+
 }  // namespace
 }  // namespace quorate::group
