@@ -31,9 +31,11 @@ public:
         }
     }
 
-    /// Returns whether entries have been waiting for their commit for longer than a request may.
-    bool is_stuck(const Context& context) const {
-        return progressed_at_ <= context.now() - request_timeout - context.timing().election_max;
+    /// Returns whether entries have been waiting for their commit for longer than a request may,
+    /// within the current term.
+    bool is_stuck(const Context& context, const raft::Raft& raft) const {
+        return progress_.first == raft.term() &&
+               progressed_at_ <= context.now() - request_timeout - context.timing().election_max;
     }
 
     /// Handles another voter's report that it has no leader. If such reports persist while commits
@@ -46,7 +48,7 @@ public:
         // One report does not show that the leader is stuck, because a voter that has just started
         // may not have heard from the leader yet. Wait until voters have reported having no leader
         // for two election timeouts.
-        if (now < first_reported_at_ + 2 * timeout || !is_stuck(context) ||
+        if (now < first_reported_at_ + 2 * timeout || !is_stuck(context, raft) ||
             raft.role() != raft::Role::follower || !raft.leader() ||
             raft.writing_since() != base::never)
             return;

@@ -414,7 +414,8 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
     bool built_with_tick = false;
-    const bool is_stuck = group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_);
+    const bool is_stuck =
+        group_.leads() && inside_ && inside_->stuck_leader.is_stuck(context_, *group_.raft);
     for (const raft::Outgoing& outgoing : messages) {
         if (!links_.reaches(outgoing.to)) continue;
         // Let a member whose replies are lost time out (stuck_leader_watch.h).

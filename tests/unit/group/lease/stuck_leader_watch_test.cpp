@@ -35,5 +35,24 @@ TEST(StuckLeader, IsFollowedAgainOnceItCommits) {
     EXPECT_FALSE(is_ignored());
 }
 
+TEST(StuckLeader, StallEndsWithItsTerm) {
+    AmongOthers follower(3);
+    follower.enter(3);
+    raft::Raft& raft = *follower.known.raft;
+    raft::Entry entry;
+    raft::Append append;
+    append.term = entry.term = entry.index = 1;
+    append.entries.push_back(entry);
+    raft.receive(follower.context.time, consensus::member(2), append);
+    StuckLeaderWatch watch;
+    watch.on_heartbeat(follower.context, raft);
+    follower.pass(2 * request_timeout);
+    ASSERT_TRUE(watch.is_stuck(follower.context, raft));
+
+    append.term = 2;
+    raft.receive(follower.context.time, consensus::member(3), append);
+    EXPECT_FALSE(watch.is_stuck(follower.context, raft));
+}
+
 }  // namespace
 }  // namespace quorate::group
