@@ -179,7 +179,8 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
 /// needs. Returns true while the backlog must wait for that handshake. It would otherwise fill the
 /// network's queues, which would delay or drop the handshake's packets.
 bool StreamLinks::awaits_second_connection(Link& link, base::Nanos now) {
-    if (!expects_backlog(link) || !link.carries_heartbeats ||
+    // No dial reaches a peer that had to offer a reverse connection.
+    if (!expects_backlog(link) || !link.carries_heartbeats || link.is_reverse ||
         (link.peer != nullptr && link.peer->channel().is_up()))
         return false;
     if (!link.ahead) {
