@@ -18,8 +18,8 @@ bool Links::in_a_crowd() const {
 /// to recent receivers of its component's messages.
 bool Links::talks_to(MemberId id) const {
     if (!in_a_crowd() || !hellos_.is_settled() || group_.leads()) return true;
-    // A peer that left before this member joined is never declared dead here. Its link would stay
-    // open for good if another member now listens at its endpoint.
+    // A peer that left before this member joined is never declared dead here. If another member now
+    // listens at its endpoint, the link would stay open for forgets_after().
     if (!group_.has(id)) return !id || !is_silent(id);
     const Peer* peer = peers_.find(id);
     const Nanos lately = context_.forgets_after();
