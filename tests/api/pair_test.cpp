@@ -270,6 +270,29 @@ TEST_P(Pair, AnObserverFollowsTheSurvivor) {
     EXPECT_EQ(refused.error().code, ErrorCode::bad_argument);
 }
 
+TEST_P(Pair, AnObserverThatReachesBothContinuationsDeposesNeither) {
+    Group& observer = cluster.add({.component = "panel", .role = Role::observer})
+                          .join_group("plant", "A", pair.spec);
+    const auto observes = [&](const std::string& path) {
+        return cluster.run_until([&] { return observer.registry().find(path).exists(); });
+    };
+    ASSERT_TRUE(write(active, "/before"));
+    ASSERT_TRUE(observes("/before"));
+    cluster.partition({pair.host(0)}, {pair.host(1)});
+    for (const std::size_t i : {0U, 1U}) {
+        ASSERT_EQ(continue_alone(i), std::nullopt);
+        ASSERT_TRUE(write(i, "/" + std::to_string(i)));
+    }
+    EXPECT_FALSE(cluster.run_until([&] { return !holds_lease(0) || !holds_lease(1); }, 10s));
+
+    cluster.heal();
+    cluster.run_for(10s);
+    ASSERT_NE(holds_lease(0), holds_lease(1));
+    const std::size_t winner = holds_lease(0) ? 0 : 1;
+    EXPECT_TRUE(observes("/" + std::to_string(winner)));
+    EXPECT_FALSE(observer.registry().find("/" + std::to_string(1 - winner)).exists());
+}
+
 TEST_P(Pair, CannotBeResized) {
     const RequestDone done = pair.outcome_of(
         [&](Completion completion) { return pair.group(active).resize(3, std::move(completion)); });

@@ -356,6 +356,14 @@ TEST(Seeds, ALaggingFollowerMayRepeatTheSpareVotersOfALeaderThatHasJustDied) {
     expect_packet_seeds_pass({1799085021}, default_dimensions);
 }
 
+TEST(Seeds, AnObserverDoesNotDeposeBothContinuationsOfAPair) {
+    expect_packet_seeds_pass({1799103338}, default_dimensions);
+}
+
+TEST(Seeds, ASoleVoterYieldsToARivalThatADelayedJoinRequestPutInItsRoster) {
+    expect_packet_seeds_pass({1799104532}, {.links = true, .pair = true});
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

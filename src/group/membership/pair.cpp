@@ -28,6 +28,13 @@ bool Pair::is_sole_voter() const {
     return group_.raft->is_voter() && !other_voter();
 }
 
+bool Pair::follows_rival_of(MemberId sender) const {
+    if (!context_.options.spec.pair || !group_.raft) return false;
+    const Raft& raft = *group_.raft;
+    return !raft.is_voter() && raft.hears_leader(context_.time) && sender != raft.leader() &&
+           !raft.configuration().is_voter(sender);
+}
+
 /// Returns a voter other than this member, or an empty id if there is none.
 MemberId Pair::other_voter() const {
     const raft::Configuration& configuration = group_.raft->configuration();
@@ -89,6 +96,17 @@ void Pair::on_turn(bool is_disk_full) {
     if (std::exchange(configuration_index_, index) != index || configured_at_ == base::never)
         configured_at_ = context_.now();
     update_silent_peer(is_disk_full);
+    if (is_sole_voter()) poll_other_member();
+}
+
+/// Requests Hellos to a full member without a vote, because only its reply shows whether it is a
+/// rival. Roster members otherwise get none, and a delayed JoinRequest can put a rival there.
+void Pair::poll_other_member() {
+    for (const MemberRecord& member : group_.roster()) {
+        const Peer* peer = member.role == Role::member ? peers_.find(member.id) : nullptr;
+        if (peer != nullptr && member.id != context_.self)
+            peers_.request_within(peer->address.endpoint, context_.timing().election_max);
+    }
 }
 
 /// Returns whether the other voter has no leader and sends no Raft messages, as with a full disk.

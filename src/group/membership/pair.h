@@ -45,6 +45,10 @@ public:
     /// Returns whether this member is the only voter of a pair. Its log then holds acknowledged
     /// writes that no other log may hold, so it must follow no other leader.
     bool is_sole_voter() const;
+    /// Returns whether this member is a learner that hears its leader, and `sender` is neither that
+    /// leader nor a voter. The sender may then lead another continuation. If the learner replied to
+    /// both, the terms in its replies would depose each of them in turn.
+    bool follows_rival_of(MemberId sender) const;
     /// Returns whether a HelloReply of this incarnation comes from another continuation. The Hello
     /// was sent at `asked_at`.
     bool is_rival(MemberId id, const Peer& peer, Nanos asked_at) const;
@@ -72,6 +76,7 @@ private:
     std::optional<Error> find_refusal() const;
     bool is_mute(const Peer& peer) const;
     void update_silent_peer(bool is_disk_full);
+    void poll_other_member();
     void advance(Pending& pending);
     void finish(const std::optional<Error>& error);
     void raise_epoch_above(MemberId rival, std::uint64_t epoch);
