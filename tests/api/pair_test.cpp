@@ -270,27 +270,59 @@ TEST_P(Pair, AnObserverFollowsTheSurvivor) {
     EXPECT_EQ(refused.error().code, ErrorCode::bad_argument);
 }
 
-TEST_P(Pair, AnObserverThatReachesBothContinuationsDeposesNeither) {
-    Group& observer = cluster.add({.component = "panel", .role = Role::observer})
-                          .join_group("plant", "A", pair.spec);
-    const auto observes = [&](const std::string& path) {
-        return cluster.run_until([&] { return observer.registry().find(path).exists(); });
-    };
-    ASSERT_TRUE(write(active, "/before"));
-    ASSERT_TRUE(observes("/before"));
-    cluster.partition({pair.host(0)}, {pair.host(1)});
-    for (const std::size_t i : {0U, 1U}) {
-        ASSERT_EQ(continue_alone(i), std::nullopt);
-        ASSERT_TRUE(write(i, "/" + std::to_string(i)));
+/// Both members continue alone, while an observer reaches both. The parameter is
+/// GroupSpec::durable.
+class SplitPair : public Pair {
+protected:
+    /// Lets `first` continue, and the other member after `delay`.
+    void split(std::size_t first, Duration delay) {
+        ASSERT_TRUE(write(active, "/before"));
+        ASSERT_TRUE(observes("/before"));
+        cluster.partition({pair.host(0)}, {pair.host(1)});
+        for (const std::size_t i : {first, 1 - first}) {
+            ASSERT_EQ(continue_alone(i), std::nullopt);
+            ASSERT_TRUE(write(i, "/" + std::to_string(i)));
+            if (i == first) cluster.run_for(delay);
+        }
     }
-    EXPECT_FALSE(cluster.run_until([&] { return !holds_lease(0) || !holds_lease(1); }, 10s));
+    /// Expects that both leases last for the rest of the partition, and that one outlasts the
+    /// healing.
+    void expect_one_lease_to_outlast() {
+        const auto has_ended = [this] { return !holds_lease(0) || !holds_lease(1); };
+        ASSERT_FALSE(cluster.run_until(has_ended, 2s));
+        cluster.heal();
+        ASSERT_TRUE(cluster.run_until(has_ended, 5s));
+        const std::size_t winner = holds_lease(0) ? 0 : 1;
+        EXPECT_FALSE(cluster.run_until([&] { return !holds_lease(winner); }, 10s));
+        EXPECT_FALSE(holds_lease(1 - winner));
+        EXPECT_TRUE(observes("/" + std::to_string(winner)));
+        EXPECT_FALSE(observer_.registry().find("/" + std::to_string(1 - winner)).exists());
+    }
 
-    cluster.heal();
-    cluster.run_for(10s);
-    ASSERT_NE(holds_lease(0), holds_lease(1));
-    const std::size_t winner = holds_lease(0) ? 0 : 1;
-    EXPECT_TRUE(observes("/" + std::to_string(winner)));
-    EXPECT_FALSE(observer.registry().find("/" + std::to_string(1 - winner)).exists());
+private:
+    bool observes(const std::string& path) {
+        return cluster.run_until([&] { return observer_.registry().find(path).exists(); });
+    }
+
+    Group& observer_ = cluster.add({.component = "panel", .role = Role::observer})
+                           .join_group("plant", "A", pair.spec);
+};
+INSTANTIATE_TEST_SUITE_P(Durable, SplitPair, ::testing::Bool());
+
+TEST_P(SplitPair, AnObserverDeposesNeitherSide) {
+    split(active, 0s);
+    expect_one_lease_to_outlast();
+}
+
+// The senior side wins. In one of these two tests, it has the lower term.
+TEST_P(SplitPair, AnObserverDoesNotDeposeASeniorFormerLeader) {
+    split(active, 3s);
+    expect_one_lease_to_outlast();
+}
+
+TEST_P(SplitPair, AnObserverDoesNotDeposeASeniorFormerStandby) {
+    split(standby, 3s);
+    expect_one_lease_to_outlast();
 }
 
 TEST_P(Pair, CannotBeResized) {

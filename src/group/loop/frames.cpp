@@ -376,7 +376,12 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         // The sender is either outdated or has continued alone too, which its HelloReply shows.
         if (!is_reply && pair_.is_sole_voter())
             return discovery_.verify(sender_.endpoint_of(from.sender));
-        if (!is_reply && pair_.follows_rival_of(from.sender)) return;
+        const auto term_of = [](const auto& each) { return each.term; };
+        if (!is_reply && pair_.ignores_request(std::visit(term_of, message))) {
+            if (pair_.has_followed_loser())
+                give_up("this observer has followed the other member of the pair, which ran alone");
+            return;
+        }
         if (std::holds_alternative<raft::ElectionRequest>(message)) note_leaderless(from);
         diagnostics_.arrived(from.sender, message);
         watch_.on_raft_message(from.sender, message);

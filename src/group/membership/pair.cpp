@@ -28,11 +28,15 @@ bool Pair::is_sole_voter() const {
     return group_.raft->is_voter() && !other_voter();
 }
 
-bool Pair::follows_rival_of(MemberId sender) const {
-    if (!context_.options.spec.pair || !group_.raft) return false;
-    const Raft& raft = *group_.raft;
-    return !raft.is_voter() && raft.hears_leader(context_.time) && sender != raft.leader() &&
-           !raft.configuration().is_voter(sender);
+bool Pair::ignores_request(raft::Term term) {
+    if (!context_.options.spec.pair || context_.options.member.role != Role::observer ||
+        term >= group_.raft->term())
+        return false;
+    const Nanos now = context_.now();
+    if (std::exchange(ignored_at_, now) + context_.timing().election_max < now ||
+        group_.raft->hears_leader(context_.time))
+        ignored_since_ = now;
+    return true;
 }
 
 /// Returns a voter other than this member, or an empty id if there is none.
@@ -181,6 +185,7 @@ void Pair::finish(const std::optional<Error>& error) {
 void Pair::left() {
     context_.silent_peer.clear();
     configured_at_ = base::never;
+    ignored_at_ = base::long_ago;
     if (!pending_) return;
     finish(Error{context_.leaving ? ErrorCode::left : ErrorCode::lost,
                  "this member left its group or incarnation before it held the lease alone"});

@@ -45,10 +45,14 @@ public:
     /// Returns whether this member is the only voter of a pair. Its log then holds acknowledged
     /// writes that no other log may hold, so it must follow no other leader.
     bool is_sole_voter() const;
-    /// Returns whether this member is a learner that hears its leader, and `sender` is neither that
-    /// leader nor a voter. The sender may then lead another continuation. If the learner replied to
-    /// both, the terms in its replies would depose each of them in turn.
-    bool follows_rival_of(MemberId sender) const;
+    /// Returns whether this member is an observer and must not reply to a Raft request of `term`,
+    /// which is lower than its own. The sender may lead another continuation, and would step down.
+    bool ignores_request(raft::Term term);
+    /// Returns whether such requests have continued for 2 * election_max while this observer heard
+    /// no leader. A deposed leader stops sooner, so the sender's continuation has survived.
+    bool has_followed_loser() const {
+        return ignored_since_ + 2 * context_.timing().election_max <= ignored_at_;
+    }
     /// Returns whether a HelloReply of this incarnation comes from another continuation. The Hello
     /// was sent at `asked_at`.
     bool is_rival(MemberId id, const Peer& peer, Nanos asked_at) const;
@@ -91,6 +95,9 @@ private:
     /// The index of the latest configuration, and when on_turn() first saw it.
     raft::Index configuration_index_ = 0;
     Nanos configured_at_ = base::never;
+    /// The first and the latest request of an unbroken series that ignores_request() has rejected.
+    Nanos ignored_since_{};
+    Nanos ignored_at_ = base::long_ago;
     MemberId reported_rival_;  ///< The last rival for which Split was posted.
 };
 
