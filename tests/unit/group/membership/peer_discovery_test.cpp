@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "group/membership/pair.h"
 #include "tests/unit/group/among_others.h"
 
 namespace quorate::group {
@@ -176,6 +177,40 @@ TEST(PeerDiscovery, LateReplyAtABeaconsSecondEndpointLeavesNoHelloOverdue) {
     }
     here.introductions.on_turn();
     EXPECT_GT(here.introductions.next_deadline(), here.context.now());
+}
+
+TEST(PeerDiscovery, ALeaderOfAPairDialsAnotherLeaderOfItsIncarnation) {
+    Stranger here;
+    here.context.options.spec.size = 2;
+    here.context.options.spec.pair = true;
+    here.enter();
+    here.watch.entered();
+    wire::Beacon beacon;
+    beacon.self = Stranger::introduction_of(2);
+    beacon.standing.incarnation = here.known.incarnation();
+    beacon.standing.leader = member(1);
+    here.introductions.heard_beacon(here.from(2), beacon);
+    EXPECT_TRUE(here.transport.knocked.empty());
+    beacon.standing.leader = member(2);
+    here.introductions.heard_beacon(here.from(2), beacon);
+    EXPECT_EQ(here.transport.knocked, std::vector<std::string>{Stranger::endpoint_of(2)});
+}
+
+TEST(PeerDiscovery, ASoleVoterOfAPairSendsHellosToAFullMemberInItsRoster) {
+    Stranger here;
+    here.context.options.spec.size = 2;
+    here.context.options.spec.pair = true;
+    here.enter();
+    here.watch.entered();
+    here.meet(2);
+    here.peers.add_target(Stranger::endpoint_of(2), here.context.now());
+    Pair pair{here.context, here.known, here.peers, here.detection, here.watch, [](const auto&) {}};
+    for (int round = 0; round < 3; ++round) {
+        here.pass(here.context.timing().election_max);
+        pair.on_turn(false);
+        here.introductions.on_turn();
+        EXPECT_EQ(here.sent<wire::Hello>().size(), 1U) << round;
+    }
 }
 
 /// A newcomer whose Join has been pending at leader 2 for so long that its Hellos are rare.
