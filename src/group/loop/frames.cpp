@@ -378,8 +378,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
             return discovery_.verify(sender_.endpoint_of(from.sender));
         const auto term_of = [](const auto& each) { return each.term; };
         if (!is_reply && pair_.ignores_request(std::visit(term_of, message))) {
-            if (pair_.has_followed_loser())
-                give_up("this observer has followed the other member of the pair, which ran alone");
+            if (pair_.hears_only_lower_term()) give_way_to(from.sender);
             return;
         }
         if (std::holds_alternative<raft::ElectionRequest>(message)) note_leaderless(from);

@@ -100,12 +100,14 @@ void Pair::on_turn(bool is_disk_full) {
     if (std::exchange(configuration_index_, index) != index || configured_at_ == base::never)
         configured_at_ = context_.now();
     update_silent_peer(is_disk_full);
-    if (is_sole_voter()) poll_other_member();
+    if (is_sole_voter()) return poll_other_member();
+    replaced_endpoint_.clear();
 }
 
 /// Requests Hellos to a full member without a vote, because only its reply shows whether it is a
-/// rival. Roster members otherwise get none, and a delayed JoinRequest can put a rival there.
+/// rival. Roster members get no periodic Hellos, and a delayed JoinRequest can put a rival there.
 void Pair::poll_other_member() {
+    if (!replaced_endpoint_.empty()) peers_.add_target(replaced_endpoint_, context_.now());
     for (const MemberRecord& member : group_.roster()) {
         const Peer* peer = member.role == Role::member ? peers_.find(member.id) : nullptr;
         if (peer != nullptr && member.id != context_.self)
@@ -167,6 +169,7 @@ void Pair::advance(Pending& pending) {
     if (!pending.has_continued) return;
     context_.log_warning("continuing alone in epoch " + std::to_string(raise.epoch) +
                          ", because the other member's machine is stated to be off");
+    if (const Peer* peer = peers_.find(other)) replaced_endpoint_ = peer->address.endpoint;
     failure_detector_.declare_dead(other, "its machine is stated to be off");
 }
 

@@ -46,11 +46,12 @@ public:
     /// writes that no other log may hold, so it must follow no other leader.
     bool is_sole_voter() const;
     /// Returns whether this member is an observer and must not reply to a Raft request of `term`,
-    /// which is lower than its own. The sender may lead another continuation, and would step down.
+    /// which is lower than its own. The sender may have continued alone, and would step down.
+    /// Records the request for hears_only_lower_term().
     bool ignores_request(raft::Term term);
     /// Returns whether such requests have continued for 2 * election_max while this observer heard
-    /// no leader. A deposed leader stops sooner, so the sender's continuation has survived.
-    bool has_followed_loser() const {
+    /// no leader. A deposed leader stops sooner, so the sender leads with a log of its own.
+    bool hears_only_lower_term() const {
         return ignored_since_ + 2 * context_.timing().election_max <= ignored_at_;
     }
     /// Returns whether a HelloReply of this incarnation comes from another continuation. The Hello
@@ -98,6 +99,9 @@ private:
     /// The first and the latest request of an unbroken series that ignores_request() has rejected.
     Nanos ignored_since_{};
     Nanos ignored_at_ = base::long_ago;
+    /// The endpoint of the voter that continue_alone() removed, until the pair has two voters
+    /// again. It gets periodic Hellos, because that member may have continued too.
+    std::string replaced_endpoint_;
     MemberId reported_rival_;  ///< The last rival for which Split was posted.
 };
 

@@ -73,12 +73,12 @@ bool PeerDiscovery::reports_new_endpoint(const wire::Header& from,
 
 void PeerDiscovery::heard_beacon(const wire::Header& from, const wire::Beacon& beacon) {
     dial_deferred_beacon();  // If a dial is allowed again, the deferred beacon has priority.
-    // Both members of a pair may have continued alone, and have since forgotten each other.
-    const bool is_rival =
+    // Both members of a pair may have continued alone, and have since moved or restarted.
+    const bool is_other_leader =
         context_.options.spec.pair && group_.leads() && beacon.standing.leader == from.sender;
     const bool stranger = context_.is_leaderless()
                               ? !group_.has(from.sender)
-                              : !hellos_.reaches_leader() || is_rival ||
+                              : !hellos_.reaches_leader() || is_other_leader ||
                                     beacon.standing.incarnation != group_.incarnation() ||
                                     from.sender == context_.self;
     if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
