@@ -42,6 +42,8 @@ void Raft::tick_leader(Moment now) {
         leading_.heartbeat_deadline = now.monotonic + between_rounds(now);
         leading_.pace.note_round(now.monotonic);
     }
+    // flush_leader() also clears this, but the owner takes no output while its disk is full.
+    if (now.monotonic >= leading_.pace.quiet_at()) leading_.held_back = false;
     if (now.monotonic >= leading_.former_leases_end) await_former_leases(now);
     if (now.monotonic >= leading_.notices.deadline())
         leading_.notices.release(now.monotonic, commit_index_);
