@@ -39,6 +39,26 @@ TEST(Retime, RefusesAnElectionTimeoutBelowTheRoundTripAtAnyMember) {
     }
 }
 
+TEST(Retime, ANewLeaderMeasuresItsRoundTripsFirst) {
+    for (const bool durable : {false, true}) {
+        for (const Timing& timing : {Timing::rt(), Timing{5ms, 40ms, 80ms, 300ms}}) {
+            WideGroup plant(durable);
+            plant.set_round_trip(30ms);
+            plant.cluster.power_off(plant.host(0));
+            const auto leads = [&](std::size_t i) {
+                return plant.group(i).status().leader == plant.group(i).status().id;
+            };
+            ASSERT_TRUE(plant.cluster.run_until([&] { return leads(1) || leads(2); }));
+            const std::size_t leader = leads(1) ? 1 : 2;
+            const bool fits = timing != Timing::rt();
+            EXPECT_EQ(plant.retime(leader, timing).ok(), fits);
+            plant.cluster.run_for(5s);
+            EXPECT_TRUE(plant.group(leader).am_leader());
+            EXPECT_EQ(plant.group(leader).status().timing, fits ? timing : Timing::wan());
+        }
+    }
+}
+
 TEST(Retime, DoesNotCountOnAVoterThatIsDown) {
     WideGroup plant(true);
     plant.cluster.power_off(plant.host(2));

@@ -79,7 +79,8 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 /// Commands are deferred in two cases:
 /// - A durable group has not committed anything yet, so its founding may still fail. Application
 ///   data in the log would prevent a retry, because members refuse to discard such a log.
-/// - Earlier commands are still queued in `early_`, and new ones must not overtake them.
+/// - Earlier commands are still queued in `early_`, and new ones must not overtake them. The first
+///   may be a Retime that waits for RoundTrips.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
@@ -126,6 +127,7 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
         if (auto refusal = consensus::find_refusal_of_retiming(group_.machine->level()))
             return refusal;
         if (auto refusal = round_trips_.find_refusal_of(retime->timing)) return refusal;
+        if (round_trips_.lacks_samples_for(retime->timing)) return defer(command, bytes);
     }
     if (is_deferring() && !consensus::is_of_the_roster(command)) return defer(command, bytes);
     return take_now(command, bytes);
@@ -258,11 +260,16 @@ void Appender::take_early() {
     }
     if (group_.raft->commit_index() == 0) return;
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
-        Payload bytes = std::move(early_.front());
+        Payload bytes = early_.front();
+        Result<consensus::Command> command = consensus::decode(bytes);
+        const auto* retime = command ? std::get_if<consensus::Retime>(&*command) : nullptr;
+        if (retime != nullptr && round_trips_.lacks_samples_for(retime->timing)) return;
         early_.pop_front();
         early_bytes_ -= bytes.size();
         // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
-        if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
+        if (!command || (retime != nullptr && round_trips_.find_refusal_of(retime->timing)))
+            continue;
+        (void)take_now(*command, bytes);
     }
 }
 

@@ -74,7 +74,9 @@ private:
     const ActionClocks& clocks_;
     PollManager& polls_;
     RoundTrips round_trips_{context_, group_};
-    std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
+    /// Encoded commands that wait for the incarnation's first commit, or for the round trips that
+    /// decide on a Retime.
+    std::deque<Payload> early_;
     std::size_t early_bytes_ = 0;
     /// Commands that open or cancel a timed action, and are waiting for a timestamp. The leader
     /// assigns timestamps only after it has checked its wall clock against the median of the

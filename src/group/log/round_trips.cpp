@@ -9,7 +9,8 @@
 namespace quorate::group {
 
 bool RoundTrips::is_stale(const Link& link) const {
-    return link.sampled_at + context_.timing().peer_timeout < context_.now();
+    return link.term != group_.term() ||
+           link.sampled_at + context_.timing().peer_timeout < context_.now();
 }
 
 void RoundTrips::record(MemberId from, const wire::RaftFrame& frame) {
@@ -38,24 +39,38 @@ void RoundTrips::record(MemberId from, const wire::RaftFrame& frame) {
     link.least[0] = std::min(link.least[0], took);
     link.has_several_samples = link.sampled_at != base::long_ago;
     link.sampled_at = context_.now();
+    link.term = group_.term();
 }
 
-std::optional<Error> RoundTrips::find_refusal_of(const Timing& timing) const {
-    if (timing.election_min >= context_.timing().election_min) return std::nullopt;
+/// Returns the shortest round trip to a quorum, or base::never if no quorum has a sample. A single
+/// sample may be an outlier, so its link counts as instant unless `counts_single_samples`.
+Nanos RoundTrips::to_quorum(bool counts_single_samples) const {
     // quorum_value() finds the greatest value that a quorum reaches, so negate the round trips.
-    const auto negated_round_trip = [this](MemberId id) {
+    const auto negated_round_trip = [&](MemberId id) {
         if (id == context_.self) return Nanos{};
         const auto found = links_.find(id);
         if (found == links_.end() || is_stale(found->second)) return -base::never;
         const Link& link = found->second;
-        return link.has_several_samples ? -std::ranges::min(link.least) : Nanos{};
+        return link.has_several_samples || counts_single_samples ? -std::ranges::min(link.least)
+                                                                 : Nanos{};
     };
-    const Nanos round_trip =
-        -raft::quorum_value(group_.raft->configuration(), -base::never, negated_round_trip);
-    // Raft ignores a vote or an acknowledgement that is older than this limit.
-    const Nanos limit =
-        base::shorter_than(timing.election_min, context_.options.member.clock_drift);
-    if (round_trip == base::never || round_trip < limit) return std::nullopt;
+    return -raft::quorum_value(group_.raft->configuration(), -base::never, negated_round_trip);
+}
+
+/// Returns the age at which Raft ignores a vote or an acknowledgement under `timing`.
+Nanos RoundTrips::limit_of(const Timing& timing) const {
+    return base::shorter_than(timing.election_min, context_.options.member.clock_drift);
+}
+
+bool RoundTrips::lacks_samples_for(const Timing& timing) const {
+    return timing.election_min < context_.timing().election_min &&
+           to_quorum(true) >= limit_of(timing) && !find_refusal_of(timing);
+}
+
+std::optional<Error> RoundTrips::find_refusal_of(const Timing& timing) const {
+    if (timing.election_min >= context_.timing().election_min) return std::nullopt;
+    const Nanos round_trip = to_quorum(false);
+    if (round_trip == base::never || round_trip < limit_of(timing)) return std::nullopt;
     return Error{
         ErrorCode::refused,
         "election_min of " + base::in_milliseconds(timing.election_min) +

@@ -22,6 +22,9 @@ public:
     /// Returns an error if `timing` shortens election_min so far that no recent round trip to a
     /// quorum would have counted. Returns nullopt otherwise, or if there are too few samples.
     std::optional<Error> find_refusal_of(const Timing& timing) const;
+    /// Returns whether `timing` shortens election_min, and the samples neither show that it fits
+    /// nor justify a refusal. That lasts for one or two round trips after an election.
+    bool lacks_samples_for(const Timing& timing) const;
 
 private:
     /// The minimum round trip to one voter, in the current and in the previous period. A minimum
@@ -30,10 +33,13 @@ private:
         std::array<Nanos, 2> least{base::never, base::never};
         Nanos period_began = base::long_ago;
         Nanos sampled_at = base::long_ago;
+        raft::Term term = 0;  ///< The term of the samples.
         bool has_several_samples = false;
     };
 
     bool is_stale(const Link& link) const;
+    Nanos to_quorum(bool counts_single_samples) const;
+    Nanos limit_of(const Timing& timing) const;
 
     const Context& context_;
     const GroupState& group_;
