@@ -16,6 +16,15 @@ struct WideGroup : TableGroup {
         cluster.set_network({.min_delay = round_trip / 2, .max_delay = round_trip / 2});
         cluster.run_for(measured_for);
     }
+    bool follows(std::size_t i, std::size_t leader) const {
+        return group(i).status().leader == group(leader).status().id;
+    }
+    /// Powers member 0 off, and returns its successor as soon as that member has been elected.
+    std::size_t replace_leader() {
+        cluster.power_off(host(0));
+        EXPECT_TRUE(cluster.run_until([&] { return follows(1, 1) || follows(2, 2); }));
+        return follows(1, 1) ? 1 : 2;
+    }
     RequestDone retime(std::size_t i, const Timing& timing) {
         return outcome_of(
             [&](Completion done) { return group(i).retime(timing, std::move(done)); });
@@ -42,21 +51,35 @@ TEST(Retime, RefusesAnElectionTimeoutBelowTheRoundTripAtAnyMember) {
 TEST(Retime, ANewLeaderMeasuresItsRoundTripsFirst) {
     for (const bool durable : {false, true}) {
         for (const Timing& timing : {Timing::rt(), Timing{5ms, 40ms, 80ms, 300ms}}) {
-            WideGroup plant(durable);
-            plant.set_round_trip(30ms);
-            plant.cluster.power_off(plant.host(0));
-            const auto leads = [&](std::size_t i) {
-                return plant.group(i).status().leader == plant.group(i).status().id;
-            };
-            ASSERT_TRUE(plant.cluster.run_until([&] { return leads(1) || leads(2); }));
-            const std::size_t leader = leads(1) ? 1 : 2;
-            const bool fits = timing != Timing::rt();
-            EXPECT_EQ(plant.retime(leader, timing).ok(), fits);
-            plant.cluster.run_for(5s);
-            EXPECT_TRUE(plant.group(leader).am_leader());
-            EXPECT_EQ(plant.group(leader).status().timing, fits ? timing : Timing::wan());
+            for (const bool at_leader : {true, false}) {
+                WideGroup plant(durable);
+                plant.set_round_trip(30ms);
+                const std::size_t leader = plant.replace_leader();
+                const std::size_t caller = at_leader ? leader : 3 - leader;
+                ASSERT_TRUE(plant.cluster.run_until([&] { return plant.follows(caller, leader); }));
+                const bool fits = timing != Timing::rt();
+                const RequestDone done = plant.retime(caller, timing);
+                EXPECT_EQ(done.ok(), fits);
+                EXPECT_EQ(done.error && done.error->code == ErrorCode::refused, !fits);
+                plant.cluster.run_for(5s);
+                EXPECT_TRUE(plant.group(leader).am_leader());
+                EXPECT_EQ(plant.group(leader).status().timing, fits ? timing : Timing::wan());
+            }
         }
     }
+}
+
+TEST(Retime, DelaysNoOtherCommandWhileTheLeaderMeasures) {
+    WideGroup plant(false);
+    plant.set_round_trip(30ms);
+    const std::size_t leader = plant.replace_leader();
+    std::size_t received = 0;
+    plant.group(3 - leader).on_message([&](const Message&) { ++received; });
+    plant.group(leader).retime(Timing::rt());
+    plant.group(leader).send_ordered("last");
+    plant.host(leader).leave_group(plant.group(leader));
+    plant.cluster.run_for(5s);
+    EXPECT_EQ(received, 1U);
 }
 
 TEST(Retime, DoesNotCountOnAVoterThatIsDown) {

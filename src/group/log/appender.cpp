@@ -79,8 +79,7 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 /// Commands are deferred in two cases:
 /// - A durable group has not committed anything yet, so its founding may still fail. Application
 ///   data in the log would prevent a retry, because members refuse to discard such a log.
-/// - Earlier commands are still queued in `early_`, and new ones must not overtake them. The first
-///   may be a Retime that waits for RoundTrips.
+/// - Earlier commands are still queued in `early_`, and new ones must not overtake them.
 bool Appender::is_deferring() const {
     return !early_.empty() || (context_.options.spec.durable && group_.raft->commit_index() == 0);
 }
@@ -92,6 +91,7 @@ void Appender::drop_queues_of_earlier_term() {
     early_.clear();
     early_bytes_ = 0;
     unstamped_.clear();
+    unmeasured_.clear();
     unapplied_by_index_.clear();
     unapplied_.clear();
 }
@@ -127,7 +127,13 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
         if (auto refusal = consensus::find_refusal_of_retiming(group_.machine->level()))
             return refusal;
         if (auto refusal = round_trips_.find_refusal_of(retime->timing)) return refusal;
-        if (round_trips_.lacks_samples_for(retime->timing)) return defer(command, bytes);
+        drop_queues_of_earlier_term();
+        if (!unmeasured_.empty() || round_trips_.lacks_samples_for(retime->timing)) {
+            if (unmeasured_.size() >= context_.options.member.mailbox_commands)
+                return Error{ErrorCode::would_block, "too many pending retimes: retry shortly"};
+            unmeasured_.push_back(*retime);
+            return std::nullopt;
+        }
     }
     if (is_deferring() && !consensus::is_of_the_roster(command)) return defer(command, bytes);
     return take_now(command, bytes);
@@ -260,17 +266,35 @@ void Appender::take_early() {
     }
     if (group_.raft->commit_index() == 0) return;
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
-        Payload bytes = early_.front();
-        Result<consensus::Command> command = consensus::decode(bytes);
-        const auto* retime = command ? std::get_if<consensus::Retime>(&*command) : nullptr;
-        if (retime != nullptr && round_trips_.lacks_samples_for(retime->timing)) return;
+        Payload bytes = std::move(early_.front());
         early_.pop_front();
         early_bytes_ -= bytes.size();
         // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
-        if (!command || (retime != nullptr && round_trips_.find_refusal_of(retime->timing)))
-            continue;
-        (void)take_now(*command, bytes);
+        if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
     }
+}
+
+std::vector<wire::ProposalReply> Appender::take_measured() {
+    std::vector<wire::ProposalReply> own_rejections;
+    if (unmeasured_.empty()) return own_rejections;
+    drop_queues_of_earlier_term();
+    if (!is_open()) return own_rejections;
+    // take() puts a Retime back into unmeasured_ if it must wait longer.
+    for (const consensus::Retime& retime : std::exchange(unmeasured_, {})) {
+        consensus::Command command = retime;
+        Payload bytes;
+        const std::optional<Error> error = take(command, bytes);
+        if (!error) continue;
+        wire::ProposalReply reply;
+        reply.request = retime.request;
+        reply.error = error->code;
+        if (retime.requester == context_.self) {
+            own_rejections.push_back(reply);
+        } else {
+            sender_.send_to(retime.requester, reply);
+        }
+    }
+    return own_rejections;
 }
 
 void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& proposal) {

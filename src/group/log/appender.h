@@ -57,6 +57,9 @@ public:
     /// bytes (Context::copy_budget) is reached. Appends nothing before the incarnation's first
     /// commit. Call it in every loop iteration.
     void take_early();
+    /// Accepts or rejects each queued Retime for which the round trips are now known. Sends the
+    /// rejections to followers, and returns those of this member. Call it in every loop iteration.
+    std::vector<wire::ProposalReply> take_measured();
     RoundTrips& round_trips() { return round_trips_; }
 
     void check_invariants() const;  ///< Defined in tests/invariants.
@@ -74,10 +77,10 @@ private:
     const ActionClocks& clocks_;
     PollManager& polls_;
     RoundTrips round_trips_{context_, group_};
-    /// Encoded commands that wait for the incarnation's first commit, or for the round trips that
-    /// decide on a Retime.
-    std::deque<Payload> early_;
+    std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     std::size_t early_bytes_ = 0;
+    /// Retimes that wait for samples of the round trips, in order. Other commands overtake them.
+    std::vector<consensus::Retime> unmeasured_;
     /// Commands that open or cancel a timed action, and are waiting for a timestamp. The leader
     /// assigns timestamps only after it has checked its wall clock against the median of the
     /// voters' clocks. Meanwhile it appends other commands as usual.

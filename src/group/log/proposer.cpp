@@ -288,7 +288,9 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
 
 void Proposer::on_turn() {
     go_on_with_changes();
-    if (inside_.appender != nullptr) inside_.appender->take_early();
+    if (inside_.appender == nullptr) return;
+    inside_.appender->take_early();
+    for (const wire::ProposalReply& reply : inside_.appender->take_measured()) refused(reply);
 }
 
 void Proposer::stuck(RequestId serial) {

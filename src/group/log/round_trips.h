@@ -23,7 +23,8 @@ public:
     /// quorum would have counted. Returns nullopt otherwise, or if there are too few samples.
     std::optional<Error> find_refusal_of(const Timing& timing) const;
     /// Returns whether `timing` shortens election_min, and the samples neither show that it fits
-    /// nor justify a refusal. That lasts for one or two round trips after an election.
+    /// nor justify a refusal. That lasts for one or two round trips after an election, or up to
+    /// peer_timeout if a voter fails after its first reply.
     bool lacks_samples_for(const Timing& timing) const;
 
 private:
