@@ -288,6 +288,8 @@ public:
     std::uint64_t applied() const { return applied_; }
     /// In the order in which they joined.
     const std::vector<MemberRecord>& roster() const { return roster_; }
+    /// Returns the durable members that have left the roster, oldest first.
+    const std::vector<MemberRecord>& departed() const { return departed_; }
     const MemberRecord* find_member(MemberId id) const;
     /// Returns the record with which `id` last joined, even if it has left since, or null.
     const MemberRecord* find_last_join(MemberId id) const;

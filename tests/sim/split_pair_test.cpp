@@ -74,6 +74,25 @@ TEST(SplitPair, BeaconsEndOneLeaseAfterBothAddressesHaveChanged) {
     EXPECT_TRUE(pair.heal(3s));
 }
 
+TEST(SplitPair, OneLeaseEndsAfterBothMembersHaveRestarted) {
+    for (const std::size_t cut_from_observer : {0U, 1U, 2U}) {
+        for (const Nanos length : {0s, 5s, 120s}) {
+            SplitPair pair(true, Discovery::seed_at_observer);
+            World& world = pair.world();
+            for (Node node = 0; node < cut_from_observer; ++node) pair.cut(node, 2);
+            ASSERT_TRUE(pair.continue_alone(0) && pair.continue_alone(1));
+            world.run_for(5s);
+            for (const Node node : {0U, 1U}) {
+                world.kill(node);
+                world.start(node);
+                ASSERT_TRUE(world.run_until(5s, [&] { return pair.holds_lease(node); }));
+            }
+            world.run_for(length);
+            EXPECT_TRUE(pair.heal(3s)) << cut_from_observer << ", " << length / 1s << " s";
+        }
+    }
+}
+
 // The senior side wins. It has the lower term in one of the two rounds.
 TEST(SplitPair, AnObserverThatStoredTheLosersEntriesStopsAndKeepsThem) {
     for (const Node senior : {0U, 1U}) {
@@ -96,6 +115,9 @@ TEST(SplitPair, AnObserverThatStoredTheLosersEntriesStopsAndKeepsThem) {
         EXPECT_TRUE(pair.holds_lease(senior));
         EXPECT_NE(refusal.find("conflict with the group's log"), std::string::npos)
             << senior << ": " << refusal << world.describe();
+        EXPECT_NE(refusal.find("`quorate recover` on the directory of a full member"),
+                  std::string::npos)
+            << refusal;
     }
 }
 

@@ -349,12 +349,16 @@ bool GroupLoop::Impl::is_overruled() {
 void GroupLoop::Impl::give_way_to(MemberId leader) {
     if (context_.run == 0)
         return give_up("the leader's log conflicts with this member's committed entries");
+    const bool is_recoverable = context_.options.member.role == Role::member;
     refuse(
-        "committed entries in the data directory conflict with the group's log: this member or the "
-        "others were restored from an outdated copy. This directory may hold the only copy of "
-        "acknowledged writes. To discard those writes and adopt the group's state, run `quorate "
-        "repair` on it. To keep them and discard the writes that only the group has, stop all "
-        "members, run `quorate recover` on this directory and `quorate repair` on the others",
+        std::string("committed entries in the data directory conflict with the group's log: ") +
+            (context_.options.spec.pair ? "both members of the pair have run alone, or " : "") +
+            "this member or the others were restored from an outdated copy. This directory may "
+            "hold the only copy of acknowledged writes. To discard those writes and adopt the "
+            "group's state, run `quorate repair` on it. To keep them and discard the writes that "
+            "only the group has, stop all members, run `quorate recover` on " +
+            (is_recoverable ? "this directory" : "the directory of a full member that has them,") +
+            " and `quorate repair` on the others",
         leader);
 }
 

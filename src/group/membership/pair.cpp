@@ -107,6 +107,11 @@ void Pair::on_turn(bool is_disk_full) {
 /// Requests Hellos to a full member without a vote, because only its reply shows whether it is a
 /// rival. Roster members get no periodic Hellos, and a delayed JoinRequest can put a rival there.
 void Pair::poll_other_member() {
+    if (replaced_endpoint_.empty()) {  // After a restart, only the stored state has the endpoint.
+        for (const MemberRecord& member : group_.machine->departed()) {
+            if (member.role == Role::member) replaced_endpoint_ = member.endpoint;
+        }
+    }
     if (!replaced_endpoint_.empty()) peers_.add_target(replaced_endpoint_, context_.now());
     for (const MemberRecord& member : group_.roster()) {
         const Peer* peer = member.role == Role::member ? peers_.find(member.id) : nullptr;
