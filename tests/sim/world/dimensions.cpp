@@ -288,8 +288,10 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     if (on.disks) draw_disks(random, profile);
     if (on.clocks) draw_clocks(random, profile);
     if (on.components) draw_components(random, profile);
-    // With tiny chunks, the time to send a snapshot would dominate every liveness bound.
-    profile.compaction.chunk_bytes = std::max<std::size_t>(profile.compaction.chunk_bytes, 2000);
+    // With tiny chunks, the time to send a snapshot would dominate every liveness bound. On a long
+    // link, a SendWindow whose pieces are limited to less than 4 KiB can stay at one piece.
+    profile.compaction.chunk_bytes =
+        std::max<std::size_t>(profile.compaction.chunk_bytes, on.links ? 4096 : 2000);
     if (profile.has_incidents()) profile.puts_back = false;
     if (profile.resize_to > 0) return;
     // A run's cost grows with its heartbeats and machines. A very short one tests a cold start.
