@@ -57,6 +57,18 @@ bool Leaving::is_giving_up_vote() {
     return raft.handing_on() || raft.transfer_leadership(context_.time).ok();
 }
 
+/// Returns whether this leader, whose Leave has been applied, must stay to transfer its seat. A
+/// change of the voters may need its vote, and nothing can commit without the only voter.
+bool Leaving::is_giving_up_seat() const {
+    if (!group_.leads() || !watch_.is_possible() || context_.now() >= under_way_->deadline)
+        return false;
+    if (group_.raft->change_in_progress()) return true;
+    return group_.raft->configuration().voters.size() == 1 &&
+           std::ranges::any_of(group_.roster(), [&](const MemberRecord& member) {
+               return member.role == Role::member && watch_.is_alive(member.id);
+           });
+}
+
 bool Leaving::on_turn() {
     const bool needs_no_entry = stays_member() && !needs_entry_;
     if (under_way_->gives_up_vote && group_.raft) {
@@ -79,6 +91,7 @@ bool Leaving::on_turn() {
         under_way_->hand_on_deadline =
             context_.now() + (started ? context_.timing().election_max : Nanos{0});
     }
+    if (out_of_roster && !stays_member() && is_giving_up_seat()) return false;
     const bool handed_on = !group_.leads() || context_.now() >= under_way_->hand_on_deadline;
     const bool hopeless = group_.raft && !watch_.is_possible();
     if ((out_of_roster && handed_on) || hopeless || context_.now() >= under_way_->deadline) {

@@ -42,6 +42,7 @@ public:
 
 private:
     bool is_giving_up_vote();
+    bool is_giving_up_seat() const;
     bool all_know();
 
     struct UnderWay {
