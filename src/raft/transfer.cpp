@@ -74,7 +74,7 @@ int Raft::wish_of(MemberId id) const {
 void Raft::hand_on_if_ready(Moment now) {
     if (!leading_.transfer || leading_.transfer->ordered) return;
     if (match_index(leading_.transfer->target) != log_.last_index()) return;
-    // C_new would follow the order into the log, and no voter that has it could elect the target.
+    // If C_new were appended after TimeoutNow, its holders would reject the target's shorter log.
     if (configuration().joint()) return;
     if (!may_take_over(now, leading_.transfer->target) || now.elapsed < lease_kept_until_) return;
     // From here on another may lead, so the lease is over for good in this term (rule 5).

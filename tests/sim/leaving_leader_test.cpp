@@ -17,21 +17,29 @@ Profile with_spare_learners(std::uint32_t seats) {
     return profile;
 }
 
-/// Makes the leader leave while only a bare quorum of the voters runs. Returns whether another
-/// member then gets the lease.
-bool survives_leave(std::uint32_t seats, Nanos leader_sync_time, Nanos other_sync_time) {
+/// Makes the leader leave while only a bare quorum of the voters runs, in the middle of a pause of
+/// all learners. Returns whether another member then gets the lease.
+bool survives_leave(std::uint32_t seats, Nanos leader_sync_time, Nanos other_sync_time,
+                    Nanos pause = {}) {
     StartedWorld group(with_spare_learners(seats), 1, 5s);
     World& world = group.world();
     const Node leader = world.leader().value();
     std::uint32_t to_fail = seats / 2;
+    std::vector<Node> learners;
     for (Node node = 0; node < world.machines(); ++node) {
         world.set_sync_time(node, node == leader ? leader_sync_time : other_sync_time);
-        if (to_fail == 0 || node == leader || !world.process(node)->loop->raft()->is_voter())
-            continue;
-        world.power_off(node);
-        --to_fail;
+        if (!world.process(node)->loop->raft()->is_voter()) {
+            learners.push_back(node);
+        } else if (to_fail > 0 && node != leader) {
+            world.power_off(node);
+            --to_fail;
+        }
     }
+    for (const Node node : learners) world.pause(node);
+    world.run_for(pause / 2);
     world.submit(*world.process(leader), io::LeaveGroup{0, false});
+    world.run_for(pause / 2);
+    for (const Node node : learners) world.resume(node);
     return world.run_until(10s, [&] {
         return !world.runs(leader) && std::ranges::any_of(world.processes(), &Process::holds_lease);
     });
@@ -45,6 +53,14 @@ TEST(LeavingLeader, CompletesTheChangeOfSeatsWithAnySyncTimes) {
                     << seats << " seats, " << own / 1ms << " and " << other / 1ms << " ms";
             }
         }
+    }
+}
+
+TEST(LeavingLeader, WaitsForAPausedLearnerToTakeItsSeat) {
+    for (const std::uint32_t seats : {1U, 3U}) {
+        for (const Nanos pause : {200ms, 400ms, 800ms})
+            EXPECT_TRUE(survives_leave(seats, 0ms, 0ms, pause))
+                << seats << " seats, " << pause / 1ms;
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "raft/quorum.h"
+
 namespace quorate::group {
 
 namespace {
@@ -57,15 +59,14 @@ bool Leaving::is_giving_up_vote() {
     return raft.handing_on() || raft.transfer_leadership(context_.time).ok();
 }
 
-/// Returns whether this leader, whose Leave has been applied, must stay to transfer its seat. A
-/// change of the voters may need its vote, and nothing can commit without the only voter.
-bool Leaving::is_giving_up_seat() const {
-    if (!group_.leads() || !watch_.is_possible() || context_.now() >= under_way_->deadline)
-        return false;
-    if (group_.raft->change_in_progress()) return true;
-    return group_.raft->configuration().voters.size() == 1 &&
+/// Returns whether this leader must wait for a learner to catch up and take its seat, because the
+/// other live voters are no quorum.
+bool Leaving::awaits_learner() const {
+    const raft::Configuration& configuration = group_.raft->configuration();
+    const auto remains = [this](MemberId id) { return id != context_.self && watch_.is_alive(id); };
+    return !group_.raft->change_in_progress() && !raft::is_quorum(configuration, remains) &&
            std::ranges::any_of(group_.roster(), [&](const MemberRecord& member) {
-               return member.role == Role::member && watch_.is_alive(member.id);
+               return member.role == Role::member && !configuration.is_voter(member.id);
            });
 }
 
@@ -83,6 +84,9 @@ bool Leaving::on_turn() {
         }
     }
     const bool out_of_roster = needs_no_entry || !group_.raft || !group_.has(context_.self);
+    const bool vacates_seat = out_of_roster && !stays_member() && group_.leads() &&
+                              watch_.is_possible() && context_.now() < under_way_->deadline;
+    if (vacates_seat && awaits_learner()) return false;
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&
         all_know()) {
         // This leader is no longer in the roster, or is stopping without leaving the roster.
@@ -91,7 +95,8 @@ bool Leaving::on_turn() {
         under_way_->hand_on_deadline =
             context_.now() + (started ? context_.timing().election_max : Nanos{0});
     }
-    if (out_of_roster && !stays_member() && is_giving_up_seat()) return false;
+    // The change that replaces this voter may need its vote.
+    if (vacates_seat && group_.raft->change_in_progress()) return false;
     const bool handed_on = !group_.leads() || context_.now() >= under_way_->hand_on_deadline;
     const bool hopeless = group_.raft && !watch_.is_possible();
     if ((out_of_roster && handed_on) || hopeless || context_.now() >= under_way_->deadline) {

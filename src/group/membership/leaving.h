@@ -29,8 +29,8 @@ public:
     /// messages sent (Leave::sent), which the peers need to detect the loss.
     void require_entry() { needs_entry_ = true; }
     /// Takes the next step of leaving: in a pair, gives up this member's vote; proposes Leave
-    /// unless this member stays in the roster; and then transfers leadership if it leads. Returns
-    /// true when that is done, is impossible, or has timed out.
+    /// unless this member stays in the roster; and then, if it leads, transfers leadership and a
+    /// vacated seat. Returns true when that is done, is impossible, or has timed out.
     bool on_turn();
     /// Returns the request to complete once this member has left, or 0 if it is not leaving.
     RequestId request() const { return under_way_ ? under_way_->request : 0; }
@@ -42,7 +42,7 @@ public:
 
 private:
     bool is_giving_up_vote();
-    bool is_giving_up_seat() const;
+    bool awaits_learner() const;
     bool all_know();
 
     struct UnderWay {
