@@ -98,7 +98,7 @@ bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& comman
         command.from, {command.request, command.settled_below, command.again}, index);
     if (before) {
         effects.push_back(Repeated{command.from, command.request, *before & ~SeenRequests::refused,
-                                   (*before & SeenRequests::refused) != 0});
+                                   command.again, (*before & SeenRequests::refused) != 0});
         return true;
     }
     seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });

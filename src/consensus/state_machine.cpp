@@ -68,7 +68,7 @@ void StateMachine::take(std::uint64_t index, OrderedMessage& command, Effects& e
     const auto before = seen_requests_.apply(
         command.from, {command.request, command.settled_below, command.again}, index);
     if (before) {
-        effects.push_back(Repeated{command.from, command.request, *before});
+        effects.push_back(Repeated{command.from, command.request, *before, command.again});
         return;
     }
     seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
@@ -87,7 +87,8 @@ void StateMachine::store_command(std::uint64_t index, const OrderedMessage& mess
         message.from, {message.request, message.settled_below, message.again}, index);
     if (before) {
         effects.push_back(Repeated{message.from, message.request, *before & ~SeenRequests::refused,
-                                   (*before & SeenRequests::refused) != 0, std::move(name)});
+                                   message.again, (*before & SeenRequests::refused) != 0,
+                                   std::move(name)});
         return;
     }
     std::optional<Error> error;

@@ -137,8 +137,9 @@ struct Repeated {
     MemberId from;
     std::uint64_t request = 0;
     std::uint64_t index = 0;
-    bool refused = false;  ///< of the registry: it had changed nothing
-    Payload machine = {};  ///< the name of the user state machine, if the message was for one
+    bool is_retry = false;  ///< the skipped entry was a retry, not a copy of the first attempt
+    bool refused = false;   ///< of the registry: it had changed nothing
+    Payload machine = {};   ///< the name of the user state machine, if the message was for one
 };
 /// A command for a user state machine was stored, or was rejected with `error`.
 struct CommandStored {

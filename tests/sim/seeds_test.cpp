@@ -364,6 +364,10 @@ TEST(Seeds, ASoleVoterYieldsToARivalThatADelayedJoinRequestPutInItsRoster) {
     expect_packet_seeds_pass({1799104532}, {.links = true, .pair = true});
 }
 
+TEST(Seeds, ALateCopyOfALockRequestDoesNotFailItsPendingRetry) {
+    expect_packet_seeds_pass({1799138129}, default_dimensions);
+}
+
 TEST(Seeds, LearnersOutvoteTheWrongClockOfTheOnlyVoter) {
     expect_packet_seeds_pass({1798884507});
 }

@@ -380,12 +380,14 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
     }
 }
 
-void Proposer::too_old(RequestId serial) {
-    if (const auto ended = requests_.end(serial)) {
-        context_.failed(
-            ended->component_request, ErrorCode::too_late,
-            "the retried request is too old: the group no longer knows whether it was applied");
-    }
+void Proposer::too_old(RequestId serial, bool is_retry) {
+    auto ended = requests_.end(serial);
+    if (!ended) return;
+    if (!is_retry && ended->component_request != serial)
+        return requests_.add(serial, std::move(*ended));
+    context_.failed(
+        ended->component_request, ErrorCode::too_late,
+        "the retried request is too old: the group no longer knows whether it was applied");
 }
 
 void Proposer::term_began(raft::Term term) {

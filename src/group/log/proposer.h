@@ -93,7 +93,9 @@ public:
     /// log entry, which for a retry is the original request's number. Pass true for `is_repeated`
     /// if an earlier entry had the same request number.
     void applied(RequestDone done, bool is_repeated = false);
-    void too_old(RequestId serial);
+    /// Fails a request whose entry was skipped as too old or overtaken. A late copy of the first
+    /// attempt (`is_retry` is false) does not fail a pending retry, which may still be applied.
+    void too_old(RequestId serial, bool is_retry);
     /// Called for the first applied entry of `term`. Fails the requests that were proposed in
     /// earlier terms and are still pending, with unknown_outcome.
     void term_began(raft::Term term);

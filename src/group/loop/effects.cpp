@@ -108,7 +108,7 @@ struct GroupLoop::Impl::Effects {
                     : RequestDone{effect.request, {}, effect.index, {}},
                 true);
         } else {
-            loop.proposer_.too_old(effect.request);
+            loop.proposer_.too_old(effect.request, effect.is_retry);
         }
     }
 
