@@ -12,7 +12,7 @@ using consensus::member;
 using namespace std::chrono_literals;
 
 struct Leaver : AmongOthers {
-    Leaver() : AmongOthers(3) {}
+    explicit Leaver(std::uint32_t members = 3) : AmongOthers(members) {}
 
     std::vector<consensus::Command> proposed;
     Leaving leaving{context, known, watch,
@@ -27,14 +27,28 @@ TEST(Leaving, FinishesImmediatelyIfTheMemberHasNotJoined) {
 }
 
 TEST(Leaving, ProposesALeaveAndWaitsUntilItIsApplied) {
-    Leaver here;
+    Leaver here(1);
     here.enter();
     here.leaving.begin(7, false);
     EXPECT_FALSE(here.leaving.on_turn());
     EXPECT_FALSE(here.leaving.on_turn());
     ASSERT_EQ(here.proposed.size(), 1u) << "asked again after a while, not every turn";
     here.known.machine->apply(1, consensus::encode(here.proposed[0]));
-    // No leadership transfer is needed, because member 1 is the only voter.
+    // No leadership transfer is needed, because member 1 is the only member.
+    EXPECT_TRUE(here.leaving.on_turn());
+}
+
+TEST(Leaving, TheOnlyVoterWaitsTwoSecondsAtMostForALearnerToTakeItsSeat) {
+    Leaver here;
+    here.enter(1, 2);
+    here.leaving.begin(7, false);
+    EXPECT_FALSE(here.leaving.on_turn());
+    ASSERT_EQ(here.proposed.size(), 1u);
+    here.known.machine->apply(1, consensus::encode(here.proposed[0]));
+    EXPECT_FALSE(here.leaving.on_turn());
+    here.pass(1999ms);
+    EXPECT_FALSE(here.leaving.on_turn());
+    here.pass(1ms);
     EXPECT_TRUE(here.leaving.on_turn());
 }
 
