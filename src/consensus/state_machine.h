@@ -137,7 +137,7 @@ struct Repeated {
     MemberId from;
     std::uint64_t request = 0;
     std::uint64_t index = 0;
-    bool is_retry = false;  ///< the skipped entry was a retry, not a copy of the first attempt
+    bool is_retry = false;  ///< the skipped entry had `again` set, as every retry has
     bool refused = false;   ///< of the registry: it had changed nothing
     Payload machine = {};   ///< the name of the user state machine, if the message was for one
 };

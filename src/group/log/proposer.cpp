@@ -383,8 +383,8 @@ void Proposer::applied(RequestDone done, bool is_repeated) {
 void Proposer::too_old(RequestId serial, bool is_retry) {
     auto ended = requests_.end(serial);
     if (!ended) return;
-    if (!is_retry && ended->component_request != serial)
-        return requests_.add(serial, std::move(*ended));
+    const bool retry_is_pending = ended->component_request != serial;
+    if (!is_retry && retry_is_pending) return requests_.add(serial, std::move(*ended));
     context_.failed(
         ended->component_request, ErrorCode::too_late,
         "the retried request is too old: the group no longer knows whether it was applied");
