@@ -60,11 +60,16 @@ bool Leaving::is_giving_up_vote() {
 }
 
 /// Returns whether this leader must wait for a learner to catch up and take its seat, because the
-/// other live voters are no quorum.
-bool Leaving::awaits_learner() const {
+/// other live voters are no quorum. A voter that has just failed still looks alive, so only those
+/// that have acknowledged the Leave count.
+bool Leaving::awaits_learner() {
+    if (under_way_->left_at == 0) under_way_->left_at = group_.raft->commit_index();
     const raft::Configuration& configuration = group_.raft->configuration();
-    const auto remains = [this](MemberId id) { return id != context_.self && watch_.is_alive(id); };
-    return !group_.raft->change_in_progress() && !raft::is_quorum(configuration, remains) &&
+    const auto remains = [this](MemberId id) {
+        return id != context_.self && watch_.is_alive(id) &&
+               group_.raft->match_index(id) >= under_way_->left_at;
+    };
+    return !configuration.joint() && !raft::is_quorum(configuration, remains) &&
            std::ranges::any_of(group_.roster(), [&](const MemberRecord& member) {
                return member.role == Role::member && !configuration.is_voter(member.id);
            });
@@ -95,7 +100,7 @@ bool Leaving::on_turn() {
         under_way_->hand_on_deadline =
             context_.now() + (started ? context_.timing().election_max : Nanos{0});
     }
-    // The change that replaces this voter may need its vote.
+    // A configuration change in progress may need this leader's vote.
     if (vacates_seat && group_.raft->change_in_progress()) return false;
     const bool handed_on = !group_.leads() || context_.now() >= under_way_->hand_on_deadline;
     const bool hopeless = group_.raft && !watch_.is_possible();

@@ -42,7 +42,7 @@ public:
 
 private:
     bool is_giving_up_vote();
-    bool awaits_learner() const;
+    bool awaits_learner();
     bool all_know();
 
     struct UnderWay {
@@ -50,6 +50,8 @@ private:
         bool stays_member = false;
         Nanos deadline{};
         Nanos ask_at{};
+        /// The commit index when this leader had applied its own Leave; 0 before that.
+        raft::Index left_at = 0;
         /// When the final commit index was broadcast; never if that has not happened yet.
         Moment told_at{.monotonic = base::never};
         Nanos hand_on_deadline = base::never;
