@@ -122,7 +122,7 @@ void fit_member(const Values& values, GroupOptions& group) {
     // Enable the component timeout by default. If the event loop of `quorate run` hangs, the guard
     // stops the program. The timeout then makes this member give up leadership, so that another
     // member can take over.
-    if (member.component_timeout == Duration::zero())
+    if (member.component_timeout.value_or(Duration::zero()) == Duration::zero())
         member.component_timeout = group.spec.timing.election_max;
 }
 

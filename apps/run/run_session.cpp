@@ -89,7 +89,7 @@ void RunSession::wait() {
     // group's status.
     const GroupOptions& options = session().options();
     Duration pause =
-        std::min(timing_.heartbeat / (may_act() ? 5 : 1), options.member.component_timeout / 2);
+        std::min(timing_.heartbeat / (may_act() ? 5 : 1), *options.member.component_timeout / 2);
     if (state_ == LeaseState::granted) {
         // Wake up in time to renew the lease before the guard stops the program. After a timing
         // change, that may be less than a heartbeat away.

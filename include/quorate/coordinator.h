@@ -60,7 +60,7 @@ struct CoordinatorOptions {
     LogOptions log = {};
     RealTime real_time = {};
     bool autoreply = MemberOptions{}.autoreply;
-    Duration component_timeout = MemberOptions{}.component_timeout;
+    std::optional<Duration> component_timeout = {};
     bool keeps_lease = MemberOptions{}.keeps_lease;
     bool drop_stale_leader_messages = MemberOptions{}.drop_stale_leader_messages;
     bool keep_state_on_reset = MemberOptions{}.keep_state_on_reset;
@@ -70,10 +70,12 @@ struct CoordinatorOptions {
     bool auto_repair = MemberOptions{}.auto_repair;
     std::size_t mailbox_bytes = MemberOptions{}.mailbox_bytes;
     /// A durable group that is joined without MemberOptions keeps its data in the subdirectory TYPE.INSTANCE of this
-    /// directory. Both are created if they are missing. Volatile groups ignore it.
+    /// directory. Both are created if they are missing. Joining a volatile group is then refused, because it would store
+    /// nothing, unless the group is leaderless or is joined with MemberOptions.
     std::string data_dir = {};
     bool registry_needs_key = MemberOptions{}.registry_needs_key;
     bool tie_breaker = MemberOptions{}.tie_breaker;
+    std::string application = {};
 
     /// The same, as join_group() takes it. The result has no `data_dir`, because each group needs its own.
     MemberOptions member() const;
@@ -134,7 +136,7 @@ public:
                           const GroupSpec& spec = {});
     /// The same with options for this group alone, for instance a listening port of its own. They replace
     /// all of the Coordinator's options, including its keys, so start from CoordinatorOptions::member().
-    /// If they omit the keys, the call warns on standard error, and GroupStatus::keys_omitted is true.
+    /// If the Coordinator has keys, the join fails with bad_argument unless `options` has keys or Security::trust_network.
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec, const MemberOptions& options);
 
@@ -169,7 +171,7 @@ public:
     /// coordinator; the next call handles the events that their requests cause. dispatch() lets an
     /// exception from a handler pass; the other events wait. Returns how many events were handled:
     /// 0 after the timeout, when a signal interrupted the wait, when events of a pulled group wait,
-    /// and when called from a handler. It is the component's sign of life (component_timeout).
+    /// and when called from a handler. A stated component_timeout bounds the time between two calls.
     std::size_t dispatch(Duration timeout = Duration::zero());
     /// Handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
     /// readable. Groups take turns, so a backlog in one does not starve another. If `max_events` is 0,

@@ -127,8 +127,8 @@ struct Split { IncarnationId incarnation; IncarnationId other; };
 /// The event queue was full. Group::status() returns the current lease and members.
 struct EventsLost { std::uint64_t count = 0; };
 
-/// Unordered messages from that member to this one were lost on the way, although their sender was told that they were
-/// sent.
+/// Unordered messages from that member to this one were lost on the way, or dropped as a former leader's
+/// (MemberOptions::drop_stale_leader_messages), although their requests succeeded.
 struct MessagesLost { MemberId from; std::uint64_t count = 0; };
 
 /// A message to the group.
@@ -211,6 +211,8 @@ struct VoteResult {
     std::optional<Error> error = {};
     /// True if the outcome is no because too few members could still vote yes to reach VoteOptions::min_yes.
     bool min_yes_unreachable = false;
+    /// The planned members that were absent and counted as not yes. They are not part of `electorate`.
+    std::uint32_t absent = 0;
     bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };
 

@@ -74,17 +74,17 @@ using VoteCallback = std::function<void(const VoteResult&)>;
 struct VoteOptions {
     Voting kind = Voting::majority;
     Duration timeout = std::chrono::seconds(1);  ///< 1 ms to 24 h; a vote that is still open then has failed
-    /// The poll passes only with at least this many yes votes, whatever its kind. Without it, only the
-    /// members that are present when the poll opens count, so a vote can pass without evicted objectors.
-    /// The request fails with `refused` while the group has a member of version 0.1.0.
+    /// With 0, the whole group counts: each planned member that is absent counts as a voter that does not say yes
+    /// (VoteResult::absent). From 1, only the members that are present when the poll opens count, and the poll also
+    /// needs at least this many yes votes. That suits a fleet whose members come and go.
     std::uint32_t min_yes = 0;
 };
 
 struct ActionOptions {
     Voting kind = Voting::majority;
     Duration timeout = std::chrono::seconds(1);  ///< of the vote; ends before the moment
-    /// How far from the agreed moment a member may act. A member whose clock error may exceed this
-    /// votes no. A member that wakes up too late to stay within it does not act. Above 0, up to 1 h.
+    /// How far from the agreed moment a member may act. A member whose clock error may exceed this votes no.
+    /// A member that wakes up or dispatches too late to stay within it gets ActionMissed. Above 0, up to 1 h.
     Duration tolerance = std::chrono::milliseconds(100);
     /// The action must be decided this long before the moment, and can be called off until then. 0:
     /// a heartbeat.
@@ -152,7 +152,7 @@ public:
     /// Repeats a send_ordered() that ended as unknown_outcome. The message is applied once, whether
     /// or not the first attempt succeeded. Done: committed, at RequestDone::index, which may be that
     /// of the first attempt. The last 1,024 such requests are kept, up to 16 MiB together, for 30 s
-    /// and as long as their incarnation lasts. A send_ordered_as_leader() is repeated as such.
+    /// and as long as their incarnation lasts. A send_ordered_as_leader() is repeated only in its own term.
     /// Further errors: too_late (the request is no longer kept), not_leader.
     ///
     ///   if (done.error && done.error->code == ErrorCode::unknown_outcome) feeder.retry(done.request);
@@ -168,9 +168,7 @@ public:
         return send_to_leader(detail::for_request(bytes), std::move(done));
     }
 
-    /// To one member. If `to` is none: to the sender of the last direct message that was dispatched
-    /// here. Done: handed to its link. Further error: unknown_member.
-    /// Beware that `ids[name]` on a map yields such a null id for an absent member: use find().
+    /// To one member. Done: handed to its link. Further error: unknown_member, also for a null id.
     Request send_to_member(MemberId to, Payload data, Completion done = {});
     Request send_to_member(MemberId to, std::string text, Completion done = {}) {
         return send_to_member(to, detail::for_request(std::move(text)), std::move(done));
@@ -178,6 +176,17 @@ public:
     template <ByteView Bytes>
     Request send_to_member(MemberId to, const Bytes& bytes, Completion done = {}) {
         return send_to_member(to, detail::for_request(bytes), std::move(done));
+    }
+
+    /// Like send_to_member(), to the sender of the MessageToLeader or MessageToMember that was dispatched last.
+    /// Further error: unknown_member, if there was none or its sender has left.
+    Request reply(Payload data, Completion done = {});
+    Request reply(std::string text, Completion done = {}) {
+        return reply(detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request reply(const Bytes& bytes, Completion done = {}) {
+        return reply(detail::for_request(bytes), std::move(done));
     }
 
     /// Asks one member. Done: its answer is in RequestDone::data. Further errors: timeout (no answer
@@ -241,7 +250,6 @@ public:
 
     /// Asks all members that have a vote, this one included, about `topic` (up to 64 KiB). Done:
     /// the poll is open, and its id in RequestDone::poll. The outcome comes as VoteResult.
-    /// Only the members that are present count: see VoteOptions::min_yes.
     Request request_vote(std::string topic, VoteOptions options = {}, Completion done = {});
     template <ByteView Topic>
     Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {},
@@ -293,7 +301,7 @@ public:
     /// It needs no time service: if the wall clocks are unfit, the action runs on the group clock, and its
     /// events show times on the requester's clock.
     ///
-    ///   feeder.request_action_in("close breaker 7", 500ms, {.timeout = 300ms, .min_yes = 4});
+    ///   feeder.request_action_in("close breaker 7", 500ms, {.timeout = 300ms});
     Request request_action_in(std::string topic, Duration delay, ActionOptions options = {},
                               Completion done = {});
     template <ByteView Topic>
@@ -431,6 +439,8 @@ public:
     /// lease against the clock at each call. Lock-free. A new leader commits at once, but gets the
     /// lease only when the former leader's must have ended: at most election_min later. True holds
     /// for this moment, not for the next: where a late act does harm, pass fencing_token() along.
+    /// The lease comes with the data: the result is false until dispatch() has brought the component's replicas and
+    /// mirrors, and the registry if the component has read it, up to all that former leaders wrote.
     bool am_leader() const;
     /// Returns the token of this member's lease while am_leader() is true, and nothing otherwise.
     /// Lock-free. Send it with each command, so that the receiver can reject a former leader.

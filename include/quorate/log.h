@@ -1,4 +1,4 @@
-// A group's log: what its worker tells the people who run it, line by line. Off by default.
+// A group's log: what its worker reports to the operator, line by line. By default, warnings and errors go to standard error.
 //
 //   auto levels = quorate::parse_log_levels("raft=debug,net=info");
 //   if (!levels) return report(levels.error());
@@ -51,7 +51,9 @@ using LogSink = std::function<void(const LogLine&)>;
 using LogLevels = std::array<LogLevel, log_modules>;
 
 struct LogOptions {
-    LogLevels levels{};  ///< all off
+    /// The level of each module. LogLevel::off silences a module.
+    LogLevels levels = {LogLevel::warning, LogLevel::warning, LogLevel::warning, LogLevel::warning};
+    /// Empty: standard error. If that is blocked or closed, lines are dropped and the member keeps running.
     LogSink sink = {};
 
     bool wants(LogModule module, LogLevel level) const {

@@ -4,7 +4,7 @@
 //   quorate::Mirror mirror{plant, "pid", sizeof state};
 //
 //   // In each cycle, on every member:
-//   if (const auto token = plant.fencing_token(); token && mirror.is_current()) {
+//   if (const auto token = plant.fencing_token()) {
 //       const auto block = mirror.read(std::as_writable_bytes(std::span(&state, 1)));
 //       if (!block || block->size != sizeof state || block->age > 1s) state = cold_start();
 //       drive(step(state), *token);
@@ -42,6 +42,13 @@ struct MirrorInfo {
     Duration age{};
 };
 
+/// Options of one member's Mirror.
+struct MirrorOptions {
+    /// If true, this member holds the lease only while Mirror::is_current() is true, so the lease holder always
+    /// continues from the newest block. Creating the mirror makes Group::am_leader() false until then.
+    bool required_for_lease = true;
+};
+
 /// This member's copy of a named block of application state, which the lease holder publishes. The
 /// block is sent only to members that have created a Mirror with the same name.
 ///
@@ -52,7 +59,7 @@ class Mirror {
 public:
     /// Reserves memory for blocks of up to `capacity` bytes (1 to max_mirror_bytes). `name` must consist of
     /// 1 to 64 letters, digits, '_' or '-'. If an argument is invalid, problem() returns the reason.
-    Mirror(Group& group, std::string name, std::size_t capacity);
+    Mirror(Group& group, std::string name, std::size_t capacity, MirrorOptions options = {});
     Mirror(Mirror&&) noexcept;
     Mirror& operator=(Mirror&&) noexcept;
     ~Mirror();
@@ -77,9 +84,8 @@ public:
     ///   for their blocks. That takes one round trip. In a group of over 16 members, a follower
     ///   first waits for the result of the leader's query, to limit traffic.
     ///
-    /// To act on the block as the lease holder, call Group::fencing_token() first and is_current()
-    /// second. In the opposite order, another member could publish a newer block and pass you the
-    /// lease between the two calls. Both checks would succeed, but your block would be outdated.
+    /// The lease implies a current mirror. Without MirrorOptions::required_for_lease, call Group::fencing_token()
+    /// first and is_current() second, because the lease could arrive between two calls in the opposite order.
     bool is_current() const;
 
     /// Returns the reason why this Mirror cannot work, or nullopt if it can:

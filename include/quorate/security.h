@@ -39,6 +39,8 @@ struct Security {
     /// Whoever is let in can try a million tokens a second, so it should be one that save_token()
     /// has made; a SecurityNotice tells of one that is easily guessed.
     std::string token = {};
+    /// States that this member runs without keys on purpose, because every host that reaches it is trusted.
+    bool trust_network = false;
 
     bool enabled() const { return !secret_key.empty(); }  ///< whether connections are encrypted
     bool operator==(const Security&) const = default;

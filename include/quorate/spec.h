@@ -93,7 +93,7 @@ struct GroupSpec {
     bool durable = false;
     /// Lets one of two members continue without the other: after the other has stopped cleanly, or after
     /// Group::continue_alone(). Requires size 2, and excludes witnesses and tie-breakers. A founding needs both members.
-    /// A volatile pair keeps its state as with MemberOptions::keep_state_on_reset. A pair cannot be resized.
+    /// A volatile pair keeps its state whatever MemberOptions::keep_state_on_reset is. A pair cannot be resized.
     bool pair = false;
     bool operator==(const GroupSpec&) const = default;
 
@@ -155,7 +155,7 @@ struct MemberOptions {
     std::size_t open_polls = 1024;        ///< votes and actions open at once while this member leads, 1 to 1024
     std::size_t peers = 4096;             ///< how many members and strangers are remembered, 16 to 65,536
     Security security = {};               ///< keys and token; without a secret key nothing is encrypted
-    LogOptions log = {};                  ///< what the worker logs, and where to; off
+    LogOptions log = {};                  ///< by default, warnings and errors go to standard error
     RealTime real_time = {};              ///< how the group's threads are scheduled
     /// Answers each question of another member at once, with an empty answer: the component gets the
     /// question, but need not answer.
@@ -170,12 +170,13 @@ struct MemberOptions {
     /// While this member leads: how long a container stays in the registry after the last of its children has gone.
     /// At most 24 h.
     Duration container_grace = {};
-    /// A component that has not called Coordinator::dispatch() for so long counts as hung: its member gives
-    /// the lease up, hands leadership on, and takes no lease until the next call. Waiting inside of
-    /// dispatch() counts as life. A component that polls a descriptor, or pulls its events, calls
-    /// dispatch() that often all the same. At most 24 h; 0: never.
-    /// A hung component also loses its registry locks, and queues for them again when it resumes.
-    Duration component_timeout = {};
+    /// How long the component may be silent before it counts as hung.
+    /// - Not stated: a leader that has been silent for 10 s hands the lease over, but only to a member whose component
+    ///   was alive throughout. Any call is a sign of life, and so is waiting on a descriptor. It keeps its locks.
+    /// - Up to 24 h: the component must call Coordinator::dispatch() that often, or wait inside it. Otherwise its member
+    ///   gives up the lease and its registry locks, and takes neither until the next call.
+    /// - 0: the component never counts as hung.
+    std::optional<Duration> component_timeout = {};
     /// For a component that needs time to stop acting. No other member gets the lease before the last
     /// GroupStatus::lease_until, unless this component resigns, leaves or reports that it is not ready. So LeaseChanged
     /// warns of a hand-over, and Group::resign() lets it go on.
@@ -187,14 +188,14 @@ struct MemberOptions {
     /// already holds is renewed until the component calls Group::resign(), and GroupStatus::successor names the
     /// waiting member. No new lease begins while there is a successor. Requires keeps_lease.
     bool waits_for_resign = false;
-    /// Drops a message that its sender sent as the leader if this member already knows of a later term. It covers
-    /// send(), send_to_member(), publish() and ask(), but neither answers nor ordered messages. Each dropped message
-    /// counts as DropCause::stale_leader, and causes no MessagesLost. Set it on the receivers.
-    bool drop_stale_leader_messages = false;
+    /// Drops a former leader's message that arrives after this member knows of another leader in a later term, or that
+    /// would be dispatched after a message of that successor. It covers send(), send_to_member(), publish() and ask(),
+    /// but neither answers nor ordered messages. MessagesLost reports the dropped messages. It acts on the receiver.
+    bool drop_stale_leader_messages = true;
     /// Carries the registry and the state machines of a volatile group into its next incarnation even if a majority of
-    /// the voters is known to have crashed. Recent writes may be missing (GroupReset::carries_state). Set it on every
-    /// full member. It has no effect in a durable group, or if the others found without reaching this member.
-    bool keep_state_on_reset = false;
+    /// the voters has crashed. Recent writes may be missing, which GroupReset::carries_state and a warning report.
+    /// It has no effect in a durable group, or if the others found without reaching this member.
+    bool keep_state_on_reset = true;
     /// This member's endpoints on up to three further networks. Peers use all networks at once, so the failure of one
     /// interrupts nothing. `advertise` remains the member's identity. Requires a wildcard address in `listen`.
     std::vector<std::string> also_advertise = {};
@@ -209,13 +210,16 @@ struct MemberOptions {
     bool auto_repair = false;
     /// Bounds the data and topics of the events that wait for dispatch(), up to 64 GiB. Unreplicated messages may take
     /// three quarters of it. One such message and one other event always fit. 0: only mailbox_events applies.
-    std::size_t mailbox_bytes = 0;
+    std::size_t mailbox_bytes = 256 << 20;
     /// Without keys, this member refuses an Inspector's reads and changes of the registry. With keys, this has no effect.
     bool registry_needs_key = false;
     /// For the third machine beside two controllers. This member has a seat and the data, but never holds the lease,
     /// and takes no part in polls and timed actions. Requires Role::member, and takes one of its 16 properties. The group
     /// adopts protocol level 7 once all voters are present and support it. Until then, this member is in the electorate.
     bool tie_breaker = false;
+    /// Keeps apart applications that use the same group name on one network: members with two different nonempty
+    /// values ignore each other. Up to 64 printable characters.
+    std::string application = {};
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

@@ -108,10 +108,10 @@ struct ReplicatedOptions {
     /// of all full members. A nonzero value is refused while any member runs Quorate
     /// 0.1.0. Once a nonzero value is in use, members that run 0.1.0 cannot join.
     std::uint32_t version = 0;
-    /// If true, this member holds the lease only while Replicated::is_current() is true. A leader
-    /// whose replica is not current transfers leadership to a member that can hold the lease. The
-    /// rule applies only once the replica exists, so create the replica before you use the lease.
-    bool required_for_lease = false;
+    /// If true, this member holds the lease only while the replica is current and has applied all commands of former
+    /// leaders. Creating the replica makes Group::am_leader() false until then. A leader whose replica has a fault
+    /// transfers leadership to a member that can hold the lease. Use false for a state that the leader does not act on.
+    bool required_for_lease = true;
     /// The oldest `version` to which this machine may fall back, or 0 for none. Until
     /// Replicated::confirm_update(), the group acts as if a replica of that version were only absent:
     /// common_version() stays there, and the group keeps the snapshot that it can read. It has no effect if
@@ -161,7 +161,7 @@ public:
     }
     /// Like submit(), for commands that only the leader may submit. A member that does not lead is
     /// refused with not_leader, where submit() would forward the command. A former leader's command
-    /// is thus never applied after a command of its successor. retry() repeats it as such.
+    /// is thus never applied after a command of its successor. retry() repeats it only in the same term.
     Request submit_as_leader(std::string command, Completion done = {});
     template <ByteView Bytes>
     Request submit_as_leader(const Bytes& command, Completion done = {}) {
@@ -179,9 +179,8 @@ public:
     /// Deletes the machine's snapshot and commands from the group. Fails with `refused` while any
     /// member runs Quorate 0.1.0.
     ///
-    /// All replicas of the machine report `lost` and stop. Their members can still hold the lease,
-    /// even with ReplicatedOptions::required_for_lease. Once the request has completed, a new
-    /// Replicated of the same name starts a new machine.
+    /// All replicas of the machine report `lost` and stop. Their members can still hold the lease.
+    /// Once the request has completed, a new Replicated of the same name starts a new machine.
     Request remove(Completion done = {});
 
     /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and

@@ -143,10 +143,10 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
                                                   base::in_milliseconds(options.container_grace) +
                                                   " ms) must be 0 to 24 h"};
     }
-    if (options.component_timeout < Duration::zero() ||
-        options.component_timeout > std::chrono::hours(24)) {
+    if (const Duration timeout = options.component_timeout.value_or(Duration::zero());
+        timeout < Duration::zero() || timeout > std::chrono::hours(24)) {
         return Error{ErrorCode::bad_argument, "component_timeout (" +
-                                                  base::in_milliseconds(options.component_timeout) +
+                                                  base::in_milliseconds(timeout) +
                                                   " ms) must be 0 to 24 h"};
     }
     if (options.clock_error && options.clock == ActionClock::group) {

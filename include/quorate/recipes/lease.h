@@ -9,7 +9,7 @@
 //
 // Within one incarnation of the group, a lease never becomes free before the holder's latest Lease
 // expires, even if the wall clocks are changed. The holder measures the lease from the time of its
-// request. The group's leader measures it from the grant, and adds 1% to allow for clock drift.
+// request. The group's leader measures it from the grant, and adds its MemberOptions::clock_drift.
 // Both use clocks that cannot be set. A new leader restarts the timer. A lease that is not renewed
 // may therefore become free late, by up to its length for each change of leader.
 //

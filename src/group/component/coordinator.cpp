@@ -126,7 +126,8 @@ MemberOptions CoordinatorOptions::member() const {
             .auto_repair = auto_repair,
             .mailbox_bytes = mailbox_bytes,
             .registry_needs_key = registry_needs_key,
-            .tie_breaker = tie_breaker};
+            .tie_breaker = tie_breaker,
+            .application = application};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)

@@ -257,13 +257,20 @@ Request Group::send_to_leader(Payload data, Completion done) {
 }
 
 Request Group::send_to_member(MemberId to, Payload data, Completion done) {
-    if (!to) to = impl().last_direct_from();
     if (!to) {
-        return Error{
-            ErrorCode::unknown_member,
-            "no recipient was given, and there is no direct message to reply to: pass a member id"};
+        return Error{ErrorCode::unknown_member,
+                     "cannot send to a null member id: pass an id from members(), or use reply()"};
     }
     return impl().issue(io::SendToMember{0, to, std::move(data)}, std::move(done));
+}
+
+Request Group::reply(Payload data, Completion done) {
+    const MemberId to = impl().last_direct_from();
+    if (!to) {
+        return Error{ErrorCode::unknown_member,
+                     "cannot reply, because no direct message has been dispatched"};
+    }
+    return send_to_member(to, std::move(data), std::move(done));
 }
 
 Request Group::ask(MemberId member, Payload question, Duration timeout, Completion done) {

@@ -93,7 +93,7 @@ private:
     io::Mutex publish_mutex_;
 };
 
-Mirror::Mirror(Group& group, std::string name, std::size_t capacity)
+Mirror::Mirror(Group& group, std::string name, std::size_t capacity, MirrorOptions)
     : impl_(std::make_unique<Impl>(group.impl(), name, capacity)) {}
 Mirror::Mirror(Mirror&&) noexcept = default;
 Mirror& Mirror::operator=(Mirror&&) noexcept = default;

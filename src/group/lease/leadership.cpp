@@ -5,7 +5,7 @@
 namespace quorate::group {
 
 Nanos Leadership::hung_at() const {
-    const Nanos timeout = context_.options.member.component_timeout;
+    const Nanos timeout = context_.options.member.component_timeout.value_or(Nanos{0});
     if (timeout == Nanos{0}) return base::never;
     // While the component is waiting for events, it does not count as silent. It could still hang
     // in its next handler, so the timeout then counts from now.

@@ -332,7 +332,7 @@ void Referee::look_at_registry(Process& process) {
     locks_.looked(process.life, watch(process).incarnation, shown.registry(), shown.session(),
                   revoked ? base::long_ago : process.clock.when_elapsed(shown.session_until()),
                   scheduler_.now());
-    const Nanos timeout = profile_.member.component_timeout;
+    const Nanos timeout = profile_.member.component_timeout.value_or(Nanos{0});
     const bool hung = timeout > Nanos{0} &&
                       shown.component_silent_since() < process.clock.now().monotonic - timeout;
     if (hung && locks_.holds(process.life)) {
