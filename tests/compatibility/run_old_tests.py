@@ -1,31 +1,36 @@
 #!/usr/bin/env python3
-"""Runs the API, kit, C and Python tests and the examples of release 0.3.0 against the working tree's library.
+"""Runs the examples, README programs and tutorial of the previous release against the working tree's library.
 
-Exits with 1 if a test fails that corrected.txt does not list, or if a listed test does not fail."""
+Exits with 1 if a test fails that CORRECTED does not list, or if a listed test does not fail."""
 
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 from xml.etree import ElementTree
 
-RELEASE = "e5af564d"
-ROOT = Path(__file__).resolve().parents[2]
+from previous_release import ROOT, VERSION, extract
+
 TREE = ROOT / "build/compatibility"
-# The tests also compile the code in the manual.
+BUILD = TREE / "build/release"
 FROM_RELEASE = ["tests", "examples", "docs", "README.md"]
-SUITES = ["api", "kit", "c", "examples", "python"]
+# The tutorial installs the library, so it needs quorate_to_install.
+TARGETS = ["quorate_to_install", "examples/all", "examples_test", "example_components_test", "readme_program", "tutorial"]
+# The folders of the release's tests that run those programs, with the options of ctest that select them.
+SUITES = {
+    "examples": [],
+    "kit": ["-E", r"_NOT_BUILT$|^KitGuide\."],  # TARGETS builds only the tests in examples/tests
+    "python": ["-R", r"^Python\.(examples|c)$"],
+    "tutorial": [],
+}
+# The tests that must fail because the changelog corrects a result: the name in ctest, and the result that it expects.
+CORRECTED: dict[str, str] = {}
 
 
 def assemble_tree() -> None:
-    """Fills TREE with the release's tests, and with links to the rest of the working tree."""
-    archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, *FROM_RELEASE], stdout=subprocess.PIPE)
-    if archive.returncode != 0:
-        sys.exit(f"cannot read commit {RELEASE}: use a clone with the whole history (git fetch --unshallow)")
-    TREE.mkdir(parents=True, exist_ok=True)
+    """Fills TREE with the release's programs and tests, and with links to the rest of the working tree."""
     for name in FROM_RELEASE:
         shutil.rmtree(TREE / name, ignore_errors=True)
-    subprocess.run(["tar", "-x", "-C", TREE], input=archive.stdout, check=True)
+    extract(TREE, *FROM_RELEASE)
     for entry in ROOT.iterdir():
         if entry.name not in (*FROM_RELEASE, "build", ".git") and not (TREE / entry.name).is_symlink():
             (TREE / entry.name).symlink_to(entry)
@@ -35,32 +40,41 @@ def failures_of(suite: str) -> set[str]:
     """Runs one folder of tests, and returns the names of those that failed."""
     report = TREE / f"build/{suite}.xml"
     report.unlink(missing_ok=True)
-    subprocess.run(["ctest", "--test-dir", TREE / "build/release/tests" / suite, "-j", "6", "--output-on-failure",
+    subprocess.run(["ctest", "--test-dir", BUILD / "tests" / suite, *SUITES[suite], "-j", "6", "--output-on-failure",
                     "--output-junit", report])
-    tests = list(ElementTree.parse(report).iter("testcase"))
+    tests = list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
     if not tests:
-        sys.exit(f"tests/{suite} of {RELEASE} has no tests in this build: run script/bootstrap")
+        sys.exit(f"tests/{suite} of {VERSION} has no tests in this build: run script/bootstrap")
     # ctest reports a program that it cannot start like a skipped test, but with another message.
     return {test.attrib["name"] for test in tests if test.get("status") == "fail" or any(
         not skip.get("message", "").startswith("SKIP_") for skip in test.iter("skipped"))}
 
 
+def readme_failures() -> set[str]:
+    """Runs the README's programs, and returns the names of those that failed."""
+    commands = {
+        "README.cpp": [str(TREE / "tests/install/run_relays.sh"), str(BUILD / "bin/readme_program")],
+        "README.python": ["env", f"PYTHONPATH={BUILD}/python", f"QUORATE={BUILD}/bin/quorate", "/usr/bin/python3", "-B",
+                          "-m", "pytest", "-q", "--tb=short", "-p", "no:cacheprovider",
+                          "test_process.py::test_the_readmes_program_completes_a_vote"],
+    }
+    return {name for name, command in commands.items()
+            if subprocess.run(command, cwd=TREE / "tests/python").returncode != 0}
+
+
 def main() -> int:
     assemble_tree()
     subprocess.run(["cmake", "--preset", "release"], cwd=TREE, check=True)
-    subprocess.run(["cmake", "--build", "--preset", "release", "--target", "quorate_to_install", "examples/all",
-                    *(f"tests/{suite}/all" for suite in SUITES)], cwd=TREE, check=True)
-    failed = set().union(*map(failures_of, SUITES))
-    lines = Path(__file__).with_name("corrected.txt").read_text().splitlines()
-    corrected = dict(line.split(" ", 1) for line in lines if line and not line.startswith("#"))
-    for name in sorted(failed | corrected.keys()):
-        if name not in corrected:
-            print(f"BROKEN: {name} passed with {RELEASE}")
+    subprocess.run(["cmake", "--build", "--preset", "release", "--target", *TARGETS], cwd=TREE, check=True)
+    failed = readme_failures().union(*map(failures_of, SUITES))
+    for name in sorted(failed | CORRECTED.keys()):
+        if name not in CORRECTED:
+            print(f"BROKEN: {name} passed with {VERSION}")
         elif name not in failed:
-            print(f"NOT FAILING: {name}: remove it from tests/compatibility/corrected.txt")
+            print(f"NOT FAILING: {name}: remove it from CORRECTED in {__file__}")
         else:
-            print(f"fails as expected: {name}, because {corrected[name]}")
-    return int(failed != corrected.keys())
+            print(f"fails as expected: {name}, because {CORRECTED[name]}")
+    return int(failed != CORRECTED.keys())
 
 
 if __name__ == "__main__":
