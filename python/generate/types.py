@@ -125,7 +125,7 @@ class Types:
             word = self.scopes[type.name].fields[0].name if value == "{}" else value.rpartition("::")[2]
             return f"{python_name(type.name)}.{word}"
         if value not in ("{}", "Duration::zero()"):
-            plain = value.replace("'", "_").replace("{", "[").replace("}", "]")
+            plain = value.replace("'", "_").replace("{", "[").replace("}", "]").replace("::", ".")
             return {"true": "True", "false": "False"}.get(plain, plain)
         if type.name == "std::array":
             element, count = type.arguments

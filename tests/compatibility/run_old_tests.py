@@ -14,7 +14,8 @@ TREE = ROOT / "build/compatibility"
 BUILD = TREE / "build/release"
 FROM_RELEASE = ["tests", "examples", "docs", "README.md"]
 # The tutorial installs the library, so it needs quorate_to_install.
-TARGETS = ["quorate_to_install", "examples/all", "examples_test", "example_components_test", "readme_program", "tutorial"]
+TARGETS = ["quorate_to_install", "examples/all", "examples_test", "example_components_test", "readme_program",
+           "tutorial"]
 # The folders of the release's tests that run those programs, with the options of ctest that select them.
 SUITES = {
     "examples": [],

@@ -45,7 +45,7 @@ class Loop:
         self._last = last
         self._jobs: deque[tuple[Callable[[], None], Future[None]]] = deque()
         self._stopping = False
-        self._longest_sleep = options.get("component_timeout", 0) / 4 or 3600.0
+        self._longest_sleep = (options.get("component_timeout") or 0) / 4 or 3600.0
         self._wakeup = open(os.eventfd(0, os.EFD_CLOEXEC), "r+b", buffering=0)  # type: ignore[attr-defined]
         self.thread = _Thread(target=self._run, name=logger.name, daemon=True)
 
