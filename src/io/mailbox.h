@@ -29,6 +29,7 @@ namespace quorate::io {
 /// The bound on revoked lock tokens while the component is hung.
 inline constexpr std::uint64_t all_locks = ~std::uint64_t{0};
 
+class DueActions;
 struct MirrorChannel;
 
 // ---- what the component asks for; `request` comes back in RequestDone ----
@@ -152,6 +153,11 @@ struct CallOffAction {
     RequestId request = 0;
     PollId poll;
 };
+/// The time in which a handler may perform a timed action (Moment::elapsed).
+struct DispatchWindow {
+    base::Nanos due_at{};
+    base::Nanos until{};
+};
 /// Not the component's: what the alarm found when it woke up.
 struct ActionWoke {
     RequestId request = 0;  ///< none
@@ -163,15 +169,25 @@ struct ActionWoke {
         clock_lost,
         no_thread,  ///< told at once: nothing would have woken up for it
     } found = Found::in_time;
+    /// Set if the alarm woke up in time and no actuator ran, so that the handler has yet to act.
+    std::optional<DispatchWindow> window = {};
 
     /// Whether it may still be done, `late` as it is, by a clock with that error (nothing: it is
     /// lost).
     static Found judge(base::Nanos late, std::optional<base::Nanos> error, base::Nanos tolerance) {
         if (!error || *error > tolerance) return Found::clock_lost;
+        return late > max_lateness(*error, tolerance) ? Found::late : Found::in_time;
+    }
+    /// Returns the window of an action that judge() has found in time at `now` (Moment::elapsed).
+    static DispatchWindow window_at(base::Nanos now, base::Nanos late, base::Nanos error,
+                                    base::Nanos tolerance) {
+        return {now - late, now - late + max_lateness(error, tolerance)};
+    }
+    static base::Nanos max_lateness(base::Nanos error, base::Nanos tolerance) {
         // Lateness and clock error add up. Ordinary wake-up latency is exempt, so that a member
         // whose error bound is close to the tolerance can still act.
         const base::Nanos latency = std::min<base::Nanos>(tolerance, std::chrono::milliseconds(1));
-        return late > std::max(tolerance - *error, latency) ? Found::late : Found::in_time;
+        return std::max(tolerance - error, latency);
     }
 };
 /// Group::resize(); in the log: consensus::Resize.
@@ -231,6 +247,9 @@ public:
     }
     /// Returns false if `event` does not fit now (EventBudget).
     virtual bool has_room_for(const Event& /*event*/) const { return true; }
+    /// Returns the table that the component consults when it dispatches an ActionDue, or null if it
+    /// consults none.
+    virtual DueActions* due_actions() { return nullptr; }
     /// When the component last gave a sign of life (CLOCK_MONOTONIC); base::never while it waits
     /// for events.
     virtual base::Nanos component_silent_since() const { return base::never; }

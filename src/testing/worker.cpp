@@ -165,7 +165,8 @@ sim::SimAlarm::Hooks Worker::alarm_hooks() {
 }
 
 void Worker::run_action(const io::AlarmSetting& setting, const io::ActionWoke& woke) {
-    inputs_.commands.emplace_back(woke);
+    auto& report = std::get<io::ActionWoke>(inputs_.commands.emplace_back(woke));
+    if (component_.actuator.is_set()) report.window.reset();
     wake();
     if (woke.found != io::ActionWoke::Found::in_time) return;
     const ScopedValue running(process_.running_actuators, process_.running_actuators + 1);

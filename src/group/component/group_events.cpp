@@ -207,6 +207,10 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
             }
         } else if (const auto* result = std::get_if<VoteResult>(&event)) {
             if (result->request != 0) taken.on_result = take_vote_callback(result->request);
+        } else if (const auto* due = std::get_if<ActionDue>(&event)) {
+            if (auto missed = thread_->mailbox().due_actions()->dispatch(*due, clock_.elapsed()))
+                taken.replaced.emplace(std::move(*missed));
+            wake_worker();  // It records the outcome.
         } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
             std::lock_guard lock(mutex_);
             last_direct_from_ = message->from;

@@ -327,6 +327,7 @@ struct GroupLoop::Impl::Commands {
 /// limit of bytes (core/copy_budget.h). Appends the remaining commands to the backlog, except
 /// ActionWoke, which is always handled at once.
 void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
+    armed_actions_.record_dispatches();
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (std::size_t next = 0; next < commands.size();) {
         const bool may_send_run = next + 1 < commands.size() && came_in_ && !finished_ &&

@@ -99,7 +99,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                         questions_.arrived(from, message);
                     }
                 }),
-      armed_actions_(context_, action_clocks_, alarm, poll_recorder_),
+      armed_actions_(context_, action_clocks_, alarm, poll_recorder_, mailbox.due_actions()),
       timekeeper_(context_, group_, group_clock_, mailbox,
                   [this] { armed_actions_.follow(group_clock_); }),
       client_proxy_(

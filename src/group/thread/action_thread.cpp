@@ -53,11 +53,18 @@ void Actuator::set(Act act) {
     act_.swap(fresh);
 }
 
-void Actuator::run(const ActionDue& due) const {
+bool Actuator::is_set() const {
+    std::lock_guard lock(mutex_);
+    return act_ && *act_;
+}
+
+bool Actuator::run(const ActionDue& due) const {
     std::unique_lock lock(mutex_);
     const std::shared_ptr<const Act> act = act_;
     lock.unlock();
-    if (act && *act) (*act)(due);
+    if (!act || !*act) return false;
+    (*act)(due);
+    return true;
 }
 
 ActionThread::ActionThread(const ClockSources& clocks, ThreadOptions scheduling,
@@ -193,8 +200,10 @@ void ActionThread::wake_up_for(Action& action) {
     if (claimed_.exchange(true)) return;  // cancelled during the sleep
     const auto found = io::ActionWoke::judge(actual - setting.at, error, setting.tolerance);
     action.due.actual = actual + setting.origin;
-    if (found == io::ActionWoke::Found::in_time) actuator_.run(action.due);
     action.report = {0, setting.poll, actual, found};
+    if (found != io::ActionWoke::Found::in_time || actuator_.run(action.due)) return;
+    action.report->window = io::ActionWoke::window_at(clocks_.host.elapsed(), actual - setting.at,
+                                                      *error, setting.tolerance);
 }
 
 }  // namespace quorate::group

@@ -32,8 +32,10 @@ class Actuator {
 public:
     using Act = std::function<void(const ActionDue&)>;
     void set(Act act);
-    /// Calls the current function, if any, without holding the lock.
-    void run(const ActionDue& due) const;
+    bool is_set() const;
+    /// Calls the current function, if any, without holding the lock. Returns false if there is
+    /// none.
+    bool run(const ActionDue& due) const;
 
 private:
     mutable io::Mutex mutex_;

@@ -30,6 +30,7 @@
 #include "group/thread/published.h"
 #include "group/thread/system_clock.h"
 #include "group/thread/wake_up.h"
+#include "io/due_actions.h"
 #include "io/event_budget.h"
 #include "io/inputs.h"
 #include "io/mailbox.h"
@@ -65,6 +66,8 @@ public:
     static constexpr std::size_t all_events = std::numeric_limits<std::size_t>::max();
     /// An event that was collected has been handled: its place is free again.
     void taken(const Event& event);
+
+    io::DueActions* due_actions() override { return &due_actions_; }
 
     // ---- the worker's side: one thread ----
     bool accept(Event& event) override;
@@ -151,6 +154,7 @@ private:
     WakeFlag& events_wait_;
     Published& published_;
     io::Clock& clock_;
+    io::DueActions due_actions_;
 
     // The component's:
     std::vector<QueuedRequest> requests_;  ///< in turn: each has a place until the worker takes it

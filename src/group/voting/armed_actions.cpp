@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "group/voting/poll_audit_log.h"
+#include "io/due_actions.h"
 #include "io/machine_refusals.h"
 
 namespace quorate::group {
@@ -102,11 +103,22 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
            opened_before_start_.contains(action.poll);
 }
 
-void ArmedActions::miss(const consensus::Action& action, const std::string& why,
-                        std::optional<Nanos> lateness) {
+void ArmedActions::record_done(const consensus::Action& action, Nanos lateness) {
+    context_.measurements.values().actions.lateness.add(lateness);
+    recorder_.record_outcome(action, ActionFate::done, lateness);
+    PollAuditLog(context_).performed(action, lateness);
+}
+
+void ArmedActions::record_missed(const consensus::Action& action, const std::string& why,
+                                 std::optional<Nanos> lateness) {
     recorder_.record_outcome(action, ActionFate::missed, lateness, why);
     PollAuditLog(context_).missed(action, why);
     ++context_.measurements.values().actions.missed;
+}
+
+void ArmedActions::miss(const consensus::Action& action, const std::string& why,
+                        std::optional<Nanos> lateness) {
+    record_missed(action, why, lateness);
     settled_.report(ActionMissed{action.poll, action.topic.str(), action.terms.shown_at(), why});
 }
 
@@ -115,21 +127,46 @@ void ArmedActions::report_cancelled(PollId poll, const Payload& topic, Nanos at)
     settled_.report(ActionCancelled{poll, topic.str(), at});
 }
 
+void ArmedActions::post_due(consensus::Action action, const io::ActionWoke& woke) {
+    const Nanos lateness = woke.actual - action.terms.at;
+    ActionDue due{action.poll, action.topic.str(), action.terms.shown_at(),
+                  woke.actual + action.terms.origin};
+    if (!woke.window || due_actions_ == nullptr) {
+        record_done(action, lateness);
+        return context_.outbox.post(std::move(due));
+    }
+    due_actions_->add(action.poll, *woke.window);
+    const std::uint64_t lost_before = context_.outbox.lost();
+    context_.outbox.post(std::move(due));
+    if (context_.outbox.lost() == lost_before)
+        return undispatched_.push_back({std::move(action), lateness});
+    due_actions_->remove(action.poll);
+    record_missed(action, "the component's event queue was full", lateness);
+}
+
+void ArmedActions::record_dispatches() {
+    std::erase_if(undispatched_, [this](const Undispatched& each) {
+        const auto outcome = due_actions_->settle(each.action.poll, context_.time.elapsed);
+        if (outcome == io::DueActions::Outcome::in_time) record_done(each.action, each.lateness);
+        if (outcome == io::DueActions::Outcome::late) {
+            record_missed(each.action,
+                          "the component did not dispatch the action within its tolerance",
+                          each.lateness);
+        }
+        return outcome.has_value();
+    });
+}
+
 void ArmedActions::woke(const io::ActionWoke& woke) {
-    const auto armed = armed_.extract(woke.poll);
+    auto armed = armed_.extract(woke.poll);
     if (armed.empty()) return;  // the action was cancelled at the last moment
     const consensus::Action& action = armed.mapped().action;
     const Nanos lateness = woke.actual - action.terms.at;
     using Found = io::ActionWoke::Found;
     switch (woke.found) {
         case Found::in_time:
-            context_.measurements.values().actions.lateness.add(lateness);
-            recorder_.record_outcome(action, ActionFate::done, lateness);
-            PollAuditLog(context_).performed(action, lateness);
             if (!armed.mapped().is_imminent) settled_.changed();
-            context_.outbox.post(ActionDue{action.poll, action.topic.str(), action.terms.shown_at(),
-                                           woke.actual + action.terms.origin});
-            return;
+            return post_due(std::move(armed.mapped().action), woke);
         case Found::late:
             return miss(action,
                         "this member woke up " + std::to_string(lateness.count() / 1000) +

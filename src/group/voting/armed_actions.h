@@ -34,8 +34,12 @@ namespace quorate::group {
 class ArmedActions {
 public:
     ArmedActions(Context& context, const ActionClocks& clocks, io::Alarm& alarm,
-                 RecentPolls& recorder)
-        : context_(context), clocks_(clocks), alarm_(alarm), recorder_(recorder) {}
+                 RecentPolls& recorder, io::DueActions* due_actions = nullptr)
+        : context_(context),
+          clocks_(clocks),
+          alarm_(alarm),
+          recorder_(recorder),
+          due_actions_(due_actions) {}
 
     /// Sets the alarm for `action` if this member is in its electorate. If the action needs the
     /// group time and that is still unknown, follow() sets the alarm later. Reports the action as
@@ -57,6 +61,9 @@ public:
         request_clocks_.opened(poll, machine, context_.time);
     }
     void woke(const io::ActionWoke& woke);
+    /// Records the outcome of each due action that the component has dispatched by now, or can no
+    /// longer dispatch in time. Call it in every loop iteration.
+    void record_dispatches();
     /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
     /// or if its alarm has already fired, in which case woke() reports it.
     void cancel(PollId poll);
@@ -116,12 +123,21 @@ private:
         /// restart does not arm it again (see find_imminent()).
         bool is_imminent = false;
     };
+    /// An action whose ActionDue was posted although no actuator has run.
+    struct Undispatched {
+        consensus::Action action;
+        Nanos lateness{};  ///< of the alarm
+    };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;
 
     void arm(const consensus::Action& action, bool is_stored);
     bool doubts_own_clock(const consensus::ActionTerms& terms) const;
     void miss(const consensus::Action& action, const std::string& why,
               std::optional<Nanos> lateness = {});
+    void post_due(consensus::Action action, const io::ActionWoke& woke);
+    void record_done(const consensus::Action& action, Nanos lateness);
+    void record_missed(const consensus::Action& action, const std::string& why,
+                       std::optional<Nanos> lateness);
     /// Cancels the action's alarm, if it is set. Returns false if the alarm has already fired, in
     /// which case woke() will report the action.
     bool cancel_alarm(const Entry& armed);
@@ -135,6 +151,7 @@ private:
     const ActionClocks& clocks_;
     io::Alarm& alarm_;
     RecentPolls& recorder_;
+    io::DueActions* const due_actions_;
     Nanos acted_before_ = base::long_ago;
     std::optional<std::vector<PollId>> settled_before_;
     RequestClocks request_clocks_;
@@ -144,6 +161,7 @@ private:
     bool clock_is_new_ = false;
     std::set<PollId> opened_before_start_;
     base::RecyclingMap<PollId, Armed> armed_;
+    base::RecyclingVector<Undispatched> undispatched_;
 };
 
 }  // namespace quorate::group

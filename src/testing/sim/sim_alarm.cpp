@@ -38,9 +38,12 @@ void SimAlarm::look(PollId poll) {
     if (hooks_.stopped()) return look_later(poll, scheduler_.now() + 1ms);
     if (actual < setting.at) return look_later(poll, when(setting));
     settings_->erase(poll);
-    const auto found =
-        io::ActionWoke::judge(actual - setting.at, hooks_.error(setting), setting.tolerance);
-    hooks_.woke(setting, {0, poll, actual, found});
+    const Nanos late = actual - setting.at;
+    const std::optional<Nanos> error = hooks_.error(setting);
+    io::ActionWoke woke{0, poll, actual, io::ActionWoke::judge(late, error, setting.tolerance)};
+    if (woke.found == io::ActionWoke::Found::in_time)
+        woke.window = io::ActionWoke::window_at(clock_.elapsed(), late, *error, setting.tolerance);
+    hooks_.woke(setting, woke);
 }
 
 }  // namespace quorate::sim

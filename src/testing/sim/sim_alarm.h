@@ -19,6 +19,7 @@ public:
     /// What its owner does for it.
     struct Hooks {
         std::function<bool()> stopped;  ///< the process does not run now
+        /// Must clear ActionWoke::window if it runs an actuator.
         std::function<void(const io::AlarmSetting&, const io::ActionWoke&)> woke;
         std::function<Nanos(const io::AlarmSetting&)> time;  ///< what that clock shows
         std::function<std::optional<Nanos>(const io::AlarmSetting&)> error;
