@@ -10,7 +10,8 @@ void add_security_options(po::options_description& described) {
     described.add_options()
         ("key", none(), "file with this member's secret key (see quorate keygen); enables encryption, and requires --authorized-keys")
         ("authorized-keys", none(), "directory with the public keys (*.pub) of the authorized peers; those in its subdirectory readers may only query")
-        ("token-file", none(), "file whose first line is the token that the whole deployment shares; requires --key");
+        ("token-file", none(), "file whose first line is the token that the whole deployment shares; requires --key")
+        ("trust-network", po::bool_switch(), "state that running without keys is intended, because every host on the network is trusted");
     // clang-format on
 }
 
@@ -30,6 +31,8 @@ std::optional<std::string> load_security(const po::variables_map& values, Securi
         if (!token) return token.error().message;
         security.token = *token;
     }
+    security.trust_network =
+        values.count("trust-network") > 0 && values["trust-network"].as<bool>();
     if (const auto problem = find_problem(security)) return problem->message;
     return std::nullopt;
 }

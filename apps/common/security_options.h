@@ -9,7 +9,7 @@
 
 namespace quorate::apps {
 
-/// Describes --key, --authorized-keys and --token-file.
+/// Describes --key, --authorized-keys, --token-file and --trust-network.
 void add_security_options(boost::program_options::options_description& described);
 
 /// Loads what they name. What is wrong with them, as a sentence that names the option or the file;

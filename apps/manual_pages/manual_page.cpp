@@ -61,7 +61,7 @@ std::string value_of(const po::option_description& option) {
 /// Returns the option's default as --help prints it, or an empty string if it has no default.
 std::string default_of(const po::option_description& option) {
     const std::string shown = option.format_parameter();
-    const std::size_t begin = shown.find("(=");
+    const std::size_t begin = shown.rfind("(=");
     return begin == std::string::npos ? "" : shown.substr(begin + 2, shown.size() - begin - 3);
 }
 

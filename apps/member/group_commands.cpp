@@ -25,15 +25,9 @@ void GroupSession::execute(const CommandName& name, const command::SendToLeader&
     expect(name, group_.send_to_leader(command.text));
 }
 void GroupSession::execute(const CommandName& name, const command::SendToMember& command) {
-    if (!command.to) return expect(name, group_.send_to_member(MemberId{}, command.text));
+    if (!command.to) return expect(name, group_.reply(command.text));
     const auto to = find_member(*command.to, group_.members());
     if (!to) return fail(name, to.error());
-    // The library treats the all-zero id as "the sender of the last direct message". A user who
-    // types the all-zero id does not intend that meaning, so the id is rejected.
-    if (!*to) {
-        return fail(name,
-                    {ErrorCode::unknown_member, "member " + (*to).hex() + " is not in the group"});
-    }
     expect(name, group_.send_to_member(*to, command.text));
 }
 void GroupSession::execute(const CommandName& name, const command::Ask& command) {

@@ -20,7 +20,7 @@ struct LimitOption {
 constexpr LimitOption limit_options[] = {
     {"mailbox-commands", &MemberOptions::mailbox_commands, "outstanding requests"},
     {"mailbox-events", &MemberOptions::mailbox_events, "events waiting to be printed"},
-    {"mailbox-bytes", &MemberOptions::mailbox_bytes, "bytes of those events, or 0 for none"},
+    {"mailbox-bytes", &MemberOptions::mailbox_bytes, "bytes of those events, or 0 for no limit"},
     {"message-bytes", &MemberOptions::message_bytes, "size of a message or a registry transaction"},
     {"link-messages", &MemberOptions::link_messages, "frames queued for one peer"},
     {"link-bytes", &MemberOptions::link_bytes, "bytes queued for one peer"},

@@ -36,6 +36,12 @@ MemberCommand parse_send_member(Words words) {
     return command::SendToMember{std::move(*to), std::move(*text)};
 }
 
+MemberCommand parse_reply(Words words) {
+    auto text = read_text(words);
+    if (!text) return command::Bad{no_text};
+    return command::SendToMember{std::nullopt, std::move(*text)};
+}
+
 std::optional<Voting> read_kind(std::string_view word) {
     if (word == "majority") return Voting::majority;
     if (word == "consensus") return Voting::consensus;
@@ -234,6 +240,7 @@ constexpr Command command_table[] = {
     {{"send-leader", "TEXT", "send a message to the leader"}, parse_send<command::SendToLeader>},
     {{"send-member", "MEMBER TEXT", "send to MEMBER (- is the sender of the last direct message)"},
      parse_send_member},
+    {{"reply", "TEXT", "send to the sender of the last direct message"}, parse_reply},
     {{"ask", "MEMBER TIMEOUT_MS TEXT", "send a question to one member and wait for its answer"},
      parse_ask},
     {{"answer", "QUESTION TEXT", "answer another member's question"}, parse_answer},
@@ -331,8 +338,8 @@ std::string first_word(std::string_view line) {
 }
 
 bool carries_message(std::string_view word) {
-    return word.starts_with("send") || word == "ask" || word == "answer" || word == "create" ||
-           word == "set" || word == "transaction";
+    return word.starts_with("send") || word == "reply" || word == "ask" || word == "answer" ||
+           word == "create" || word == "set" || word == "transaction";
 }
 
 }  // namespace quorate::apps

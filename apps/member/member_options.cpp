@@ -22,10 +22,14 @@ OptionGroups member_options() {
         return po::value<std::string>()->default_value(shown);
     };
     const auto none = [] { return po::value<std::string>(); };
+    const auto on_by_default = [] {
+        return po::value<bool>()->default_value(true, "true")->implicit_value(true, "true");
+    };
     // clang-format off
     all.add("Group").add_options()
         ("group", none(), "group to join, as TYPE.INSTANCE (required)")
         ("name", none(), "name that other members see, 1 to 64 characters (default: host name and process id)")
+        ("application", none(), "name of the application, up to 64 characters; members with two different names ignore each other (default: none, which matches any)")
         ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
         ("size", text("3"), "planned number of members, whether running or not, 1 to 1000; observers do not count")
         ("pair", po::bool_switch(), "let one of two members continue alone, after the other has stopped cleanly or after quorate continue-alone; implies --size 2")
@@ -34,11 +38,11 @@ OptionGroups member_options() {
     all.add("Leadership").add_options()
         ("priority", none(), "leadership priority, 0 to 255; the leader hands over to an up-to-date member with a higher priority (default: 0, or 1 for quorate run)")
         ("tie-breaker", po::bool_switch(), "for the third machine beside two controllers: a Raft voter that has the data, but never holds the lease and takes no part in polls")
-        ("drop-stale-leader-messages", po::bool_switch(), "drop unordered messages that arrive from a leader after it has been replaced")
-        ("keep-state-on-reset", po::bool_switch(), "carry the registry over to the next incarnation even if a majority has crashed; recent writes may be missing")
+        ("drop-stale-leader-messages", on_by_default(), "true: drop unordered messages that arrive from a leader after it has been replaced; false: deliver them")
+        ("keep-state-on-reset", on_by_default(), "true: carry the registry over to the next incarnation even if a majority has crashed, although recent writes may be missing; false: start empty in that case")
         ("join-only", po::bool_switch(), "join an existing group, but never found one; for spares and replacements")
         ("registry-needs-key", po::bool_switch(), "without --key, refuse all registry queries from outside the group")
-        ("component-timeout", text("0"), "give up leadership and locks after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
+        ("component-timeout", none(), "give up leadership and locks after this many ms without a line on standard input, up to 86400000; 0: never count as hung (default: hand over the lease if standard output stays blocked for 10 s)");
     all.add("Network and discovery").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
         ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: derived from --listen)")
@@ -77,7 +81,7 @@ OptionGroups member_options() {
         ("json", po::bool_switch(), "print one JSON object per line")
         ("hold", po::bool_switch(), "keep running when standard input closes")
         ("metrics", text("off"), "serve Prometheus metrics at /metrics on HOST:PORT, or off; port 0 picks a free port")
-        ("log", text("off"), "level of the log on standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
+        ("log", text("warning"), "level of the log on standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
     // clang-format on
     return all;
 }
@@ -186,8 +190,10 @@ void take_leadership(const Values& values, MemberOptions& member) {
     member.join_only = values.map["join-only"].as<bool>();
     member.registry_needs_key = values.map["registry-needs-key"].as<bool>();
     member.auto_repair = values.map["auto-repair"].as<bool>();
-    member.component_timeout =
-        std::chrono::milliseconds(number_in(values, "component-timeout", 0, 86'400'000));
+    if (values.has("component-timeout")) {
+        member.component_timeout =
+            std::chrono::milliseconds(number_in(values, "component-timeout", 0, 86'400'000));
+    }
 }
 
 void take_log(const Values& values, LogOptions& log) {
@@ -230,6 +236,7 @@ GroupOptions check_group(const Values& values, bool named = true) {
     options.member.role = role == "observer"  ? Role::observer
                           : role == "witness" ? Role::witness
                                               : Role::member;
+    if (values.has("application")) options.member.application = values.text("application");
     take_clock(values, options.member);
     take_leadership(values, options.member);
     if (named) take_group_name(values, options);

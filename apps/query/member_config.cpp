@@ -42,7 +42,8 @@ std::string add_member_config(po::variables_map& map) {
         if (!is_given && file.count(option) > 0 && !file[option].defaulted())
             map.insert_or_assign(option, file[option]);
     };
-    for (const char* option : {"group", "key", "authorized-keys", "token-file"}) copy(option);
+    for (const char* option : {"group", "key", "authorized-keys", "token-file", "trust-network"})
+        copy(option);
     if (line.has("connect")) return "";
     const bool has_seeds = line.has("seed");
     for (const char* option : {"seed", "beacon", "beacon-interface"}) copy(option);

@@ -207,7 +207,7 @@ Manual run_manual() {
             "SIGUSR1 and SIGUSR2 go to PROGRAM's main process if it handles or blocks them.\n"
             "SIGINT, SIGTERM and SIGHUP stop both PROGRAM and the member. Standard input goes\n"
             "to PROGRAM, so --component-timeout does not monitor input: it detects a hang of\n"
-            "quorate run itself, and its default, 0, means the value of --election-max-ms.\n",
+            "quorate run itself. If it is 0 or not given, --election-max-ms applies.\n",
         .options = run_options(),
         .chapters =
             {{"The environment of PROGRAM",

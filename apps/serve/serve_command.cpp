@@ -16,7 +16,6 @@
 #include "apps/member/service_manager.h"
 #include "apps/serve/ensemble_manager.h"
 #include "apps/serve/zoo_config.h"
-#include "quorate/log_to_stderr.h"
 #include "quorate/metrics_server.h"
 
 namespace quorate::apps {
@@ -215,9 +214,7 @@ int serve(const ServeArguments& given) {
                  "that reaches the port between servers can join, and then read and change all "
                  "znodes: set --key and --authorized-keys");
     }
-    if (given.log != LogLevels{}) {
-        config->serve.log = config->member.log = {given.log, log_to_stderr()};
-    }
+    config->serve.log = config->member.log = {.levels = given.log};
     const std::string metrics_address = given.metrics.value_or(config->metrics);
     std::optional<int> code;
     while (!code) code = Serving(*config, metrics_address, signals).run();
