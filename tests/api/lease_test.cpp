@@ -41,6 +41,17 @@ TEST(Lease, passes_to_another_holder_only_after_expiry_despite_leader_changes) {
     }
 }
 
+TEST(Lease, OutlastsItsHolderAtTheStatedClockDrift) {
+    Room room(3, [](CoordinatorOptions& options) { options.clock_drift = 0.05; });
+    room.cluster.elect(room[0].coordinator);
+    room.cluster.set_clock_drift(room[1].coordinator, -0.045);
+    const Result<Lease> lease = take_lease(room, room[1], {.holder = "slow", .length = 10s});
+    ASSERT_TRUE(lease);
+    const auto is_free = [&] { return room[0].group.registry().find(work).children().empty(); };
+    ASSERT_TRUE(room.cluster.run_until(is_free, 11s));
+    EXPECT_FALSE(lease->held());
+}
+
 TEST(Lease, is_granted_to_at_most_the_configured_number_of_holders) {
     Room room(2);
     const auto take = [&](const char* holder) {

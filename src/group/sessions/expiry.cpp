@@ -2,6 +2,8 @@
 
 #include <chrono>
 
+#include "base/drift.h"
+
 namespace quorate::group {
 
 namespace {
@@ -39,7 +41,9 @@ void Expiry::check_node(const std::string& path) {
     }
     const Nanos timeout = container ? Nanos(context_.options.member.container_grace)
                                     : std::chrono::milliseconds(node->expires_after_ms);
-    if (context_.now() - seen.since < timeout) return;
+    // A time to live must also have passed on its writer's clock, which may run slower.
+    const double drift = container ? 0 : context_.options.member.clock_drift;
+    if (base::shorter_than(context_.now() - seen.since, drift) < timeout) return;
     // The proposal may be lost, so every scan repeats it until the node has been removed.
     propose_(consensus::Expire{path, node->changed_at, node->children_at});
 }

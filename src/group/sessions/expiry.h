@@ -1,6 +1,7 @@
 // Lets the leader remove the registry nodes that expire automatically. A container expires
 // MemberOptions::container_grace after its last child was removed. A node with a time to live
-// expires when it has no children and has not changed for that time.
+// expires when it has no children and has not changed for that time, lengthened by
+// MemberOptions::clock_drift.
 //
 // A node's timer runs on the leader's CLOCK_MONOTONIC, so a step of the wall clock cannot expire
 // the node early. The timer starts when the leader first sees the node's current version, so a new
