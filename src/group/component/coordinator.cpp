@@ -1,4 +1,3 @@
-#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -74,16 +73,12 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
     return find_problem(options);
 }
 
-/// Bypasses the log, which is off by default. Skips a full or broken pipe, which would block the
-/// caller or raise SIGPIPE.
-void warn_of_omitted_keys(const std::string& group) {
-    const std::string line =
-        "quorate: warning: group " + group +
-        " is unencrypted and admits every client, because its MemberOptions lack the "
-        "Coordinator's keys: start from `CoordinatorOptions::member()`\n";
-    pollfd ready{STDERR_FILENO, POLLOUT, 0};
-    if (poll(&ready, 1, 0) == 1 && ready.revents == POLLOUT)
-        (void)!write(STDERR_FILENO, line.data(), line.size());
+std::optional<Error> find_dropped_keys(const Security& coordinator, const Security& group) {
+    if (!coordinator.enabled() || group.enabled() || group.trust_network) return std::nullopt;
+    return Error{ErrorCode::bad_argument,
+                 "the MemberOptions lack the Coordinator's keys, so the group would be unencrypted "
+                 "and admit every client: start from CoordinatorOptions::member(), or set "
+                 "Security::trust_network in the MemberOptions"};
 }
 
 }  // namespace
@@ -173,6 +168,7 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
     if (auto problem = find_problem_in_join(options_.component, type, instance, spec, member)) {
         return *problem;
     }
+    if (auto problem = find_dropped_keys(options_.security, member.security)) return *problem;
     if (const auto misuse = platform_->check_request()) return *misuse;
     const std::string name = type + "." + instance;
     const auto seed = platform_->random_seed();
@@ -196,17 +192,14 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
         case Group::Impl::Stage::outside:
             break;
     }
-    const bool keys_omitted = options_.security.enabled() && !member.security.enabled();
     auto joined = group.impl_->join({.group = name,
                                      .name = options_.component,
                                      .spec = spec,
                                      .member = member,
                                      .seed = *seed,
                                      .compaction = group::compaction_for(member),
-                                     .probe = {},
-                                     .keys_omitted = keys_omitted});
+                                     .probe = {}});
     if (!joined) return joined.error();
-    if (keys_omitted) warn_of_omitted_keys(name);
     return group;
 }
 
@@ -297,6 +290,14 @@ JoinResult Coordinator::join_group(const std::string& type, const std::string& i
                                    const GroupSpec& spec) {
     const CoordinatorOptions& options = impl_->options();
     MemberOptions member = options.member();
+    if (!options.data_dir.empty() && !spec.durable && spec.kind != Kind::membership) {
+        return Error{
+            ErrorCode::bad_argument,
+            "the group " + type + "." + instance +
+                " is not durable, so it would store nothing in CoordinatorOptions::data_dir: "
+                "set durable in the GroupSpec, or pass CoordinatorOptions::member() to "
+                "join_group() for a volatile group"};
+    }
     // The join validates `type` and `instance` before it uses the path.
     if (spec.durable && !options.data_dir.empty())
         member.data_dir = std::filesystem::path(options.data_dir) / (type + "." + instance);

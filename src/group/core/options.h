@@ -117,7 +117,6 @@ struct LoopOptions {
     /// How long a leaving member waits for its last messages to be read (messages/message_drain.h).
     base::Nanos drain_timeout = std::chrono::seconds(1);
     std::shared_ptr<RetainedSettings> retained = {};  ///< If null, the settings start empty.
-    bool keys_omitted = false;                        ///< See GroupStatus::keys_omitted.
     /// If false, the member settles a split as version 0.3.0 does. Only tests clear it.
     bool has_seniority = true;
 };

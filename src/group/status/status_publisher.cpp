@@ -60,7 +60,6 @@ void StatusPublisher::write(GroupStatus& status) const {
     }
     context_.measurements.values().clock_offset = status.clock_offset;
     context_.measurements.values().clock_offset_error = status.clock_offset_error;
-    status.keys_omitted = context_.options.keys_omitted;
     status.join_problem = context_.join_problem;
     status.waiting_for = waiting_for_();
     status.other_leader = context_.other_leader;

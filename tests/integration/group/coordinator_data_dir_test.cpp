@@ -18,14 +18,23 @@ TEST_F(CoordinatorDataDir, GivesEachDurableGroupASubdirectory) {
         Coordinator host{options};
         ASSERT_TRUE(host.join_group("plant", "A", durable));
         ASSERT_TRUE(host.join_group("plant", "B", durable));
-        ASSERT_TRUE(host.join_group("volatile", "A", {.size = 1}));
     }
     for (const char* name : {"plant.A", "plant.B"}) {
         const auto kept = inspect_data(data / name);
         ASSERT_TRUE(kept) << kept.error().message;
         EXPECT_EQ(kept->group, name);
     }
-    EXPECT_FALSE(exists(data / "volatile.A"));
+}
+
+TEST_F(CoordinatorDataDir, RefusesAVolatileGroupUnlessItIsLeaderlessOrHasItsOwnOptions) {
+    Coordinator host{options};
+    const JoinResult refused = host.join_group("plant", "A", {.size = 1});
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code, ErrorCode::bad_argument);
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, "set durable", refused.error().message);
+    EXPECT_TRUE(host.join_group("plant", "B", {.kind = Kind::membership}));
+    EXPECT_TRUE(host.join_group("plant", "C", {.size = 1}, options.member()));
+    EXPECT_FALSE(exists(data));
 }
 
 TEST_F(CoordinatorDataDir, IsUnusedWithMemberOptionsOrAnInvalidName) {
