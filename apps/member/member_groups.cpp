@@ -8,6 +8,17 @@
 
 namespace quorate::apps {
 
+namespace {
+
+/// Returns whether GroupSession prints the same on standard error, which it does for Refused,
+/// SecurityNotice and DiskChanged. The library logs only the last of them as an error.
+bool is_reported_by_session(const LogLine& line) {
+    return line.level == LogLevel::error || line.text.starts_with("refused") ||
+           line.text.starts_with("security notice");
+}
+
+}  // namespace
+
 MemberGroups::MemberGroups(MemberCommandOptions options, Coordinator& coordinator,
                            MemberOutput& output)
     : options_(std::move(options)), coordinator_(coordinator), output_(output) {}
@@ -29,7 +40,10 @@ std::optional<Error> MemberGroups::join(GroupOptions options) {
                 write(line);
             };
         }
-        options.member.log.sink = log_;
+        options.member.log.sink = [log = log_,
+                                   all = !options.has_default_log](const LogLine& line) {
+            if (all || !is_reported_by_session(line)) log(line);
+        };
     }
     auto joined =
         coordinator_.join_group(options.type, options.instance, options.spec, options.member);

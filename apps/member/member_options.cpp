@@ -247,6 +247,7 @@ GroupOptions check_group(const Values& values, bool named = true) {
     take_real_time(values, options.member);
     take_limits(values, options.member);
     take_log(values, options.member.log);
+    options.has_default_log = values.map["log"].defaulted();
     const std::string vote = choice_in(values, "vote");
     if (vote != "ask") options.vote = vote == "yes";
     return options;

@@ -23,6 +23,7 @@ struct GroupOptions {
     std::optional<bool> vote;          ///< nothing: ask
     std::optional<ConfigFile> config;  ///< what of it holds for this group
     bool only_one = true;              ///< this process is in no other group
+    bool has_default_log = true;       ///< --log was not given
 
     std::string name() const { return type + "." + instance; }
     /// What the library says of these options, and where the one that it names stands in the

@@ -92,6 +92,12 @@ Result<> Worker::start(group::LoopOptions options) {
     options.member.also_advertise = simulation_.network().further_endpoints(transport_->endpoint());
     options.member.seeds.clear();
     options.member.security = {};
+    // Tests cause faults on purpose, so their warnings belong in the timeline.
+    if (!options.member.log.sink) {
+        options.member.log.sink = [this](const LogLine& line) {
+            record(std::string(to_string(line.level)) + ": " + line.text);
+        };
+    }
     simulation_.network().listen(life_, process_.host().node, transport_->endpoint(),
                                  options_.link_messages, simulation_.number_of(group_));
     loop_ = std::make_unique<group::GroupLoop>(std::move(options), clock_, *transport_, mailbox_,

@@ -154,12 +154,14 @@ struct Context {
         if (options.member.role == Role::observer && run == 0) options.spec.durable = durable;
     }
 
-    /// Publishes and logs a change of `join_problem`.
-    void set_join_problem(std::string_view problem) {
+    /// Publishes and logs a change of `join_problem`. `is_fault` is false for a wait that a healthy
+    /// start-up can cause.
+    void set_join_problem(std::string_view problem, bool is_fault = false) {
         if (problem == join_problem) return;
         join_problem = problem;
         status_changed();
-        if (!problem.empty()) log_info("waiting: " + join_problem);
+        if (problem.empty()) return;
+        is_fault ? log_warning("waiting: " + join_problem) : log_info("waiting: " + join_problem);
     }
 
     // ---- work that a part schedules for the loop ----

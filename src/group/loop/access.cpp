@@ -178,6 +178,7 @@ void Access::post_notice(const std::string& message) {
                   [&](const auto& entry) { return entry.second + notice_interval <= now; });
     if (posted_at_.size() >= notices_an_interval || posted_at_.contains(message)) return;
     posted_at_[message] = now;
+    context_.log_warning("security notice: " + message);
     context_.outbox.post(SecurityNotice{message});
 }
 

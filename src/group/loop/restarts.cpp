@@ -218,7 +218,8 @@ bool GroupLoop::Impl::withstands_objection(const wire::Header& from,
         context_.set_join_problem(
             "a peer has met another copy of this data directory, so this member does not vote: "
             "start all members. If they elect no leader, stop the clone and run `quorate repair` "
-            "on it, which discards its data, and then restart all members");
+            "on it, which discards its data, and then restart all members",
+            true);
         return true;
     }
     has_diverged ? give_way_to(from.sender) : retire_copied_directory(from.sender);
@@ -270,7 +271,7 @@ void GroupLoop::Impl::take_frame_with_own_id(const io::FrameArrived& arrived,
     if (!reply->standing.lease || !theirs.admitted) {
         if (!reply->standing.leader_endpoint.empty())
             peers_.add_target(reply->standing.leader_endpoint, now());
-        if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two");
+        if (!context_.admitted) context_.set_join_problem(problem + ": stop one of the two", true);
         return discovery_.withhold_vote(*reply, 2 * context_.timing().election_max);
     }
     context_.log_warning(problem);
@@ -332,7 +333,8 @@ bool GroupLoop::Impl::is_overruled() {
             "restored from an outdated copy: start all members. If no leader gets a lease, stop "
             "them all, run `quorate recover` on one directory and `quorate repair` on the others. "
             "Recovering this one discards the leader's writes since the restore; recovering the "
-            "leader's discards the writes that only this one has");
+            "leader's discards the writes that only this one has",
+            true);
     const bool leads = leader != nullptr && leader->standing.lease &&
                        leader->standing.incarnation == group_.incarnation() &&
                        leader->answered_at >= conflict_.since &&

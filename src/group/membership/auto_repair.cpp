@@ -59,7 +59,8 @@ bool AutoRepair::is_ended_by(const wire::HelloReply& reply, Nanos asked_at) {
             "the data directory is unusable, but may hold writes that the leader lacks. To discard "
             "them, stop this member and run `quorate repair` on it. To keep them and discard the "
             "leader's history, stop all members, run `quorate recover` on this one (for a witness "
-            "or an observer, on a full member that has them) and `quorate repair` on the others");
+            "or an observer, on a full member that has them) and `quorate repair` on the others",
+            true);
         return false;
     }
     const wire::Provenance& log = reply.provenance;

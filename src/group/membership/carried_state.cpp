@@ -36,6 +36,14 @@ bool majority_has_crashed(const GroupState& group, const Peers& peers) {
     });
 }
 
+bool other_voters_left_cleanly(const Context& context, const GroupState& group,
+                               const Peers& peers) {
+    return std::ranges::all_of(group.raft->configuration().distinct_voters(), [&](MemberId id) {
+        const Peer* peer = peers.find(id);
+        return id == context.self || (peer != nullptr && peer->left_cleanly);
+    });
+}
+
 bool state_survives(const Context& context, const GroupState& group, const Peers& peers) {
     // If a peer offers its registry to the next incarnation, this member offers its own too, so
     // that the more recent one survives.

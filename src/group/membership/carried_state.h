@@ -23,6 +23,9 @@ bool holds_state(const GroupState& group);
 /// incarnation.
 bool majority_has_crashed(const GroupState& group, const Peers& peers);
 
+/// Returns whether every voter other than this member has stopped on purpose.
+bool other_voters_left_cleanly(const Context& context, const GroupState& group, const Peers& peers);
+
 /// Returns whether the next incarnation should inherit the current incarnation's registry. Returns
 /// true if any of these holds:
 /// - majority_has_crashed() is false.

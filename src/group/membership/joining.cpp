@@ -178,7 +178,8 @@ bool Joining::waits_after(const wire::JoinReply& reply) {
                                    ? "stop a witness, or start this process as a full member"
                                : context_.options.spec.pair ? "stop a member"
                                                             : "stop a member or resize the group";
-    context_.set_join_problem(std::string("the group has no vacancy (group_full): ") + advice);
+    context_.set_join_problem(std::string("the group has no vacancy (group_full): ") + advice,
+                              !context_.options.member.waits_for_place);
     return true;
 }
 

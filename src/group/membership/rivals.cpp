@@ -95,8 +95,8 @@ bool Rivals::has_coexisted_with(const wire::Standing& theirs) {
 
 void Rivals::report_split(IncarnationId rival) {
     if (!reported_splits_.insert(rival).second) return;
-    context_.log_info("split detected: incarnation " + rival.hex().substr(0, 8) +
-                      " of this group also has a quorum");
+    context_.log_warning("split detected: incarnation " + rival.hex().substr(0, 8) +
+                         " of this group also has a quorum");
     context_.outbox.post(Split{group_.incarnation(), rival});
 }
 

@@ -140,8 +140,10 @@ void DiagnosticsCollector::log_drops() {
     const auto& dropped = context_.measurements.values().dropped;
     for (std::size_t i = 0; i < drop_causes; ++i) {
         const auto cause = static_cast<DropCause>(i);
-        const bool ours = cause == DropCause::link_full || cause == DropCause::overflow;
-        const LogLevel level = ours ? LogLevel::warning : LogLevel::debug;
+        // A full link is backpressure, which the sender sees as would_block or repairs by itself.
+        const LogLevel level = cause == DropCause::overflow    ? LogLevel::warning
+                               : cause == DropCause::link_full ? LogLevel::info
+                                                               : LogLevel::debug;
         if (dropped[i] != logged_drops_[i] && context_.logs(LogModule::net, level)) {
             context_.log(LogModule::net, level,
                          "dropped " + std::to_string(dropped[i] - logged_drops_[i]) +

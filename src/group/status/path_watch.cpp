@@ -1,5 +1,7 @@
 #include "group/status/path_watch.h"
 
+#include <algorithm>
+
 namespace quorate::group {
 
 namespace {
@@ -14,6 +16,16 @@ std::string path_change_message(const PathStatus& path) {
     if (path.state != PathState::tcp_only)
         return subject + " is " + std::string(to_string(path.state));
     return subject + " carries only TCP: UDP is blocked, a UDP port is taken, or the peer is older";
+}
+
+/// Returns whether the state of `path` indicates a fault of the network. If all paths to a peer are
+/// down, the peer may just have been stopped.
+bool is_network_fault(const PathStatus& path, const std::vector<PathStatus>& paths) {
+    if (path.state != PathState::down) return path.state != PathState::up;
+    return std::ranges::any_of(paths, [&](const PathStatus& other) {
+        return other.id == path.id && other.state != PathState::down &&
+               other.state != PathState::unknown;
+    });
 }
 
 }  // namespace
@@ -67,8 +79,14 @@ void PathWatch::log_changes(const std::vector<PathStatus>& paths) {
         history.listed_at = now;
         if (std::exchange(history.current, path.state) != path.state) history.since = now;
         if (path.state == PathState::unknown || now < history.since + lasting_path_change) continue;
-        if (std::exchange(history.logged, path.state) != path.state)
-            context_.log(LogModule::net, LogLevel::warning, path_change_message(path));
+        const bool is_fault = is_network_fault(path, paths);
+        if (path.state == history.logged && (!is_fault || history.has_warned)) continue;
+        history.logged = path.state;
+        // The end of a fault is logged at the same level as the fault.
+        const bool warns = std::exchange(history.has_warned, is_fault) || is_fault;
+        const LogLevel level = warns ? LogLevel::warning : LogLevel::info;
+        if (context_.logs(LogModule::net, level))
+            context_.log(LogModule::net, level, path_change_message(path));
     }
     std::erase_if(histories_, [now](const auto& entry) { return entry.second.listed_at != now; });
 }

@@ -33,6 +33,7 @@ private:
         /// The state that was last logged. Starts as `up`, so that a path that always works is
         /// never logged.
         PathState logged = PathState::up;
+        bool has_warned = false;  ///< True if `logged` was logged as a fault.
         PathState current = PathState::unknown;
         Nanos since{};
         Nanos listed_at{};

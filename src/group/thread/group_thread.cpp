@@ -17,6 +17,7 @@
 #include "group/memory/memory_limits.h"
 #include "group/thread/real_time_throttle.h"
 #include "group/thread/scheduling.h"
+#include "group/thread/stderr_log.h"
 #include "group/thread/system_clock.h"
 #include "group/thread/write_delay.h"
 #include "io/machine_refusals.h"
@@ -113,11 +114,11 @@ public:
         return Done{};
     }
 
-    /// Defers the warning to run(), so that the log sink is called on the worker's thread.
-    void warn_at_start(const LoopOptions& options, const std::string& text) {
-        LogLine line{LogModule::group, LogLevel::warning, options.group, options.name, {}, text};
+    /// Defers the line to run(), so that the log sink is called on the worker's thread.
+    void log_at_start(const LoopOptions& options, const std::string& text) {
+        LogLine line{LogModule::group, LogLevel::info, options.group, options.name, {}, text};
         if (!options.member.log.wants(line.module, line.level)) return;
-        log_warning_ = [this, line, sink = options.member.log.sink]() mutable {
+        log_first_line_ = [this, line, sink = options.member.log.sink]() mutable {
             line.member = loop_->status().id.hex().substr(0, 8);
             sink(line);
         };
@@ -138,7 +139,7 @@ public:
     /// Until the member is gone. Events that were lost, and that the component was not told of.
     std::uint64_t run() {
         try {
-            if (log_warning_) log_warning_();
+            if (log_first_line_) log_first_line_();
             const base::BlockOwner owner;
             base::GradualRelease freed;
             while (!loop_->finished() &&
@@ -223,7 +224,7 @@ private:
 
     InprocMailbox& mailbox_;
     std::string name_;
-    std::function<void()> log_warning_;
+    std::function<void()> log_first_line_;
     ThreadOptions scheduling_;
     SystemClock clock_;
     ActionThread actions_;
@@ -247,6 +248,10 @@ GroupThread::GroupThread(InprocEnds ends, const LoopOptions& options,
 Result<std::unique_ptr<GroupRunner>> GroupThread::start(LoopOptions options, Shared& shared,
                                                         const ComponentSide& component) {
     const std::string name = options.group;
+    if (!options.member.log.sink) {
+        if (!shared.default_log) shared.default_log = default_log_sink();
+        options.member.log.sink = shared.default_log;
+    }
     limit_malloc_arenas(options.member);
     if (!shared.inproc) {
         const SmallDefaultStack for_libzmq(options.member);
@@ -270,7 +275,7 @@ Result<std::unique_ptr<GroupRunner>> GroupThread::start(LoopOptions options, Sha
 }
 
 Result<> GroupThread::run(LoopOptions options, Shared& shared) {
-    if (!shared.warning.empty()) worker_->warn_at_start(options, shared.warning);
+    if (!shared.lowered_bounds.empty()) worker_->log_at_start(options, shared.lowered_bounds);
     if (auto opened = worker_->open(std::move(options), shared); !opened) return opened;
     std::promise<Result<>> prepared;
     std::future<Result<>> permitted = prepared.get_future();
@@ -308,7 +313,7 @@ Result<> SystemPlatform::fit_memory(LoopOptions& options, std::size_t bytes_per_
     const bool is_first = !shared_.inproc;
     const MemoryDemand demand{.bytes_per_request = bytes_per_request, .starts_libzmq = is_first};
     const MemberOptions requested = options.member;
-    shared_.warning = fit_default_bounds(options.member, demand);
+    shared_.lowered_bounds = fit_default_bounds(options.member, demand);
     options.compaction = compaction_for(options.member);
     // The first join demands enough for a busy group. A later one needs only its lowered bounds,
     // because the heap that malloc has kept by then counts as used, but is available to it.

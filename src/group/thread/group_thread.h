@@ -68,7 +68,8 @@ struct Shared {
     SharedBeacons beacons;
     net::SharedPorts ports;
     net::SharedAddressWatch addresses;
-    std::string warning = {};  ///< from fit_memory(), for the next worker to log
+    std::string lowered_bounds = {};  ///< from fit_memory(), for the next worker to log
+    LogSink default_log = {};         ///< from the first group without a sink on
 };
 
 class GroupThread final : public GroupRunner {

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "group/component/coordinator_impl.h"
+#include "group/thread/stderr_log.h"
 #include "group/thread/system_clock.h"
 #include "io/machine_refusals.h"
 #include "quorate/zookeeper_servers.h"
@@ -55,7 +56,7 @@ ServedRegistry::ServedRegistry(group::ServingBackend group, std::string name, st
     : group_(std::move(group)),
       name_(std::move(name)),
       component_(std::move(component)),
-      log_(options.log),
+      log_{options.log.levels, options.log.sink ? options.log.sink : group::default_log_sink()},
       on_status_(options.on_status),
       began_(group::read_elapsed()),
       mode_([this](const std::function<void(bool)>& done) { sync(done); }),

@@ -3,12 +3,14 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "tests/integration/group/no_threads_left.h"
 
@@ -79,6 +81,26 @@ TEST(LogToStderr, WritesOneLineEachWhateverIsInIt) {
               std::string::npos)
         << log;
     EXPECT_NE(log.find("msg=\"{} %n\"\n"), std::string::npos) << log;
+}
+
+TEST(LogToStderr, AForkedChildWritesOnlyThroughItsOwnSink) {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    GTEST_SKIP() << "the child allocates and starts a thread";
+#endif
+    CapturedStderr captured;
+    LogSink inherited = log_to_stderr();
+    const pid_t child = fork();
+    if (child == 0) {
+        std::exchange(inherited, nullptr)(line_of("inherited"));
+        log_to_stderr()(line_of("own"));
+        _exit(0);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    EXPECT_EQ(status, 0);
+    const std::string log = captured.read_to_end();
+    EXPECT_NE(log.find("msg=\"own\""), std::string::npos) << log;
+    EXPECT_EQ(log.find("inherited"), std::string::npos) << log;
 }
 
 TEST(LogToStderr, WithoutAThreadIsAnErrorThatNamesTheLimitOrALineThatDoes) {
