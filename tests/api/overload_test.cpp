@@ -61,6 +61,12 @@ TEST(FullEventQueue, ReservesAQuarterOfTheBytesForDecisions) {
     EXPECT_EQ(plant.resume(), "rrrrrr--OO-");
 }
 
+TEST(FullEventQueue, HoldsAtMost192MebibytesOfReadingsByDefault) {
+    StalledLeader plant({});
+    plant.send(194, false, 1 << 20);
+    EXPECT_EQ(plant.resume(), std::string(192, 'r') + '-');
+}
+
 TEST(FullEventQueue, AcceptsOneEventOfEachKindThatExceedsTheByteLimit) {
     StalledLeader plant({.mailbox_bytes = 100});
     plant.send(1, false, 1000);

@@ -152,8 +152,17 @@ Json await_session(Member& member, const char* session) {
     });
 }
 
-TEST(Registry, DataSurvivesACrashedMajorityWithKeepStateOnReset) {
-    GroupOfMembers group(3, {"--keep-state-on-reset"});
+TEST(Registry, ACrashedMajorityEndsTheDataWithoutKeepStateOnReset) {
+    GroupOfMembers group(3, {"--keep-state-on-reset=false"});
+    Member& last = group.follower();
+    EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
+    for (Member* other : group.others(last)) other->process.kill();
+    group.add("second");
+    EXPECT_NE(last.process.await_event("group_reset")["carries_state"], true);
+}
+
+TEST(Registry, DataSurvivesACrashedMajority) {
+    GroupOfMembers group(3);
     Member& last = group.follower();
     EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
     for (Member* other : group.others(last)) other->process.kill();

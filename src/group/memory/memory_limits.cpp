@@ -275,8 +275,7 @@ std::string fit_default_bounds(MemberOptions& member, const MemoryDemand& demand
     for (const auto& [name, option, divisor] : bounds) {
         const auto fitting =
             static_cast<std::size_t>(std::max(spare / divisor, least_fitted_bound));
-        const bool fits = member.*option != 0 && member.*option <= fitting;  // 0 means no limit
-        if (member.*option != defaults.*option || fits) continue;
+        if (member.*option != defaults.*option || member.*option <= fitting) continue;
         member.*option = fitting;
         changes.append(changes.empty() ? "" : ", ").append(name);
         changes.append(" to ").append(std::to_string(fitting));
