@@ -37,6 +37,9 @@ struct MirrorChannel;
 struct SendToGroup {
     RequestId request = 0;
     Payload data;
+    /// The term of the lease that the component saw at its call, or 0. The worker may have stepped
+    /// down since. The other unreplicated messages have the same field.
+    std::uint64_t leader_term = 0;
 };
 /// Group::send_ordered(), send_ordered_as_leader() and their counterparts in Replicated.
 struct SendOrdered {
@@ -51,11 +54,12 @@ struct SendToLeader {
     RequestId request = 0;
     Payload data;
 };
-/// Group::send_to_member(): to the sender of the last direct message when `to` is none.
+/// Group::send_to_member() and reply().
 struct SendToMember {
     RequestId request = 0;
     MemberId to;
     Payload data;
+    std::uint64_t leader_term = 0;
 };
 /// Group::ask().
 struct Ask {
@@ -63,6 +67,7 @@ struct Ask {
     MemberId to;
     Payload data;
     Duration timeout{};
+    std::uint64_t leader_term = 0;
 };
 /// Group::answer().
 struct Answer {
@@ -75,6 +80,7 @@ struct Publish {
     RequestId request = 0;
     std::string topic;
     Payload data;
+    std::uint64_t leader_term = 0;
 };
 /// Group::subscribe() and unsubscribe().
 struct Subscribe {

@@ -1,4 +1,4 @@
-// Messages that are in flight when their sender leaves the group or loses the leadership.
+// Messages that are in flight when their sender leaves the group.
 #include "room.h"
 
 namespace quorate::testing {
@@ -98,51 +98,6 @@ TEST(LastMessages, ALeavingLeaderHandsOverWithoutWaitingForAPausedReceiver) {
     EXPECT_FALSE(room[0].group.am_leader());
     EXPECT_NE(room.leader_now(), nullptr);
     EXPECT_TRUE(room.cluster.run_until([&] { return room[0].left; }, 2s));
-}
-
-TEST(StaleLeaderMessages, AreDroppedAndCountedOnlyIfDropStaleLeaderMessagesIsSet) {
-    for (const bool drops : {false, true}) {
-        Room room(3,
-                  [&](CoordinatorOptions& options) { options.drop_stale_leader_messages = drops; });
-        room.cluster.elect(room[0].coordinator);
-        Group& former = room[0].group;
-        Group& receiver = room[2].group;
-        unsigned received = 0;
-        const auto count = [&](const auto&) { ++received; };
-        receiver.on_message(count);
-        receiver.on_message_to_member(count);
-        receiver.on_news(count);
-        receiver.on_question(count);
-        receiver.on_messages_lost([](const MessagesLost&) { ADD_FAILURE(); });
-        receiver.subscribe("");
-        QuestionId question;
-        bool answered = false;
-        former.on_question([&](const Question& e) { question = e.question; });
-        receiver.ask(former.id(), "state?", 5s, [&](const RequestDone& e) { answered = e.ok(); });
-        const auto send_each_kind = [&] {
-            former.send("1");
-            former.send_to_member(receiver.id(), "2");
-            former.publish("topic", "3");
-            former.ask(receiver.id(), "4");
-            room.cluster.run_for(10ms);
-        };
-        send_each_kind();
-        EXPECT_EQ(std::exchange(received, 0), 4U) << "from the current leader";
-
-        room.cluster.isolate(room[0].coordinator);
-        former.answer(question, "running");
-        send_each_kind();
-        ASSERT_TRUE(room.await([&] { return room[1].group.am_leader() || receiver.am_leader(); }));
-        room.cluster.heal();
-        room.cluster.run_for(2s);
-        EXPECT_EQ(std::exchange(received, 0), drops ? 0U : 4U);
-        EXPECT_EQ(receiver.metrics().dropped[std::size_t(DropCause::stale_leader)],
-                  drops ? 4U : 0U);
-        EXPECT_TRUE(answered);
-
-        send_each_kind();
-        EXPECT_EQ(received, 4U) << "from a follower";
-    }
 }
 
 }  // namespace

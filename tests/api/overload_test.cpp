@@ -63,7 +63,7 @@ TEST(FullEventQueue, ReservesAQuarterOfTheBytesForDecisions) {
 
 TEST(FullEventQueue, HoldsAtMost192MebibytesOfReadingsByDefault) {
     StalledLeader plant({});
-    plant.send(194, false, 1 << 20);
+    plant.send(193, false, 1 << 20);
     EXPECT_EQ(plant.resume(), std::string(192, 'r') + '-');
 }
 

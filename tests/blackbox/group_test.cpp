@@ -76,7 +76,7 @@ TEST(GroupOfTwo, the_id_of_nobody_is_not_that_of_the_last_sender) {
     ASSERT_FALSE(group[1].process.await_event("message_to_member").is_null());
     const Json lost = group[1].ask("send-member " + std::string(32, '0') + " to nobody");
     EXPECT_EQ(lost["error"], "unknown_member") << lost;
-    EXPECT_EQ(group[1].ask("send-member - and back")["ok"], true);
+    EXPECT_EQ(group[1].ask("reply and back")["ok"], true);
     EXPECT_EQ(group[0].process.await_event("message_to_member")["data"], "and back");
 }
 

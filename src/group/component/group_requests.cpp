@@ -185,6 +185,10 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
     if constexpr (has_topic) {
         if (topic.size() > preallocated_message_bytes) command.topic = std::exchange(topic, {});
     }
+    if constexpr (requires { command.leader_term; }) {
+        const group::StatusSummary seen = published_.summary();
+        if (seen.lease_until != base::long_ago) command.leader_term = seen.term;
+    }
     std::unique_lock lock(mutex_);
     if constexpr (has_data) {
         const std::size_t bytes = user_bytes_of(command);

@@ -72,7 +72,7 @@ struct GroupLoop::Impl::Commands {
             return;
         }
         loop.messages_.send(MemberId{}, wire::AppMessage::Address::group, command.request,
-                            std::move(command.data));
+                            std::move(command.data), command.leader_term);
     }
 
     void operator()(io::SendOrdered& command) const {
@@ -108,17 +108,11 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::SendToMember& command) const {
-        const MemberId to = command.to ? command.to : loop.messages_.last_direct_from();
-        if (!to) {
-            context.failed(command.request, ErrorCode::unknown_member,
-                           "no recipient was given, and there is no direct message to reply to");
-            return;
-        }
-        if (const auto error = loop.messages_.check_receiver(to)) {
+        if (const auto error = loop.messages_.check_receiver(command.to)) {
             return context.failed(command.request, *error);
         }
-        loop.messages_.send(to, wire::AppMessage::Address::member, command.request,
-                            std::move(command.data));
+        loop.messages_.send(command.to, wire::AppMessage::Address::member, command.request,
+                            std::move(command.data), command.leader_term);
     }
 
     void operator()(io::Ask& command) const {
@@ -303,7 +297,7 @@ struct GroupLoop::Impl::Commands {
         if (loop.program_) loop.program_->on_planned_stop("the component was stopped");
         loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
         loop.messages_.flush();
-        loop.drain_.begin(loop.messages_);
+        loop.drain_.begin(loop.messages_, context.options.drain_timeout);
         loop.leadership_.release();
         if (loop.inside_) loop.inside_->session_lease.withdraw();
         if (loop.founding_.is_under_way())

@@ -83,6 +83,7 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // ignore it.
     if (is_outdated_copy(header)) discovery_.verify(sender_.endpoint_of(header.sender));
     dispatch_frame(header, frame->body);
+    messages_.note_leader();
     // To save frames, a busy leader briefly delays sending its commit index to the followers. End
     // that delay if a frame other than a Raft message arrives: its sender may be a follower that is
     // waiting to learn of a commit.
@@ -220,7 +221,9 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
 }
 
 void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::HelloReply& reply) {
-    if (drain_.acknowledge(from.sender, reply.nonce)) return;
+    if (drain_.acknowledge(from.sender, reply.nonce) ||
+        hand_over_.acknowledge(from.sender, reply.nonce))
+        return;
     founding_.note_data(from, reply.self, reply.standing);
     if (reply.standing.retimings > 0 || context_.retimed.ever) {
         const bool fresh = discovery_.asked_at(reply) != base::long_ago;
@@ -428,6 +431,8 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
             failure_detector_.last_heard_at(outgoing.to) + context_.timing().peer_timeout < now())
             continue;
         diagnostics_.sent(outgoing.to, outgoing.message);
+        // A leaving leader has usually drained its messages already.
+        if (!(context_.leaving && drain_.is_complete()) && hand_over_.hold(outgoing)) continue;
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append != nullptr && !raft::is_sign_of_life(outgoing.message) &&
             overtakes_bulk(outgoing.to, *append)) {

@@ -252,6 +252,8 @@ void GroupLoop::Impl::settle() {
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
     if (finished_) return;
+    if (const auto order = hand_over_.take_due())
+        sender_.send_to(order->to, timekeeper_.frame_for(*order));
     pair_.on_turn(disk_.is_full());
     notice_leader();
     if (inside_) {

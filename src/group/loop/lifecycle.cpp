@@ -175,7 +175,11 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
             if (!client_proxy_.refused(request)) proposer_.stuck(request);
         },
         RaftDriver::Steps{
-            .before_output = [this] { publisher_.on_configuration(); },
+            .before_output =
+                [this] {
+                    publisher_.on_configuration();
+                    messages_.note_leader();
+                },
             .before_sending =
                 [this] {
                     publisher_.withdraw_lease(group_.raft->lease_until());
@@ -234,9 +238,15 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     const bool carries_state = group_.inheritance.has_value();
     const bool survives = carries_state || (!context_.options.spec.durable &&
                                             state_survives(context_, group_, peers_));
-    context_.log_info(
+    const bool discards_state = !survives && holds_state(group_);
+    const std::string line =
         "resetting the group (abandoning its incarnation): " + why +
-        (carries_state ? "; the state is carried over, but recent writes may be missing" : ""));
+        (carries_state    ? "; the state is carried over, but recent writes may be missing"
+         : discards_state ? "; this member discards its state"
+                          : "");
+    const bool may_lose_writes =
+        discards_state || (carries_state && !other_voters_left_cleanly(context_, group_, peers_));
+    may_lose_writes ? context_.log_warning(line) : context_.log_info(line);
     if (watch_.has_had_founders_for(context_.timing().election_max)) founding_.skip_wait();
     const IncarnationId previous = group_.incarnation();
     hold_off_.back(previous, promised_until());
@@ -338,7 +348,7 @@ void GroupLoop::Impl::withdraw_leases() {
 /// Reports that the group has permanently refused this member, and stops the member.
 void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
     const std::string by_member = by ? " by member " + by.hex().substr(0, 8) : "";
-    context_.log_info("refused" + by_member + ": " + why);
+    context_.log_warning("refused" + by_member + ": " + why);
     context_.outbox.post(Refused{why});
     finish();
 }

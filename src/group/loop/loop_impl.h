@@ -29,6 +29,7 @@
 #include "group/membership/peer_discovery.h"
 #include "group/membership/properties.h"
 #include "group/membership/restart_guard.h"
+#include "group/messages/hand_over_delay.h"
 #include "group/messages/message_drain.h"
 #include "group/messages/messages.h"
 #include "group/messages/mirrors.h"
@@ -231,10 +232,13 @@ private:
 
     // ---- services for the component ----
     Messages messages_;
-    MessageDrain drain_{context_, group_, peers_, [this](MemberId id, std::uint64_t nonce) {
-                            discovery_.hellos().challenge(sender_.endpoint_of(id), nonce,
-                                                          HelloScheduler::Order::behind_messages);
-                        }};
+    const MessageDrain::Challenge challenge_behind_messages_ = [this](MemberId id,
+                                                                      std::uint64_t nonce) {
+        discovery_.hellos().challenge(sender_.endpoint_of(id), nonce,
+                                      HelloScheduler::Order::behind_messages);
+    };
+    MessageDrain drain_{context_, group_, peers_, challenge_behind_messages_};
+    HandOverDelay hand_over_{context_, group_, peers_, messages_, challenge_behind_messages_};
     RequestResponse questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
     Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};

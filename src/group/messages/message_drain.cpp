@@ -10,21 +10,26 @@ namespace {
 constexpr Nanos longest_transit = std::chrono::seconds(10);
 }  // namespace
 
-void MessageDrain::begin(const Messages& messages) {
+void MessageDrain::begin(const Messages& messages, Nanos timeout, Nanos heard_since) {
     began_at_ = context_.now();
+    deadline_ = began_at_ + timeout;
+    pending_.clear();
+    nonce_.reset();
     for (const MemberRecord& member : group_.roster()) {
-        if (messages.sent_to(member.id).last + longest_transit > began_at_)
+        const Peer* peer = peers_.find(member.id);
+        const Nanos heard_at = peer != nullptr ? peer->heard_at : base::long_ago;
+        if (heard_at >= heard_since &&
+            messages.sent_to(member.id).last + longest_transit > began_at_)
             pending_.push_back(member.id);
     }
 }
 
 bool MessageDrain::on_turn() {
     std::erase_if(pending_, [this](MemberId id) { return !group_.has(id) || peers_.is_dead(id); });
-    const Nanos deadline = began_at_ + context_.options.drain_timeout;
-    if (pending_.empty() || context_.now() >= deadline) return true;
+    if (pending_.empty() || context_.now() >= deadline_) return true;
     if (!nonce_) nonce_ = context_.random.next();
     for (const MemberId id : pending_) challenge_(id, *nonce_);
-    context_.wake_at(deadline);
+    context_.wake_at(deadline_);
     return false;
 }
 

@@ -1,5 +1,5 @@
-// Delays a clean leave until the receivers have read this member's unreplicated messages. Otherwise
-// the Leave entry, which travels through the leader, could overtake them.
+// Waits until the receivers have read this member's unreplicated messages. Otherwise a Leave entry
+// or a successor's heartbeat (hand_over_delay.h) could overtake them on another link.
 //
 // A Hello is queued behind the messages on each link, so its reply acknowledges them. Members of
 // every protocol level reply to a Hello. Used only by the loop's thread.
@@ -20,11 +20,11 @@ public:
     MessageDrain(Context& context, const GroupState& group, const Peers& peers, Challenge challenge)
         : context_(context), group_(group), peers_(peers), challenge_(std::move(challenge)) {}
 
-    /// Starts waiting for an acknowledgement from each member that was recently sent a message.
-    /// Call Messages::flush() first.
-    void begin(const Messages& messages);
+    /// Starts waiting for an acknowledgement from each member that was recently sent a message,
+    /// and has been heard since `heard_since`. Call Messages::flush() first.
+    void begin(const Messages& messages, Nanos timeout, Nanos heard_since = base::long_ago);
     /// Requests the Hellos. Returns true once every receiver has replied or is gone, or
-    /// LoopOptions::drain_timeout has passed.
+    /// the timeout has passed.
     bool on_turn();
     /// Handles a HelloReply. Returns false if it does not belong to the drain.
     bool acknowledge(MemberId from, std::uint64_t nonce);
@@ -43,6 +43,7 @@ private:
     /// Every resent Hello reuses this nonce, so that a late reply to an earlier Hello still counts.
     std::optional<std::uint64_t> nonce_;
     Nanos began_at_{};
+    Nanos deadline_{};
 };
 
 }  // namespace quorate::group

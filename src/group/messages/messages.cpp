@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "standby/shared_state.h"
+
 namespace quorate::group {
 
 namespace {
@@ -20,6 +22,15 @@ std::size_t bytes_of(const wire::AppMessages& messages) {
     std::size_t bytes = 0;
     for (const wire::AppMessage& message : messages.messages) bytes += message.data.size();
     return bytes;
+}
+
+/// Returns whether `message` is delivered even if its sender has been replaced as the leader. An
+/// answer was requested by the receiver, and a standby's report on its own end commands nothing.
+bool outlasts_leadership(const wire::AppMessage& message) {
+    const std::string_view data = message.data.view();
+    return message.address == wire::AppMessage::Address::answer ||
+           (message.address == wire::AppMessage::Address::news &&
+            data.substr(0, data.find('\0')) == standby::ending_topic);
 }
 }  // namespace
 
@@ -50,13 +61,17 @@ std::optional<Error> Messages::check_receiver(MemberId to) const {
     return std::nullopt;
 }
 
-void Messages::send(MemberId to, wire::AppMessage::Address address, RequestId request,
-                    Payload data) {
+void Messages::send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data,
+                    raft::Term leader_term) {
+    const raft::Term term = former_term(leader_term);
+    // A frame has one term, and the flush of all batches keeps the messages in their order.
+    if (!batches_.empty() && batches_.front().former_term != term) flush();
     auto batch = std::find_if(batches_.begin(), batches_.end(),
                               [&](const Batch& each) { return each.to == to; });
     if (batch == batches_.end()) {
         batch = batches_.emplace(batches_.end());
         batch->to = to;
+        batch->former_term = term;
     }
     batch->bytes += data.size();
     context_.copy_budget.charge(data.size());
@@ -73,7 +88,7 @@ void Messages::flush() {
     batches_.clear();
 }
 
-bool Messages::send_alone(MemberId to, wire::AppMessage message) {
+bool Messages::send_alone(MemberId to, wire::AppMessage message, raft::Term leader_term) {
     const auto before = std::find_if(batches_.begin(), batches_.end(),
                                      [&](const Batch& each) { return each.to == to; });
     if (before != batches_.end()) {
@@ -81,7 +96,7 @@ bool Messages::send_alone(MemberId to, wire::AppMessage message) {
         batches_.erase(before);
     }
     context_.copy_budget.charge(message.data.size());
-    wire::AppMessages alone = next_frame();
+    wire::AppMessages alone = next_frame(former_term(leader_term));
     alone.messages.push_back(std::move(message));
     peers_.sent_to(to, context_.now());
     if (to != context_.self) return send_to_one(to, std::move(alone));
@@ -89,17 +104,23 @@ bool Messages::send_alone(MemberId to, wire::AppMessage message) {
     return true;
 }
 
-wire::AppMessages Messages::next_frame() {
+raft::Term Messages::former_term(raft::Term leader_term) const {
+    const bool still_leads = group_.leads() && group_.term() == leader_term;
+    return still_leads || leader_term > last_led_.term ? 0 : leader_term;
+}
+
+/// A message that was sent under a lease stays the leader's, or no receiver would drop it.
+wire::AppMessages Messages::next_frame(raft::Term former_term) {
     wire::AppMessages messages;
     messages.sequence = ++sequence_;
-    messages.from_leader = group_.leads();
-    messages.epoch = group_.epoch();
-    messages.term = group_.term();
+    messages.from_leader = former_term != 0 || group_.leads();
+    messages.epoch = former_term != 0 ? last_led_.epoch : group_.epoch();
+    messages.term = former_term != 0 ? former_term : group_.term();
     return messages;
 }
 
 void Messages::flush(Batch& batch) {
-    wire::AppMessages messages = next_frame();
+    wire::AppMessages messages = next_frame(batch.former_term);
     messages.messages = std::move(batch.messages);
     const bool to_group = !batch.to;
     if (to_group) sent_to_all_at_ = context_.now();
@@ -370,8 +391,8 @@ void Messages::reset() {
     order_.clear();
     waiting_.clear();
     waiting_bytes_ = 0;
-    last_direct_from_ = {};
-    newest_leader_term_ = 0;
+    leaders_ = {};
+    last_led_ = {};
 }
 
 /// Expires the queued frames that have waited too long, and stops waiting for missing frames that
@@ -391,26 +412,28 @@ void Messages::on_heartbeat() {
 
 void Messages::deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost) {
     if (context_.options.member.role == Role::witness) return;
-    if (lost > 0) context_.outbox.post(MessagesLost{from, lost});
-    const bool stale =
-        context_.options.member.drop_stale_leader_messages && is_from_replaced_leader(messages);
+    const bool stale = context_.options.member.drop_stale_leader_messages &&
+                       is_from_replaced_leader(from, messages);
+    const auto dropped = static_cast<std::uint64_t>(
+        stale ? std::ranges::count_if(messages.messages, std::not_fn(outlasts_leadership)) : 0);
+    context_.drops.stale_leader += dropped;
+    if (lost + dropped > 0) context_.outbox.post(MessagesLost{from, lost + dropped});
     for (const wire::AppMessage& message : messages.messages) {
-        // Drop a replaced leader's message, unless it answers a question that this member sent.
-        if (stale && message.address != wire::AppMessage::Address::answer) {
-            ++context_.drops.stale_leader;
-        } else {
-            deliver(from, messages, message);
-        }
+        if (!stale || outlasts_leadership(message)) deliver(from, messages, message);
     }
 }
 
-/// Returns whether `messages` came from the leader of an older term, and updates
-/// newest_leader_term_. The terms are comparable, because frames from other incarnations are never
-/// delivered.
-bool Messages::is_from_replaced_leader(const wire::AppMessages& messages) {
+void Messages::note_leader() {
+    if (const MemberId leader = group_.leader()) leaders_.add(leader, group_.term());
+    if (group_.leads()) last_led_ = {group_.epoch(), group_.term()};
+}
+
+/// Also records the sender as a leader, because its messages may overtake its Raft frames. Events
+/// are dispatched in the order of delivery, so no message follows one of its sender's successor.
+bool Messages::is_from_replaced_leader(MemberId from, const wire::AppMessages& messages) {
     if (!messages.from_leader) return false;
-    newest_leader_term_ = std::max(newest_leader_term_, messages.term);
-    return messages.term < std::max(newest_leader_term_, group_.term());
+    leaders_.add(from, messages.term);
+    return leaders_.is_replaced(from, messages.term);
 }
 
 void Messages::deliver(MemberId from, const wire::AppMessages& sent,
@@ -429,11 +452,9 @@ void Messages::deliver(MemberId from, const wire::AppMessages& sent,
                 ++context_.drops.stale;
                 break;
             }
-            last_direct_from_ = from;
             context_.outbox.post(MessageToLeader{from, message.data, message.sent_ns, received});
             break;
         case wire::AppMessage::Address::member:
-            last_direct_from_ = from;
             context_.outbox.post(MessageToMember{from, sent.from_leader, epoch, term, message.data,
                                                  message.sent_ns, received});
             break;

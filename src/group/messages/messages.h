@@ -20,6 +20,7 @@
 
 #include "base/recycling.h"
 #include "group/core/frame_sender.h"
+#include "group/messages/known_leaders.h"
 #include "group/messages/message_order.h"
 
 namespace quorate::group {
@@ -37,12 +38,13 @@ public:
     std::optional<Error> check_receiver(MemberId to) const;
     /// Adds a message to the batch for `to`, or for the whole group if `to` is empty. `request`
     /// completes when the batch is flushed, and fails if a receiver's send queue is full. It is 0
-    /// if no request waits for the message.
-    void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data);
+    /// if no request waits for the message. `leader_term` is that of io::SendToGroup.
+    void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data,
+              raft::Term leader_term = 0);
     void flush();
     /// Sends `message` immediately in its own frame, after flushing the batch for `to`. Returns
     /// false if the send queue to `to` is full or the endpoint of `to` is unknown.
-    bool send_alone(MemberId to, wire::AppMessage message);
+    bool send_alone(MemberId to, wire::AppMessage message, raft::Term leader_term = 0);
     /// Returns when this member last sent a message to the whole group, or long_ago if it never
     /// has.
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
@@ -60,9 +62,8 @@ public:
     /// Delivers the queued frames whose sender is now in the roster, and drops those that have
     /// waited too long. Call when this member or another member has joined.
     void admit_waiting();
-    /// Returns the sender of the last MessageToMember or MessageToLeader event, or an empty id if
-    /// there has been none since the last reset().
-    MemberId last_direct_from() const { return last_direct_from_; }
+    /// Records the leader that Raft knows. Call after each step of Raft.
+    void note_leader();
 
     // ---- timers and state changes ----
     void on_heartbeat();
@@ -96,6 +97,7 @@ private:
         std::vector<RequestId, base::RecyclingAllocator<RequestId>> requests;
         wire::AppMessageList messages;
         std::size_t bytes = 0;
+        raft::Term former_term = 0;  ///< See former_term().
     };
     struct Waiting {
         wire::Header header;
@@ -109,7 +111,9 @@ private:
     };
 
     void flush(Batch& batch);
-    wire::AppMessages next_frame();
+    /// Returns `leader_term` if this member led that term and has stepped down since, otherwise 0.
+    raft::Term former_term(raft::Term leader_term) const;
+    wire::AppMessages next_frame(raft::Term former_term);
     bool send_to_roster(wire::AppMessages messages);
     bool send_to_one(MemberId to, wire::AppMessages messages);
     void take_in_order(const wire::Header& from, const wire::AppMessages& messages);
@@ -119,7 +123,7 @@ private:
     /// lost: the messages in those frames, plus the earlier losses stored with them
     /// (Waiting::lost).
     std::uint64_t drop_waiting(MemberId sender);
-    bool is_from_replaced_leader(const wire::AppMessages& messages);
+    bool is_from_replaced_leader(MemberId from, const wire::AppMessages& messages);
     void deliver(MemberId from, const wire::AppMessages& messages, std::uint64_t lost = 0);
     void deliver(MemberId from, const wire::AppMessages& sent, const wire::AppMessage& message);
 
@@ -135,10 +139,8 @@ private:
     MessageOrder order_;
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
-    MemberId last_direct_from_;
-    /// The highest term in any message received from a leader. It can exceed Raft's current term,
-    /// because these messages bypass Raft.
-    raft::Term newest_leader_term_ = 0;
+    KnownLeaders leaders_;
+    FencingToken last_led_{};  ///< The last term that this member led under its current id.
 };
 
 }  // namespace quorate::group

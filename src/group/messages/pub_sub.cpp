@@ -33,7 +33,8 @@ void PubSub::publish(io::Publish& command, StagedCopy* staged) {
         data += command.data.view();
     }
     messages_.send({}, wire::AppMessage::Address::news, command.request,
-                   staged != nullptr ? staged->whole() : Payload(std::move(data)));
+                   staged != nullptr ? staged->whole() : Payload(std::move(data)),
+                   command.leader_term);
 }
 
 void PubSub::arrived(MemberId from, const wire::AppMessage& message) {

@@ -15,7 +15,8 @@ void RequestResponse::ask(io::Ask& command) {
     // delivered, and may be answered, inside send().
     asked_[number] = {command.request, command.to, until};
     next_deadline_ = std::min(next_deadline_, until);
-    if (send(command.to, wire::AppMessage::Address::question, number, std::move(command.data))) {
+    if (send(command.to, wire::AppMessage::Address::question, number, std::move(command.data),
+             command.leader_term)) {
         return;
     }
     asked_.erase(number);
@@ -47,8 +48,9 @@ void RequestResponse::answer(io::Answer& command) {
 }
 
 bool RequestResponse::send(MemberId to, wire::AppMessage::Address address, std::uint32_t number,
-                           Payload data) {
-    return messages_.send_alone(to, {address, context_.message_time(), std::move(data), number});
+                           Payload data, raft::Term leader_term) {
+    return messages_.send_alone(to, {address, context_.message_time(), std::move(data), number},
+                                leader_term);
 }
 
 void RequestResponse::arrived(MemberId from, const wire::AppMessage& message) {

@@ -40,7 +40,8 @@ public:
 private:
     void asked(MemberId from, const wire::AppMessage& message);
     void answered(MemberId from, const wire::AppMessage& message);
-    bool send(MemberId to, wire::AppMessage::Address address, std::uint32_t number, Payload data);
+    bool send(MemberId to, wire::AppMessage::Address address, std::uint32_t number, Payload data,
+              raft::Term leader_term = 0);
 
     /// The limit on received questions that await an answer. The oldest is dropped first.
     static constexpr std::size_t max_unanswered = 1024;

@@ -46,7 +46,7 @@ TEST(Group, messages_reach_whom_they_are_for) {
     EXPECT_EQ(leader.direct[0].data.str(), "to one");
     EXPECT_FALSE(leader.direct[0].from_leader);
 
-    ASSERT_TRUE(leader.group.send_to_member({}, "answer"));  // to whoever sent last
+    ASSERT_TRUE(leader.group.reply("answer"));
     ASSERT_TRUE(room.await([&] { return follower.direct.size() == 1; }));
     EXPECT_EQ(follower.direct[0].data.str(), "answer");
     EXPECT_TRUE(follower.direct[0].from_leader);

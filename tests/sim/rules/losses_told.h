@@ -25,7 +25,7 @@ public:
     void taken(MemberId sender, MemberId receiver, std::string_view message);
     void received(MemberId receiver, MemberId sender, std::string_view message);
     void told(MemberId receiver, MemberId sender, std::uint64_t count);
-    /// Records that a receiver may drop `message` silently (drop_stale_leader_messages).
+    /// Records that a receiver may drop `message` silently.
     void may_drop(std::string_view message);
     /// Checks, at the MemberLeft event of a clean leave, that every message has arrived or was
     /// reported lost.

@@ -108,8 +108,8 @@ private:
         std::deque<std::pair<Nanos, raft::Index>> commits;
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
-        /// The highest term of a leader's message, for each id that this process has had.
-        std::map<MemberId, raft::Term> newest_message_terms;
+        /// The leaders that events have named, by term, for each id that this process has had.
+        std::map<MemberId, std::map<raft::Term, MemberId>> named_leaders;
         bool told_of_lease = false;
         bool has_joined = false;
         bool releases_lease = false;  ///< a command that does so may still be in the backlog
@@ -205,7 +205,7 @@ private:
     void told(Process&, const Seats&);
     void take_turns(Process& process, bool lost);
     static void look_at_alive(const Process& process, std::uint32_t size, std::uint32_t alive);
-    void check_not_stale(Process& process, raft::Term term, bool ordered);
+    void check_not_stale(Process& process, MemberId leader, raft::Term term, bool is_droppable);
     void look_at_token(const Process& process, std::uint64_t epoch, raft::Term term,
                        MemberId sender) const;
     void told(Process&, const Split&);

@@ -214,8 +214,7 @@ void Referee::taken(const Payload& bytes) {
     for (const wire::AppMessage& message : messages->messages) {
         losses_.taken(frame->header.sender, frame->header.receiver, message.data.view());
         // Programs publish the ends of their activations, to which no component subscribes.
-        if ((messages->from_leader && profile_.member.drop_stale_leader_messages) ||
-            message.address == wire::AppMessage::Address::news) {
+        if (message.address == wire::AppMessage::Address::news) {
             losses_.may_drop(message.data.view());
         }
     }
@@ -226,7 +225,7 @@ void Referee::told(Process& process, const quorate::Message& event) {
     if (is_leaderless()) leaderless_.heard(process.life, process.loop->id(), event.from);
     if (event.ordered) ++watch(process).ordered_received;
     if (event.from_leader) look_at_token(process, event.epoch, event.term, event.from);
-    if (event.from_leader) check_not_stale(process, event.term, event.ordered);
+    if (event.from_leader) check_not_stale(process, event.from, event.term, !event.ordered);
     // What goes through the log is applied once, whoever sends its frames again.
     if (!event.ordered) return received(process, event.from, event.data);
     senders_.received(process.life, event.data.view());
@@ -237,15 +236,18 @@ void Referee::told(Process& process, const MessageToLeader& event) {
     received(process, event.from, event.data);
 }
 
-void Referee::check_not_stale(Process& process, raft::Term term, bool ordered) {
+void Referee::check_not_stale(Process& process, MemberId leader, raft::Term term,
+                              bool is_droppable) {
     if (!profile_.member.drop_stale_leader_messages) return;
-    raft::Term& newest = watch(process).newest_message_terms[process.loop->id()];
-    if (!ordered && term < newest) {
+    auto& leaders = watch(process).named_leaders[process.loop->id()];
+    leaders.emplace(term, leader);
+    if (!is_droppable) return;
+    for (auto later = leaders.upper_bound(term); later != leaders.end(); ++later) {
+        if (later->second == leader) continue;
         broken("no message of a leader arrives after one of its successor",
                process.label() + " received term " + std::to_string(term) + " after term " +
-                   std::to_string(newest));
+                   std::to_string(later->first));
     }
-    newest = std::max(newest, term);
 }
 
 void Referee::look_at_token(const Process& process, std::uint64_t epoch, raft::Term term,
@@ -263,7 +265,7 @@ void Referee::look_at_token(const Process& process, std::uint64_t epoch, raft::T
 void Referee::told(Process& process, const MessageToMember& event) {
     ++counters_.messages;
     if (event.from_leader) look_at_token(process, event.epoch, event.term, event.from);
-    if (event.from_leader) check_not_stale(process, event.term, false);
+    if (event.from_leader) check_not_stale(process, event.from, event.term, true);
     received(process, event.from, event.data);
 }
 

@@ -194,9 +194,9 @@ Profile draw_profile(std::uint64_t seed) {
     profile.resigns = seed % 11 < 3;
     if (profile.resigns) profile.member.component_timeout = profile.spec.timing.election_max;
     profile.member.keeps_lease = seed % 11 < 2;
-    profile.member.drop_stale_leader_messages = seed % 31 < 8;
-    // No pinned seed has these remainders.
-    profile.member.keep_state_on_reset = seed % 43 >= 10 && seed % 43 <= 13;
+    // Most seeds keep the library's defaults.
+    if (seed % 31 >= 27) profile.member.drop_stale_leader_messages = false;
+    if (seed % 43 >= 33) profile.member.keep_state_on_reset = false;
     // One seed in nineteen is of machines that get other addresses.
     profile.renumbers = seed % 19 == 4;
     // One seed in four is of members that serve clients, too.

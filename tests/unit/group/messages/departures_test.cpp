@@ -48,11 +48,27 @@ TEST(LateMessages, AreReportedLostAfterAnEvictedSendersLeaveMessage) {
 
 TEST(LateMessages, StaleLeadersMessagesAreDroppedEvenBeforeRaftLearnsOfTheNewTerm) {
     LateReceiver here;
-    here.context.options.member.drop_stale_leader_messages = true;
     here.receive(2, here.known.term() + 2);
     here.receive(3, here.known.term() + 1);
     EXPECT_EQ(here.told<Message>().size(), 1U);
     EXPECT_EQ(here.context.drops.stale_leader, 1U);
+}
+
+TEST(KnownLeaders, OnlyAnotherLeaderInALaterTermReplacesALeader) {
+    const MemberId a = consensus::member(1);
+    const MemberId b = consensus::member(2);
+    KnownLeaders leaders;
+    leaders.add(a, 2);
+    leaders.add(a, 5);
+    EXPECT_FALSE(leaders.is_replaced(a, 2));
+    EXPECT_TRUE(leaders.is_replaced(b, 3));
+    leaders.add(b, 3);
+    EXPECT_TRUE(leaders.is_replaced(a, 2));
+    EXPECT_FALSE(leaders.is_replaced(a, 4));
+    leaders.add(b, 6);
+    EXPECT_TRUE(leaders.is_replaced(a, 5));
+    EXPECT_TRUE(leaders.is_replaced(b, 3));
+    EXPECT_FALSE(leaders.is_replaced(b, 6));
 }
 
 }  // namespace
