@@ -191,9 +191,9 @@ enum quorate_event_kind {
     QUORATE_EVENT_LEADER_ELECTED = 15,
     /// This member has lost its leader. `member` and `token` identify that leader and its term.
     QUORATE_EVENT_LEADER_LOST = 16,
-    /// This member has gained or lost the lease. Sets `held` and `token`. The lease may have ended
-    /// while the event was queued, so call quorate_fencing_token() before each write to a device or
-    /// service.
+    /// This member has gained or lost the lease. Sets `held` and `token`. A gain is not delivered if
+    /// the lease has ended before the dispatch. It can end at any later time, so call
+    /// quorate_fencing_token() before each write to a device or service.
     QUORATE_EVENT_LEASE = 17,
     /// A message to the whole group has arrived. Sets `member`, `data`, `sent_ns`, `received_ns`,
     /// `from_leader`, `token` and `index` (0 unless the message went through the log).
@@ -210,21 +210,21 @@ enum quorate_event_kind {
     /// A request from quorate_ask() has arrived. Sets `member`, `data` and `id`. To respond, pass
     /// `id` to quorate_answer().
     QUORATE_EVENT_QUESTION = 22,
-    /// `count` messages from `member` to this member were lost in transit. Only messages that
-    /// bypass the log can be lost in this way.
+    /// `count` messages from `member` to this member were lost in transit, or dropped as a former
+    /// leader's. Only messages that bypass the log can be lost in this way.
     QUORATE_EVENT_MESSAGES_LOST = 23,
     /// The event queue has overflowed, and `count` events were dropped.
     QUORATE_EVENT_EVENTS_LOST = 24,
     /// `member` has opened the poll `id` on `topic`. Vote with quorate_send_vote(). If the poll is
     /// about a timed action, `scheduled_ns` is the action's time; otherwise it is 0.
     QUORATE_EVENT_VOTE_REQUEST = 25,
-    /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `index` and
-    /// `count` (how many members were entitled to vote). Also sets `request` and `error` when
-    /// passed to an `on_result` callback (see quorate_request_vote()).
+    /// The poll `id` has ended. Sets `topic`, `outcome`, `yes_votes`, `no_votes`, `absent`, `index`
+    /// and `count` (how many present members were entitled to vote). Also sets `request` and `error`
+    /// when passed to an `on_result` callback (see quorate_request_vote()).
     QUORATE_EVENT_VOTE_RESULT = 26,
-    /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. The action's
-    /// `tolerance_ns` bounds only the time at which this event is queued. If you call
-    /// quorate_dispatch() late, you still get the event, however overdue it is.
+    /// It is time to perform a timed action. Sets `id`, `topic` and `scheduled_ns`. If
+    /// quorate_dispatch() comes later than the action's `tolerance_ns` allows, it delivers
+    /// QUORATE_EVENT_ACTION_MISSED instead.
     QUORATE_EVENT_ACTION_DUE = 27,
     /// This member could not perform a timed action on time, and has skipped it. Sets `id`,
     /// `topic`, `scheduled_ns` and `text` (the reason).
@@ -279,6 +279,8 @@ typedef struct quorate_event {
     /// member's and may lack recent writes.
     bool carries_state;
     const void* internal;  ///< private to the library
+    /// The planned members that were absent from a poll, and counted as not yes. Added in 0.5.0.
+    uint32_t absent;
 } quorate_event;
 
 /// Handles an event. It may call any function except quorate_coordinator_destroy(), and must not use longjmp().
@@ -320,6 +322,7 @@ void quorate_coordinator_destroy(quorate_coordinator* coordinator);
 ///
 /// A repeated call for a joined group does not change the member's options. It fails with
 /// QUORATE_BAD_ARGUMENT if a group-wide option, such as "size", differs from the first call.
+/// So does a join with "coordinator_data_dir" but without "durable", unless the group is leaderless.
 /// Any thread; blocks.
 int quorate_join(quorate_coordinator* coordinator, const char* type, const char* instance,
                  const quorate_options* options, quorate_group** group);
@@ -356,7 +359,8 @@ int quorate_descriptor(const quorate_coordinator* coordinator, int* descriptor);
 /// Gets the token of this member's lease, or fails with QUORATE_NOT_LEADER. Call it before each write to a
 /// device or service, and send the token with the write. Any thread; lock-free.
 int quorate_fencing_token(const quorate_group* group, quorate_token* token);
-/// Gets whether this member holds the lease. Any thread; lock-free.
+/// Gets whether this member holds the lease. The result is false until quorate_dispatch() has brought
+/// this member's replicas and mirrors up to all that former leaders wrote. Any thread; lock-free.
 int quorate_am_leader(const quorate_group* group, bool* held);
 /// Gets the CLOCK_MONOTONIC time at which this member's lease expires. Fails with
 /// QUORATE_NOT_LEADER if this member holds no lease.
@@ -410,10 +414,13 @@ int quorate_send_ordered_as_leader(quorate_group* group, const void* data, size_
 int quorate_retry(quorate_group* group, uint64_t request, quorate_callback done, void* context);
 /// Sends a copy of `data` to the leader. Any thread; real-time.
 int quorate_send_to_leader(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
-/// Sends a copy of `data` to `member`. If `member` is all zero, replies to the sender of the most
-/// recently dispatched MESSAGE_TO_MEMBER or MESSAGE_TO_LEADER event. Any thread; real-time.
+/// Sends a copy of `data` to `member`. An id that is unknown or all zero gives QUORATE_UNKNOWN_MEMBER.
+/// Any thread; real-time.
 int quorate_send_to_member(quorate_group* group, quorate_id member, const void* data, size_t size,
                            quorate_callback done, void* context);
+/// Like quorate_send_to_member(), to the sender of the MESSAGE_TO_MEMBER or MESSAGE_TO_LEADER event that was
+/// dispatched last. Gives QUORATE_UNKNOWN_MEMBER if there was none, or its sender has left. Any thread; real-time.
+int quorate_reply(quorate_group* group, const void* data, size_t size, quorate_callback done, void* context);
 /// Sends a copy of `data` to `member`, which receives QUORATE_EVENT_QUESTION and responds with
 /// quorate_answer(). `done` gets the response in quorate_event.data, or QUORATE_TIMEOUT if none
 /// arrives within `timeout_ns`. Any thread; real-time.
@@ -456,7 +463,9 @@ int quorate_continue_alone(quorate_group* group, quorate_callback done, void* co
 typedef struct quorate_poll_options {
     uint64_t struct_size;  ///< must be sizeof(quorate_poll_options)
     int voting;            ///< a quorate_voting
-    /// The poll passes only if it gets at least this many yes votes.
+    /// With 0, the whole group counts: each planned member that is absent counts as a voter that does
+    /// not say yes. From 1, only the members that are present count, and the poll also needs at least
+    /// this many yes votes.
     uint32_t min_yes;
     int64_t timeout_ns;    ///< how long the poll stays open; the default is 1 s
     /// The maximum time by which a timed action may be early or late. A member votes no unless its
@@ -508,8 +517,15 @@ typedef struct quorate_block {
 
 /// Creates this member's end of the mirror `name`, through which the lease holder sends blocks of
 /// up to `capacity` bytes (at most 1 MiB) to the other members. The caller must destroy the mirror,
-/// and may do so before or after destroying the coordinator. Dispatch thread; allocates.
+/// and may do so before or after destroying the coordinator.
+///
+/// This member holds the lease only while the mirror is current, so the lease holder always continues
+/// from the newest block. Dispatch thread; allocates.
 int quorate_mirror_create(quorate_group* group, const char* name, size_t capacity, quorate_mirror** mirror);
+/// Like quorate_mirror_create(). `flags` is 0, QUORATE_REQUIRED_FOR_LEASE or QUORATE_NOT_REQUIRED_FOR_LEASE.
+/// Dispatch thread; allocates.
+int quorate_mirror_create_with_flags(quorate_group* group, const char* name, size_t capacity, uint32_t flags,
+                                     quorate_mirror** mirror);
 /// Frees the mirror. Ignores NULL. Dispatch thread; allocates.
 void quorate_mirror_destroy(quorate_mirror* mirror);
 /// Sends a copy of `data` to the other members. Fails with QUORATE_NOT_LEADER without the lease,
@@ -526,9 +542,8 @@ int quorate_mirror_read(const quorate_mirror* mirror, void* data, size_t capacit
 /// Gets whether this member has the newest published block, or knows that none exists. After a
 /// leader change, the result is false for at least a round trip.
 ///
-/// To act on the block as the lease holder, call quorate_fencing_token() first and this function
-/// second. In the opposite order, another member could publish a newer block and pass you the lease
-/// between the two calls. Both checks would succeed, but your block would be outdated.
+/// The lease implies a current mirror. With QUORATE_NOT_REQUIRED_FOR_LEASE, call quorate_fencing_token()
+/// first and this function second, because the lease could arrive between two calls in the opposite order.
 /// Any thread; lock-free.
 int quorate_mirror_is_current(const quorate_mirror* mirror, bool* current);
 /// Returns QUORATE_OK, or the reason why the mirror cannot work: for example, QUORATE_TOO_LARGE if another member's
@@ -579,11 +594,14 @@ typedef struct quorate_machine {
 } quorate_machine;
 
 enum quorate_machine_flag {
-    /// Prevents this member from holding the lease while quorate_replica_is_current() gives false.
+    /// States the default: this member holds the lease only while the replica or mirror is current.
     QUORATE_REQUIRED_FOR_LEASE = 1,
     /// Replicas do not compare their snapshots, so they cannot detect divergence. Use this flag if
     /// `snapshot` can write different bytes for equal states.
-    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2
+    QUORATE_DO_NOT_COMPARE_SNAPSHOTS = 2,
+    /// Lets this member hold the lease while the replica or mirror is not current. Use this flag for a
+    /// state that the leader does not act on. It excludes QUORATE_REQUIRED_FOR_LEASE.
+    QUORATE_NOT_REQUIRED_FOR_LEASE = 4
 };
 
 /// Appends a copy of `data` to a reply or snapshot. If this call fails, the library treats the

@@ -1,7 +1,6 @@
 // Implements the C functions of Coordinator.
 #include "c/boundary.h"
 #include "c/options.h"
-#include "quorate/log_to_stderr.h"
 
 using namespace quorate;
 using namespace quorate::c;
@@ -32,18 +31,19 @@ int quorate_join(quorate_coordinator* coordinator, const char* type, const char*
                  const quorate_options* options, quorate_group** group) {
     return guarded(__func__, [&] {
         auto [spec, member, parent] = options != nullptr ? *options : quorate_options{};
-        if (spec.durable && member.data_dir.empty() && !parent.empty()) {
-            member.data_dir =
-                parent + "/" + required(type, "type") + "." + required(instance, "instance");
+        Coordinator& joiner = cpp(coordinator);
+        const std::string name =
+            std::string(required(type, "type")) + "." + required(instance, "instance");
+        if (!parent.empty() && member.data_dir.empty()) {
+            if (spec.durable) {
+                member.data_dir = parent + "/" + name;
+            } else if (spec.kind != Kind::membership && !joiner.get_group(type, instance)) {
+                reject("\"coordinator_data_dir\" is set, but group " + name +
+                       " is not durable and would store nothing: set \"durable\" to 1, or join " +
+                       "this group without the directory");
+            }
         }
-        if (member.log.levels != LogLevels{}) {
-            auto sink = open_log_to_stderr();
-            if (!sink) return fail(sink.error());
-            member.log.sink = std::move(*sink);
-        }
-        const JoinResult joined =
-            cpp(coordinator)
-                .join_group(required(type, "type"), required(instance, "instance"), spec, member);
+        const JoinResult joined = joiner.join_group(type, instance, spec, member);
         return store_group(joined, group);
     });
 }

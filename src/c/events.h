@@ -68,6 +68,7 @@ void copy_specific_fields(const E& from, quorate_event& to) {
         to.yes_votes = from.yes_votes;
         to.no_votes = from.no_votes;
         to.count = from.electorate;
+        to.absent = from.absent;
     }
 }
 

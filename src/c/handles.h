@@ -1,8 +1,8 @@
 // Converts between C++ objects and their C representations.
 //
 // The handle of a coordinator or group is the C++ object's address, so a call needs no extra
-// indirection. C and C++ enumerators convert by numeric value; tests/compatibility checks that the
-// C++ values never change.
+// indirection. C and C++ enumerators convert by numeric value, so the C++ values must never
+// change. tests/c/events_test.cpp checks them.
 #pragma once
 
 #include "quorate/c.h"

@@ -2,6 +2,7 @@
 #include "quorate/mirror.h"
 
 #include "c/boundary.h"
+#include "c/flags.h"
 
 using namespace quorate;
 using namespace quorate::c;
@@ -11,19 +12,32 @@ struct quorate_mirror {
     size_t capacity;
 };
 
+namespace {
+
+int create_mirror(quorate_group* group, const char* name, size_t capacity, uint32_t flags,
+                  quorate_mirror** mirror) {
+    output(mirror);
+    Mirror created(cpp(group), required(name, "name"), capacity,
+                   {.required_for_lease = is_required_for_lease(flags, lease_flags)});
+    // Ignore too_large, which means that another member has published more than `capacity` bytes.
+    // That data may arrive at any time, so failing here would make the result of this call depend
+    // on timing. quorate_mirror_problem() reports the error instead.
+    const auto problem = created.problem();
+    if (problem && problem->code != ErrorCode::too_large) return fail(*problem);
+    *mirror = new quorate_mirror{std::move(created), capacity};
+    return QUORATE_OK;
+}
+
+}  // namespace
+
 int quorate_mirror_create(quorate_group* group, const char* name, size_t capacity,
                           quorate_mirror** mirror) {
-    return guarded(__func__, [&]() -> int {
-        output(mirror);
-        Mirror created(cpp(group), required(name, "name"), capacity);
-        // Ignore too_large, which means that another member has published more than `capacity`
-        // bytes. That data may arrive at any time, so failing here would make the result of this
-        // call depend on timing. quorate_mirror_problem() reports the error instead.
-        const auto problem = created.problem();
-        if (problem && problem->code != ErrorCode::too_large) return fail(*problem);
-        *mirror = new quorate_mirror{std::move(created), capacity};
-        return QUORATE_OK;
-    });
+    return guarded(__func__, [&] { return create_mirror(group, name, capacity, 0, mirror); });
+}
+
+int quorate_mirror_create_with_flags(quorate_group* group, const char* name, size_t capacity,
+                                     uint32_t flags, quorate_mirror** mirror) {
+    return guarded(__func__, [&] { return create_mirror(group, name, capacity, flags, mirror); });
 }
 
 void quorate_mirror_destroy(quorate_mirror* mirror) {

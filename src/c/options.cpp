@@ -108,6 +108,7 @@ void set_option(quorate_options& options, std::string_view name, int64_t value) 
     if (name == "keep_state_on_reset") return set(member.keep_state_on_reset);
     if (name == "join_only") return set(member.join_only);
     if (name == "registry_needs_key") return set(member.registry_needs_key);
+    if (name == "trust_network") return set(member.security.trust_network);
     if (name == "auto_repair") return set(member.auto_repair);
     if (name == "replay_from") return set(member.replay_from);
     if (name == "waits_for_place") return set(member.waits_for_place);
@@ -147,6 +148,7 @@ void set_option(quorate_options& options, std::string_view name, const char* val
     if (name == "clock") return set(member.clock);
     if (name == "data_dir") return set(member.data_dir);
     if (name == "coordinator_data_dir") return set(options.coordinator_data_dir);
+    if (name == "application") return set(member.application);
     if (name == "log") return set(member.log);
     if (name == "secret_key") return set(member.security.secret_key);
     if (name == "authorized_keys") return set(member.security.authorized_keys);

@@ -5,6 +5,7 @@
 
 #include "c/boundary.h"
 #include "c/events.h"
+#include "c/flags.h"
 #include "quorate/state_machine.h"
 
 using namespace quorate;
@@ -81,8 +82,8 @@ ReplicatedOptions replicated_options(const quorate_machine& given) {
     options.version = given.version;
     options.rollback_version =
         static_cast<uint32_t>(std::min<uint64_t>(given.rollback_version, UINT32_MAX));
-    in_range("flags", given.flags, QUORATE_REQUIRED_FOR_LEASE | QUORATE_DO_NOT_COMPARE_SNAPSHOTS);
-    options.required_for_lease = (given.flags & QUORATE_REQUIRED_FOR_LEASE) != 0;
+    options.required_for_lease =
+        is_required_for_lease(given.flags, lease_flags | QUORATE_DO_NOT_COMPARE_SNAPSHOTS);
     options.compare_snapshots = (given.flags & QUORATE_DO_NOT_COMPARE_SNAPSHOTS) == 0;
     return options;
 }

@@ -64,6 +64,12 @@ int quorate_send_to_member(quorate_group* group, quorate_id member, const void* 
     });
 }
 
+int quorate_reply(quorate_group* group, const void* data, size_t size, quorate_callback done,
+                  void* context) {
+    return guarded(__func__,
+                   [&] { return cpp(group).reply(bytes(data, size), completion(done, context)); });
+}
+
 int quorate_ask(quorate_group* group, quorate_id member, const void* data, size_t size,
                 int64_t timeout_ns, quorate_callback done, void* context) {
     return guarded(__func__, [&] {

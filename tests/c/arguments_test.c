@@ -64,6 +64,7 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(2, quorate_send_ordered_as_leader(P(0, group), P(1, bytes), 1, NULL, NULL));
     EACH_NULL(1, quorate_retry(P(0, group), 1, NULL, NULL));
     EACH_NULL(2, quorate_send_to_leader(P(0, group), P(1, bytes), 1, NULL, NULL));
+    EACH_NULL(2, quorate_reply(P(0, group), P(1, bytes), 1, NULL, NULL));
     EACH_NULL(2, quorate_send_to_member(P(0, group), id, P(1, bytes), 1, NULL, NULL));
     EACH_NULL(2, quorate_ask(P(0, group), id, P(1, bytes), 1, 1, NULL, NULL));
     EACH_NULL(2, quorate_answer(P(0, group), id, P(1, bytes), 1, NULL, NULL));
@@ -83,6 +84,7 @@ static void rejects_null_for_every_required_pointer(void) {
     EACH_NULL(2, quorate_request_action_in(P(0, group), P(1, bytes), 1, 1, NULL, NULL, NULL, NULL));
     EACH_NULL(1, quorate_cancel_action(P(0, group), id, NULL, NULL));
     EACH_NULL(3, quorate_mirror_create(P(0, group), P(1, "x"), 1, P(2, out)));
+    EACH_NULL(3, quorate_mirror_create_with_flags(P(0, group), P(1, "x"), 1, 0, P(2, out)));
     EACH_NULL(2, quorate_mirror_publish(P(0, mirror), P(1, bytes), 1));
     EACH_NULL(3, quorate_mirror_read(P(0, mirror), P(1, bytes), 1, P(2, out)));
     EACH_NULL(2, quorate_mirror_is_current(P(0, mirror), P(1, out)));
@@ -126,8 +128,12 @@ static void rejects_invalid_enumerators_and_sizes(void) {
     quorate_replica* replica;
     REJECTS(quorate_replica_create(group, "no name", &machine, NULL, &replica), "name");
     quorate_machine invalid = machine;
-    invalid.flags = 4;
-    REJECTS(quorate_replica_create(group, "r", &invalid, NULL, &replica), "flags 4");
+    invalid.flags = 8;
+    REJECTS(quorate_replica_create(group, "r", &invalid, NULL, &replica), "flags 8");
+    invalid.flags = QUORATE_REQUIRED_FOR_LEASE | QUORATE_NOT_REQUIRED_FOR_LEASE;
+    REJECTS(quorate_replica_create(group, "r", &invalid, NULL, &replica), "set either");
+    REJECTS(quorate_mirror_create_with_flags(group, "m", 1, invalid.flags, &mirror), "set either");
+    REJECTS(quorate_mirror_create_with_flags(group, "m", 1, 2, &mirror), "flags 2");
     invalid = machine;
     invalid.restore = NULL;
     REJECTS(quorate_replica_create(group, "r", &invalid, NULL, &replica), "restore is NULL");
@@ -178,6 +184,18 @@ static void rejects_invalid_options(void) {
     quorate_options_destroy(options);
 }
 
+static void refuses_a_coordinator_data_dir_that_would_store_nothing(void) {
+    quorate_coordinator* coordinator;
+    OK(quorate_coordinator_create("", &coordinator));
+    quorate_options* options = options_for(1);
+    OK(quorate_options_set_string(options, "coordinator_data_dir", "/missing"));
+    REJECTS(quorate_join(coordinator, "c", "A", options, NULL), "c.A is not durable");
+    OK(quorate_options_set_string(options, "kind", "membership"));
+    OK(quorate_join(coordinator, "c", "A", options, NULL));
+    quorate_coordinator_destroy(coordinator);
+    quorate_options_destroy(options);
+}
+
 /// Option names are part of the ABI, so a released name must stay valid.
 static void recognizes_every_released_option_name(void) {
     char integers[] =
@@ -188,11 +206,11 @@ static void recognizes_every_released_option_name(void) {
         "keep_state_on_reset replay_from waits_for_place mailbox_commands mailbox_events "
         "message_bytes link_messages link_bytes uncommitted_bytes kept_entries kept_bytes "
         "open_polls peers clock_drift_ppm lock_memory worker_priority worker_cpu action_priority "
-        "action_cpu";
+        "action_cpu trust_network";
     char strings[] =
         "kind profile seed role listen advertise also_advertise beacon beacon_interface clock "
         "data_dir log secret_key authorized_keys token secret_key_file token_file worker_policy "
-        "action_policy coordinator_data_dir";
+        "action_policy coordinator_data_dir application";
     quorate_options* options = options_for(1);
     for (char* name = strtok(integers, " "); name; name = strtok(NULL, " ")) {
         OK(quorate_options_set_int(options, name, 1));
@@ -227,6 +245,7 @@ int main(int argc, char** argv) {
     RUN(rejects_invalid_enumerators_and_sizes);
     RUN(accepts_a_struct_from_a_newer_header_unless_an_unknown_field_is_set);
     RUN(rejects_invalid_options);
+    RUN(refuses_a_coordinator_data_dir_that_would_store_nothing);
     RUN(returns_error_names_and_keeps_the_last_error_message_per_thread);
     RUN(recognizes_every_released_option_name);
     return 64;

@@ -32,6 +32,7 @@ void print_fields(void* stream, const quorate_event* event) {
     add("outcome=", event->outcome);
     add("yes=", event->yes_votes);
     add("no=", event->no_votes);
+    add("absent=", event->absent);
     add("held=", event->held);
     add("from_leader=", event->from_leader);
     add("lost=", event->lost);
@@ -82,6 +83,8 @@ TEST(CEvents, SetExactlyTheDocumentedFields) {
            "member=8 id=9 topic=t at=7");
     expect(VoteResult{poll, Outcome::lost, 1, 2, 3, 4, {}, "t", 5, Error{ErrorCode::left, "m"}},
            "error=16 id=9 text=m topic=t request=5 index=4 count=3 outcome=4 yes=1 no=2");
+    expect(VoteResult{.poll = poll, .outcome = Outcome::no, .absent = 2},
+           "id=9 outcome=2 absent=2");
     expect(ActionDue{poll, "t", at}, "id=9 topic=t at=7");
     expect(ActionMissed{poll, "t", at, "r"}, "id=9 text=r topic=t at=7");
     expect(ActionCancelled{poll, "t", at}, "id=9 topic=t at=7");
@@ -90,6 +93,22 @@ TEST(CEvents, SetExactlyTheDocumentedFields) {
     expect(DiskChanged{DiskState::full, "s"}, "error=30 text=s");
     expect(DiskChanged{DiskState::usable, "s"}, "text=s");
     expect(SecurityNotice{"s"}, "text=s");
+}
+
+TEST(CEnumerators, HaveTheValuesOfTheirCppCounterparts) {
+    std::string names;
+    for (int code = QUORATE_NO_LEADER; code <= QUORATE_REPLY_LOST; ++code)
+        names.append(to_string(static_cast<ErrorCode>(code - QUORATE_NO_LEADER))).append(" ");
+    EXPECT_EQ(names,
+              "no_leader no_quorum unknown_outcome not_coordinated not_leader unknown_member "
+              "unknown_poll already_voted too_late too_large would_block clock_unsynchronised "
+              "bad_argument refused cannot_bind left lost internal no_answer not_permitted timeout "
+              "no_node node_exists not_empty bad_version no_access session_lost ephemeral_parent "
+              "rolled_back unusable_data machine_failed diverged reply_lost ");
+    EXPECT_EQ(static_cast<int>(Role::observer), QUORATE_ROLE_OBSERVER);
+    EXPECT_EQ(static_cast<int>(Role::witness), QUORATE_ROLE_WITNESS);
+    EXPECT_EQ(static_cast<int>(Voting::consensus), QUORATE_VOTING_CONSENSUS);
+    EXPECT_EQ(static_cast<int>(Outcome::timeout) + QUORATE_OUTCOME_YES, QUORATE_OUTCOME_TIMEOUT);
 }
 
 }  // namespace

@@ -139,6 +139,73 @@ static void delivers_each_kind_of_message(void) {
     CHECK(EQUAL(seen->data, "hot") && seen->calls == 1);
 }
 
+/// Returns the outcome of a request that was made with `record` and `done`, and returned `code`.
+static int outcome_of(int code) {
+    return code == QUORATE_OK ? next(&done)->event.error : code;
+}
+
+static void only_reply_addresses_the_last_sender(void) {
+    start_pair(&leader, &follower);
+    CHECK(outcome_of(quorate_reply(leader->group, "early", 5, record, &done)) ==
+          QUORATE_UNKNOWN_MEMBER);
+    OK(quorate_send_to_leader(follower->group, "up", 2, NULL, NULL));
+    NEXT(leader, MESSAGE_TO_LEADER);
+    const quorate_id none = {0, 0};
+    CHECK(outcome_of(quorate_send_to_member(leader->group, none, "open", 4, record, &done)) ==
+          QUORATE_UNKNOWN_MEMBER);
+    OK(outcome_of(quorate_reply(leader->group, "down", 4, record, &done)));
+    const Seen* seen = &follower->seen[QUORATE_EVENT_MESSAGE_TO_MEMBER];
+    UNTIL(EQUAL(seen->data, "down"));
+    CHECK(seen->calls == 1);
+}
+
+static void vote_counts_absent_members_unless_min_yes_is_set(void) {
+    start("anna", options_for(3));
+    start("bert", options_for(3));
+    leader = await_leader();
+    quorate_poll_options options = {.struct_size = sizeof options,
+                                    .voting = QUORATE_VOTING_CONSENSUS,
+                                    .timeout_ns = 30000 * QUORATE_MS,
+                                    .min_yes = 1};
+    OK(quorate_request_vote(leader->group, "open", 4, &options, NULL, record, &done));
+    for (Member* each = members; each < members + 2; ++each)
+        OK(quorate_send_vote(each->group, NEXT(each, VOTE_REQUEST)->event.id, true, NULL, NULL));
+    CHECK(next(&done)->event.outcome == QUORATE_OUTCOME_YES && done.event.absent == 0);
+    options.min_yes = 0;
+    OK(quorate_request_vote(leader->group, "open", 4, &options, NULL, record, &done));
+    CHECK(next(&done)->event.outcome == QUORATE_OUTCOME_NO && done.event.absent == 1);
+}
+
+/// Returns the number of bytes that a member writes to standard error while it is refused.
+static long bytes_logged_by_a_refusal(const char* log) {
+    FILE* file = tmpfile();
+    const int original = dup(STDERR_FILENO);
+    CHECK(file && dup2(fileno(file), STDERR_FILENO) >= 0);
+    quorate_options* options = options_for(2);
+    if (log) OK(quorate_options_set_string(options, "log", log));
+    Member* refused = start("late", options);
+    NEXT(refused, LEFT);
+    stop(refused);
+    // Another thread writes the lines.
+    if (!log) UNTIL(lseek(fileno(file), 0, SEEK_END) > 0);
+    CHECK(dup2(original, STDERR_FILENO) >= 0 && close(original) == 0);
+    const long size = (long)lseek(fileno(file), 0, SEEK_END);
+    fclose(file);
+    return size;
+}
+
+static void warns_on_standard_error_unless_the_log_is_off(void) {
+    quorate_options* options = options_for(2);
+    OK(quorate_options_set_string(options, "log", "off"));
+    start("anna", options);
+    options = options_for(2);
+    OK(quorate_options_set_string(options, "log", "off"));
+    start("bert", options);
+    await_leader();
+    CHECK(bytes_logged_by_a_refusal("off") == 0);
+    CHECK(bytes_logged_by_a_refusal(NULL) > 0);
+}
+
 static void vote_outcome_respects_the_voting_rule_min_yes_and_timeout(void) {
     start_pair(&leader, &follower);
     quorate_poll_options options = {.struct_size = sizeof options,
@@ -228,6 +295,9 @@ int main(int argc, char** argv) {
     RUN(runs_callbacks_only_in_dispatch);
     RUN(gives_the_next_leader_a_newer_fencing_token);
     RUN(delivers_each_kind_of_message);
+    RUN(only_reply_addresses_the_last_sender);
+    RUN(vote_counts_absent_members_unless_min_yes_is_set);
+    RUN(warns_on_standard_error_unless_the_log_is_off);
     RUN(vote_outcome_respects_the_voting_rule_min_yes_and_timeout);
     RUN(runs_and_cancels_timed_actions);
     RUN(waits_in_dispatch_while_another_thread_joins_and_sends);

@@ -125,6 +125,50 @@ static void state_machine_replica_created_late_catches_up(void) {
     quorate_replica_destroy(late.replica);
 }
 
+static bool holds_lease(const Member* member) {
+    bool held;
+    OK(quorate_am_leader(member->group, &held));
+    return held;
+}
+
+static void a_replica_withholds_the_lease_unless_a_flag_waives_that(void) {
+    start("anna", options_for(1));
+    leader = await_leader();
+    const uint32_t flags[] = {0, QUORATE_REQUIRED_FOR_LEASE, QUORATE_NOT_REQUIRED_FOR_LEASE};
+    const char* const names[] = {"default", "required", "waived"};
+    for (int i = 0; i < 3; ++i) {
+        UNTIL(holds_lease(leader));
+        const quorate_machine machine = {.struct_size = sizeof machine,
+                                         .apply = apply,
+                                         .snapshot = snapshot,
+                                         .restore = restore,
+                                         .flags = flags[i]};
+        Counter counter = {0};
+        // A replica becomes current only in quorate_dispatch().
+        OK(quorate_replica_create(leader->group, names[i], &machine, &counter, &counter.replica));
+        CHECK(holds_lease(leader) == (flags[i] == QUORATE_NOT_REQUIRED_FOR_LEASE));
+        UNTIL(holds_lease(leader));
+        quorate_replica_destroy(counter.replica);
+    }
+}
+
+static void a_mirror_withholds_the_lease_unless_a_flag_waives_that(void) {
+    start_pair(&leader, &follower);
+    quorate_mirror *waived, *required;
+    UNTIL(holds_lease(leader));
+    OK(quorate_mirror_create_with_flags(leader->group, "a", 4, QUORATE_NOT_REQUIRED_FOR_LEASE,
+                                        &waived));
+    CHECK(holds_lease(leader));
+    OK(quorate_mirror_create(leader->group, "b", 4, &required));
+    const bool held = holds_lease(leader);
+    bool current;
+    OK(quorate_mirror_is_current(required, &current));
+    CHECK(current || !held);
+    UNTIL(holds_lease(leader));
+    quorate_mirror_destroy(waived);
+    quorate_mirror_destroy(required);
+}
+
 static Member* start_with_flag(const char* name, int size, const char* flag) {
     quorate_options* options = options_for(size);
     OK(quorate_options_set_int(options, flag, 1));
@@ -259,6 +303,8 @@ static void admits_only_members_with_the_key_and_token(void) {
 int main(int argc, char** argv) {
     RUN(mirror_replicates_only_data_published_by_the_lease_holder);
     RUN(state_machine_replica_created_late_catches_up);
+    RUN(a_replica_withholds_the_lease_unless_a_flag_waives_that);
+    RUN(a_mirror_withholds_the_lease_unless_a_flag_waives_that);
     RUN(only_the_ready_member_of_a_pair_submits_as_leader);
     RUN(tie_breaker_cannot_report_readiness);
     RUN(reports_the_failure_of_each_state_machine_callback);
