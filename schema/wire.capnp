@@ -94,6 +94,13 @@ struct Introduction {
   # A hash of the sender's authorized keys; 0 without keys, and before version 0.4.0. Only a Hello or its reply has it,
   # because a beacon is not encrypted. It fills a gap in this struct, so it costs no bytes.
   keysDigest @4 :UInt32;
+  application @5 :Application;  # null if the sender belongs to none, and before version 0.5.0
+}
+
+# Keeps apart applications that use the same group name (docs/internals/members.md, Applications).
+struct Application {
+  name @0 :Text;
+  adopted @1 :Bool;             # the sender has no MemberOptions::application, and follows a peer that has
 }
 
 struct Standing {

@@ -145,9 +145,9 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
     }
     if (const Duration timeout = options.component_timeout.value_or(Duration::zero());
         timeout < Duration::zero() || timeout > std::chrono::hours(24)) {
-        return Error{ErrorCode::bad_argument, "component_timeout (" +
-                                                  base::in_milliseconds(timeout) +
-                                                  " ms) must be 0 to 24 h"};
+        return Error{
+            ErrorCode::bad_argument,
+            "component_timeout (" + base::in_milliseconds(timeout) + " ms) must be 0 to 24 h"};
     }
     if (options.clock_error && options.clock == ActionClock::group) {
         return Error{
@@ -169,6 +169,11 @@ std::optional<Error> find_problem(const MemberOptions& options) {
             ErrorCode::bad_argument,
             "MemberOptions::tie_breaker requires the role member: an observer or a witness "
             "never holds the lease anyway"};
+    }
+    if (!options.application.empty() && !base::is_name(options.application)) {
+        return Error{ErrorCode::bad_argument, "MemberOptions::application (" +
+                                                  base::quote_for_log(options.application) +
+                                                  ") must be at most 64 printable characters"};
     }
     return find_problem_in_bounds(options);
 }

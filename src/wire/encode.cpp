@@ -40,7 +40,10 @@ std::size_t words_of(std::string_view bytes) {
     return bytes.size() / 8 + 2;
 }
 std::size_t words_of(const Introduction& self) {
-    return words_of(self.name) + words_of(self.endpoint);
+    return words_of(self.name) + words_of(self.endpoint) + 1 +
+           (self.application.empty()
+                ? 0
+                : capnp::sizeInWords<capn::Application>() + words_of(self.application));
 }
 std::size_t words_of(const Standing& standing) {
     return words_of(standing.leader_endpoint) + log_end_words + 1 +
@@ -152,6 +155,10 @@ void write(capn::Introduction::Builder to, const Introduction& self) {
     to.setEndpoint(as_text(self.endpoint));
     to.setRole(to_schema<log::Role>(self.role));
     to.setLevel(self.level);
+    if (self.application.empty()) return;
+    auto application = to.initApplication();
+    application.setName(as_text(self.application));
+    application.setAdopted(self.is_adopted);
 }
 
 void write(capn::Standing::Builder to, const Standing& standing) {

@@ -50,6 +50,10 @@ struct Introduction {
     std::string endpoint;
     Role role = Role::member;
     std::uint16_t level = consensus::newest_roster_level;  ///< MemberRecord::level
+    /// The application that the member belongs to, or empty. Not part of a roster record.
+    std::string application = {};
+    /// True if `application` is a peer's, because the member has no MemberOptions::application.
+    bool is_adopted = false;
 };
 
 /// How far a member's log has come. The greater one holds all that was committed of the smaller.

@@ -62,6 +62,11 @@ Introduction FrameReader::introduction(capn::Introduction::Reader source) const 
     read.endpoint = endpoint(source.getEndpoint());
     read.role = enumerator(source.getRole(), Role::witness);
     read.level = source.getLevel();
+    if (source.hasApplication()) {
+        require(consensus::read_name(source.getApplication().getName(), read.application),
+                "invalid application name");
+        read.is_adopted = source.getApplication().getAdopted();
+    }
     return read;
 }
 

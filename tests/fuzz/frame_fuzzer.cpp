@@ -35,6 +35,8 @@ struct Promised {
     }
     void introduced(const wire::Introduction& self) const {
         require(base::is_name(self.name), "a name is printable");
+        require(self.application.empty() || base::is_name(self.application),
+                "an application's name is printable");
         endpoint(self.endpoint);
     }
     void standing(const wire::Standing& standing) const {

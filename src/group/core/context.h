@@ -77,6 +77,9 @@ struct Context {
     bool all_vote = false;
     /// True while this member has been without a quorum for longer than refound_after.
     bool has_waited_long = false;
+    /// MemberOptions::application, or else that of this member's peers. ApplicationFilter maintains
+    /// it.
+    std::string application = options.member.application;
     std::string join_problem;  ///< why this member cannot found or join the group, or empty
     std::string other_leader;  ///< See GroupStatus::other_leader. Rivals maintains it.
     std::vector<std::string> keys_differ;  ///< See GroupStatus. KeyComparison maintains it.

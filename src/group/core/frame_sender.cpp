@@ -146,8 +146,12 @@ Origin FrameSender::origin_of(MemberId id) const {
 }
 
 wire::Introduction FrameSender::introduction() const {
-    return {context_.options.name, own_endpoint(), context_.options.member.role,
-            std::min(context_.options.level, consensus::newest_roster_level)};
+    return {context_.options.name,
+            own_endpoint(),
+            context_.options.member.role,
+            std::min(context_.options.level, consensus::newest_roster_level),
+            context_.application,
+            context_.options.member.application.empty()};
 }
 
 void FrameSender::close_unless_reused(const std::string& endpoint) {

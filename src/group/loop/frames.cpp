@@ -58,6 +58,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (header.sender == context_.self) return take_frame_with_own_id(arrived, *frame);
     // Drop the frame if it was authenticated with a key other than the one known for its sender.
     if (!access_.may_speak_for(arrived, *frame)) return;
+    if (!discovery_.applications().accepts(*frame)) {
+        ++context_.drops.other_group;
+        return;
+    }
     if (!is_of_accepted_start(arrived, *frame)) return;
     notice_start(header.sender, header.start());
     failure_detector_.speaks(header.sender);
@@ -113,6 +117,10 @@ void GroupLoop::Impl::take_datagram(const Payload& bytes) {
     const auto* beacon = std::get_if<wire::Beacon>(&frame->body);
     if (beacon == nullptr) {
         ++context_.drops.garbage;
+        return;
+    }
+    if (!discovery_.applications().accepts_beacon(frame->header, *beacon)) {
+        ++context_.drops.other_group;
         return;
     }
     if (frame->header.sender == context_.self && is_sole_durable_voter() &&

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "group/membership/application_filter.h"
 #include "group/membership/hello_scheduler.h"
 #include "group/reconfiguration/resize_tracker.h"
 
@@ -50,6 +51,7 @@ public:
     }
     Nanos next_deadline() const;
     HelloScheduler& hellos() { return hellos_; }
+    ApplicationFilter& applications() { return applications_; }
 
     /// Returns when the Hello that `reply` answers was sent, or long_ago if the nonce is unknown.
     Nanos asked_at(const wire::HelloReply& reply);
@@ -115,6 +117,7 @@ private:
     Nanos started_at_ = base::never;
     bool had_company_ = false;  ///< True once this leaderless member has had another in its list.
     Nanos announce_at_{};
+    ApplicationFilter applications_{context_, group_, peers_, sender_};
     HelloScheduler hellos_{context_,
                            group_,
                            peers_,

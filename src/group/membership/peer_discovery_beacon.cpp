@@ -23,6 +23,7 @@ Nanos PeerDiscovery::announcement_interval() const {
 void PeerDiscovery::announce() {
     if (context_.now() < announce_at_) return;
     announce_at_ = context_.now() + announcement_interval();
+    applications_.refresh();
     wire::Frame& frame = announcement_;
     if (!std::holds_alternative<wire::Beacon>(frame.body)) frame.body = wire::Beacon{};
     auto& beacon = std::get<wire::Beacon>(frame.body);
@@ -33,6 +34,8 @@ void PeerDiscovery::announce() {
     beacon.self.name = context_.options.name;
     beacon.self.endpoint = sender_.own_endpoint();
     beacon.self.role = context_.options.member.role;
+    beacon.self.application = context_.application;
+    beacon.self.is_adopted = context_.options.member.application.empty();
     write_standing(beacon.standing);
     beacon.key = transport_.key();
     beacon.also_at = context_.options.member.also_advertise;

@@ -147,6 +147,8 @@ TEST(Introduction, IsPrintableAndCanBeAnswered) {
     EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.name = "\x1b[2J"; }), Drop::garbage);
     EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.name = std::string(65, 'n'); }), Drop::garbage);
     EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.name = "\xc3("; }), Drop::garbage);
+    EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.application = "Plant"; }), std::nullopt);
+    EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.application = "\x1b[2J"; }), Drop::garbage);
     EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.endpoint = ""; }), Drop::garbage);
     EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.endpoint = "tcp://host:0"; }), Drop::garbage);
     EXPECT_EQ(drop_of_hello([](Hello& h) { h.self.endpoint = "ipc:///etc/passwd"; }),

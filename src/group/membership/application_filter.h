@@ -1,0 +1,55 @@
+// Keeps apart applications that use the same group name (docs/internals/members.md, Applications).
+//
+//   if (!filter.accepts(frame)) return;
+//
+// A member with MemberOptions::application is *named*. A nameless member adopts the application of
+// the named members that it knows, so that it cannot join two applications into one group.
+//
+// Owned by a single GroupLoop.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "group/core/frame_sender.h"
+
+namespace quorate::group {
+
+class ApplicationFilter {
+public:
+    ApplicationFilter(Context& context, const GroupState& group, Peers& peers,
+                      const FrameSender& sender)
+        : context_(context), group_(group), peers_(peers), sender_(sender) {}
+
+    /// Returns false if `frame` must be dropped, because its sender belongs or may belong to
+    /// another application. Call it only for a frame whose sender has been authenticated.
+    bool accepts(const wire::Frame& frame);
+    /// Like accepts(), for a datagram. It never makes this member adopt an application, and is not
+    /// remembered if the group uses keys.
+    bool accepts_beacon(const wire::Header& from, const wire::Beacon& beacon);
+    /// Updates Context::application of a nameless member, whose named peers may have gone.
+    void refresh();
+
+private:
+    bool is_nameless() const { return context_.options.member.application.empty(); }
+    bool is_foreign(const wire::Header& from, const wire::Introduction& self) const;
+    void remember_foreign(const wire::Header& from, const wire::Introduction& self);
+    bool queries_roster();
+    void adopt();
+
+    Context& context_;
+    const GroupState& group_;
+    Peers& peers_;
+    const FrameSender& sender_;
+    /// The applications of a nameless member's named peers. refresh() drops those that are neither
+    /// in the roster nor alive in the peer table, which bounds the size.
+    std::map<MemberId, std::string> named_;
+    /// The named members of other applications, whose addresses a member of 0.4.0 may pass on.
+    std::set<MemberId> foreign_members_;
+    /// Their incarnations, which may include members of 0.4.0, each with the time of its last
+    /// frame.
+    std::map<IncarnationId, Nanos> foreign_incarnations_;
+};
+
+}  // namespace quorate::group
