@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from enum import Enum
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, TypeVar
 
 import pytest
@@ -16,7 +17,9 @@ from members import CALM, PATIENCE, Program, free_beacon, run_python, until
 import quorate
 from quorate import riaps
 from quorate.riaps import FSM, BuildError, Component, Group, GroupType, OperationError, Poll, PortError
+from quorate.riaps.group import GroupHandlers
 from quorate.riaps.model import Model
+from quorate.testing import Cluster
 
 C = TypeVar("C", bound=Component)
 
@@ -93,6 +96,7 @@ class Plant:
         all_ = [self.make(Recorder) for _ in range(count)]
         until(lambda: all(one.seen("elected") and len(one.seen("joined")) == count for one in all_))
         until(lambda: all_[0].group.core.status().may_fail == (count - 1) // 2)
+        until(lambda: any(one.group.isLeader() for one in all_))
         return sorted(all_, key=lambda one: not one.group.isLeader())
 
     def start(self, *words: str | Path) -> Program:
@@ -186,6 +190,53 @@ def test_the_leader_leaves_and_comes_back(plant: Plant) -> None:
     assert raised.value.errno == PortError.ETERM
 
 
+def test_votes_count_only_the_members_that_are_present(plant: Plant) -> None:
+    leader, _ = plant.led(2)  # of a group of size 3
+    long = PATIENCE * 1000
+    assert leader.result(leader.group.requestVote_pyobj(0, Poll.CONSENSUS, long)) == "yes"
+    assert leader.result(leader.group.requestActionVote_pyobj(0, time.time() + 60, timeout=long)) == "yes"
+
+
+def test_a_new_leader_is_reported_to_itself_only_with_the_lease_and_before_its_messages() -> None:
+    calls: list[tuple[str, bool]] = []
+
+    class Handlers(GroupHandlers):
+        def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
+            calls.append(("elected", group.isLeader()))
+
+        def handleMessageToLeader(self, group: Group) -> None:
+            calls.append(("message", group.isLeader()))
+
+    with Cluster(seed=1) as cluster:
+        hosts = [cluster.add(keeps_lease=True) for _ in range(3)]
+        old, new, third = (host.join_group("Feeder", "A") for host in hosts)
+        cluster.elect(hosts[0])
+        cluster.run_for(1)
+        loop: Any = SimpleNamespace(groups={}, call=lambda handler, *arguments: handler(*arguments))
+        group = Group(Handlers(), loop, new, 1.5)
+        for subscribe in (new.on_leader_elected, new.on_leader_lost, new.on_lease, new.on_message_to_leader):
+            subscribe(loop.groups[new])
+        third.set_ready(False, "must not lead")
+        cluster.crash(hosts[0])  # the successor is elected at once, and must wait out the lease
+        assert cluster.run_until(lambda: third.leader() == new.id())
+        third.send_to_leader("early")
+        cluster.run_for(0.005)
+        assert not new.am_leader() and not group.isLeader() and not calls
+        assert cluster.run_until(group.isLeader)
+        assert calls == [("elected", True), ("message", True)]
+
+
+@pytest.mark.parametrize("coordinated", [True, False])
+def test_two_applications_with_one_group_name_ignore_each_other(plant: Plant, coordinated: bool) -> None:
+    members = []
+    for app in ("Plant", "Simulation", "Plant", "Simulation"):
+        plant.configure(app=app, groups={"Feeder": GroupType(size=2, coordinated=coordinated)})
+        members.append(plant.make(Recorder))
+    until(lambda: all(len(one.seen("joined")) >= 2 for one in members))
+    for pair in (members[0::2], members[1::2]):
+        assert sorted(pair[0].seen("joined")) == sorted(one.group.getGroupId() for one in pair)
+
+
 def test_a_full_group_refuses_another_member(plant: Plant) -> None:
     plant.configure(size=5, groups={"Feeder": GroupType(size=2)})
     pair = plant.led(2)
@@ -205,7 +256,7 @@ def test_a_group_without_a_leader_has_messages_only(plant: Plant) -> None:
 
 
 def test_exchanges_messages_and_votes_with_a_cpp_member(plant: Plant) -> None:
-    riaps.configure(beacon=plant.beacon)  # both members use the default settings
+    riaps.configure(beacon=plant.beacon, app="Plant")  # the C++ member has the default settings, and no application
     relay = plant.make(Recorder)
     relay.read = Group.recv
     plain = plant.start(os.environ["QUORATE"], "member", "--group", "Feeder.A", "--beacon", plant.beacon, "--json",

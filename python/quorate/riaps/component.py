@@ -77,7 +77,8 @@ class _Runtime:
         self.active = False
         whole_name = f"{self.settings.actor}.{self.name}"
         # clock_error defaults to 0: RIAPS does not check clocks before an action vote, and no actuator runs here.
-        options = {"component": whole_name[-64:], "clock_error": 0.0, **self.settings.options}
+        options = {"component": whole_name[-64:], "clock_error": 0.0, "application": self.settings.app,
+                   **self.settings.options}
         self.loop = Loop(options, _Logger(whole_name), self.end)
         self.groups: dict[str, Group] = {}  # keyed by TYPE.INSTANCE
 

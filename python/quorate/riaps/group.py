@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pickle
 import time
+from collections import deque
 from collections.abc import Callable
 from typing import Any, ClassVar, Final
 
@@ -19,6 +20,10 @@ RIAPS_PARAMETERS: Final = {"heartbeat": 1000, "electionMin": 1500, "electionMax"
 # The field of quorate.Timing for each parameter that has one.
 TIMING_FIELDS: Final = {"heartbeat": "heartbeat", "electionMin": "election_min", "electionMax": "election_max",
                         "peerTimeout": "peer_timeout"}
+# RIAPS counts only the members that are present. Any explicit min_yes selects that rule.
+MIN_YES: Final = 1
+# How many messages to a new leader may wait for its lease. Beyond that, the oldest one is delivered early.
+MAX_WAITING_MESSAGES: Final = 4096
 
 
 class Poll:
@@ -40,7 +45,7 @@ class GroupHandlers:
         """Called when a member has left the group or has been lost."""
 
     def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
-        """Called when `leaderId`, which may be this member, becomes the leader."""
+        """Called when `leaderId` becomes the leader. On that member itself, it is called once isLeader() is true."""
 
     def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
         """Called when this member no longer regards `leaderId` as the leader."""
@@ -99,6 +104,10 @@ class Group(Inbox):
         # This member's id at the time it left the group, or None while it is joined. The id is saved because a later
         # joinGroup() reuses `core` with a new id.
         self._last_id: bytes | None = None
+        # This member's id from its election until it gets the lease, or None. The election is reported only then, and
+        # the messages to the leader wait behind it.
+        self._unreported_leader: str | None = None
+        self._waiting: deque[quorate.MessageToLeader] = deque()
         loop.groups[core] = self._handle
 
     def getGroupName(self) -> str:
@@ -120,11 +129,8 @@ class Group(Inbox):
         return self.getLeaderId() is not None
 
     def isLeader(self) -> bool:
-        """Returns whether this member is the elected leader. As in RIAPS, it does not wait for the leader's lease.
-
-        Just after an election, a former leader may therefore still be acting. Use core.am_leader() to rule that out.
-        """
-        return self.getLeaderId() == self.getGroupId()
+        """Returns whether this member is the leader and holds the lease, so that no former leader is still acting."""
+        return not self._last_id and self._unreported_leader is None and self.core.am_leader()
 
     def send(self, msg: bytes) -> bool:
         """Sends `msg` to all members, including this one."""
@@ -142,7 +148,7 @@ class Group(Inbox):
 
     def sendToMember(self, msg: bytes, identity: bytes | None = None) -> bool:
         """Sends `msg` to the member `identity` (default: self.identity). Returns False unless this member leads."""
-        if not (self._is_led() and self.isLeader()):
+        if not (self._is_led() and self.getLeaderId() == self.getGroupId()):
             return False
         self.identity = identity or self.identity
         if self.identity is None:
@@ -157,7 +163,7 @@ class Group(Inbox):
 
         `timeout` is in milliseconds.
         """
-        options = quorate.VoteOptions(kind=quorate.Voting(kind), timeout=self._seconds(timeout))
+        options = quorate.VoteOptions(kind=quorate.Voting(kind), timeout=self._seconds(timeout), min_yes=MIN_YES)
         return self._open(lambda: self.core.request_vote(checked(topic), options))
 
     def requestVote_pyobj(self, topic: Any, kind: str = Poll.MAJORITY, timeout: float | None = None) -> str | None:
@@ -175,7 +181,8 @@ class Group(Inbox):
             if room < 0.001:
                 self._loop.logger.warning("%s: cannot request a vote: the action time is too soon or past", self._name)
                 return None
-            options = quorate.ActionOptions(kind=quorate.Voting(kind), timeout=min(room, self._seconds(timeout)))
+            options = quorate.ActionOptions(kind=quorate.Voting(kind), timeout=min(room, self._seconds(timeout)),
+                                            min_yes=MIN_YES)
             return self.core.request_action(checked(action), when, options)
 
         return self._open(request)
@@ -238,6 +245,29 @@ class Group(Inbox):
             self._loop.leave(self.core)
 
     def _handle(self, event: quorate.Event) -> None:
+        if self._unreported_leader is None or not self._delays(event):
+            self._loop.call(self._deliver, event)
+        if self._unreported_leader is not None and not self._last_id and self.core.am_leader():
+            leader, self._unreported_leader = self._unreported_leader, None
+            self._loop.call(self._component.handleLeaderElected, self, bytes.fromhex(leader))
+            self._deliver_waiting()
+
+    def _delays(self, event: quorate.Event) -> bool:
+        """Handles an event while this member waits for its lease. Returns False if the caller must deliver it."""
+        if isinstance(event, quorate.MessageToLeader):
+            self._waiting.append(event)
+            self._deliver_waiting(MAX_WAITING_MESSAGES)
+            return True
+        if isinstance(event, (quorate.LeaderLost, quorate.LeaderElected, quorate.GroupReset, quorate.Left)):
+            self._deliver_waiting()
+            self._unreported_leader = None
+        return isinstance(event, quorate.LeaderLost)  # the component has not heard of that leadership
+
+    def _deliver_waiting(self, keep: int = 0) -> None:
+        while len(self._waiting) > keep and not self._last_id:
+            self._loop.call(self._deliver, self._waiting.popleft())
+
+    def _deliver(self, event: quorate.Event) -> None:
         component = self._component
         match event:
             case quorate.Started() | quorate.GroupReset():
@@ -248,6 +278,8 @@ class Group(Inbox):
                 self._report_members([*self._reported, event.id])
             case quorate.MemberLeft():
                 self._report_members([member for member in self._reported if member != event.id])
+            case quorate.LeaderElected() if event.leader == self.core.id():
+                self._unreported_leader = event.leader
             case quorate.LeaderElected():
                 component.handleLeaderElected(self, bytes.fromhex(event.leader))
             case quorate.LeaderLost():

@@ -54,8 +54,9 @@ def configure(*, size: int | None = None, timing: quorate.Timing | None = None,
     """Sets the configuration for components created after this call, replacing all earlier settings.
 
     `size` and `timing` apply to all groups, and `groups` overrides them per group type. `app`, `actor` and `name` are
-    the application, actor and component names that a model would supply. Other keywords, such as `beacon`, `listen` and
-    `security`, are passed to quorate.Coordinator.
+    the application, actor and component names that a model would supply. Components with two different application
+    names ignore each other. Other keywords, such as `beacon`, `listen` and `security`, are passed to
+    quorate.Coordinator.
     """
     global current
     if quorate.CoordinatorOptions(**options).clock != "realtime":
