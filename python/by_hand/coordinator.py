@@ -53,7 +53,8 @@ class Coordinator(_Closing):
         The call returns within milliseconds, unless it must resolve a host name in `listen` or read `data_dir`. Events
         report further progress. Keyword arguments set the fields of GroupSpec (size=3) and of MemberOptions
         (data_dir="/var/lib/relay"). MemberOptions fields override the Coordinator's options for this group.
-        Without `options` and `data_dir`, a durable group uses TYPE.INSTANCE below the Coordinator's `data_dir`.
+        Without `options` and `data_dir`, a durable group uses TYPE.INSTANCE below the Coordinator's `data_dir`. A
+        volatile group with a leader is then refused, because it would store nothing: pass durable=True or data_dir="".
 
         Errors: bad_argument, cannot_bind, left (the component is still leaving this group), not_permitted,
         unusable_data.
@@ -61,8 +62,13 @@ class Coordinator(_Closing):
         agreed = {name: fields.pop(name) for name in list(fields) if name in GroupSpec.__dataclass_fields__}
         spec, dispatcher = _with(GroupSpec, spec, agreed), self._dispatcher
         name = f"{type}.{instance}"
-        if options is None and self._data_dir and spec.durable:
-            fields.setdefault("data_dir", os.path.join(self._data_dir, name))
+        if options is None and self._data_dir and "data_dir" not in fields:
+            if spec.durable:
+                fields["data_dir"] = os.path.join(self._data_dir, name)
+            elif spec.kind == Kind.coordinated and not self.get_group(type, instance):
+                raise Error(ErrorCode.bad_argument,
+                            f"the Coordinator has a data_dir, but group {name} is not durable and would store nothing: "
+                            'pass durable=True, or data_dir="" to keep this group in memory')
         options = _with(MemberOptions, options or self._member, fields)
         is_prepared = name in self._prepared
         with contextlib.nullcontext() if self.get_group(type, instance) else dispatcher.joining(not is_prepared):
@@ -73,6 +79,7 @@ class Coordinator(_Closing):
                 made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
                 joined = self._register(made, name, options)
             joined._events.received_left, joined._outcomes.refusal = False, None
+            joined._outcomes.warns_on_stderr = _failures.warns_on_stderr(self, options.log)
             joined._events.joins += 1
             joined._events.buffered.set_limits(options)
             if options.component_timeout:

@@ -152,6 +152,7 @@ class Group(_Object):
         if callable(actuator):
             actuator = self._coordinator._dispatcher.wrap_actuator(actuator)
         _native.Group_set_actuator(self, actuator)
+        self._events.has_actuator = actuator is not None
 
     def pull_events(self) -> None:
         _native.Group_pull_events(self)

@@ -8,7 +8,7 @@ LEFT_OUT = {
     "ensemble.h": "needs the ZooKeeper C client; Python programs can use kazoo instead",
     "registry_copy.h": "blocks for minutes and Ctrl-C could not interrupt it; use `quorate registry copy` instead",
     "zookeeper_servers.h": "only parses zoo.cfg for `quorate serve`",
-    "log_to_stderr.h": "any callable that takes a log line, such as print, can be the log sink",
+    "log_to_stderr.h": "standard error is the default, and any callable that takes a log line can be the log sink",
     "safety.h": "an aborting process cannot wait for the GIL; use faulthandler to get a traceback",
     "testing.h": "quorate/testing.py and native/testing.cpp bind it by hand, because its Cluster owns the Coordinators",
     "Payload": "mapped to bytes",

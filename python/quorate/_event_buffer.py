@@ -18,7 +18,7 @@ class EventBuffer:
 
     def __init__(self, options: quorate.MemberOptions) -> None:
         self.set_limits(options)
-        self._events: deque[tuple[quorate.Event, bool, int]] = deque()
+        self._events: deque[tuple[quorate.Event, bool, int, float]] = deque()
         # The keys are the results of _is_unreplicated(). An EventsLost counts as unreplicated.
         self._counts = {True: 0, False: 0}
         self._bytes = {True: 0, False: 0}
@@ -31,7 +31,7 @@ class EventBuffer:
     def __len__(self) -> int:
         return len(self._events)
 
-    def append(self, event: quorate.Event) -> None:
+    def append(self, event: quorate.Event, now: float) -> None:
         if isinstance(event, quorate.EventsLost):
             return self._add_losses(event.count)
         kind = _is_unreplicated(event)
@@ -41,15 +41,16 @@ class EventBuffer:
             return self._add_losses(1)
         if isinstance(event, quorate.LeaseChanged):
             self._may_hold_lease = event.held
-        self._push(event, kind, size)
+        self._push(event, kind, size, now)
 
-    def popleft(self) -> quorate.Event:
-        event, kind, size = self._events.popleft()
+    def popleft(self) -> tuple[quorate.Event, float]:
+        """Removes the oldest event, and returns it with the time that append() was given."""
+        event, kind, size, appended_at = self._events.popleft()
         self._counts[kind] -= 1
         self._bytes[kind] -= size
         # While the buffer is empty, events bypass it, so the program may gain the lease without append() seeing it.
         self._may_hold_lease |= not self._events
-        return event
+        return event, appended_at
 
     def _fits(self, is_unreplicated: bool, size: int) -> bool:
         if (len(self._events) if is_unreplicated else self._counts[False]) >= self._max_events:
@@ -64,9 +65,9 @@ class EventBuffer:
         if self._events and isinstance(last := self._events[-1][0], quorate.EventsLost):
             last.count += count
         else:
-            self._push(quorate.EventsLost(count), True, 0)
+            self._push(quorate.EventsLost(count), True, 0, 0.0)
 
-    def _push(self, event: quorate.Event, kind: bool, size: int) -> None:
-        self._events.append((event, kind, size))
+    def _push(self, event: quorate.Event, kind: bool, size: int, now: float) -> None:
+        self._events.append((event, kind, size, now))
         self._counts[kind] += 1
         self._bytes[kind] += size

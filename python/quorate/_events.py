@@ -56,6 +56,7 @@ class Events:
                  options: quorate.MemberOptions) -> None:
         self.votes = VoteResults()
         self.received_left = False
+        self.has_actuator = False
         self.joins = 0  # the number of successful calls of join_group()
         self.joins_before_left = -1  # equals `joins` from the Left event until the next join
         self._group, self._take_from_cpp = group, take
@@ -65,7 +66,18 @@ class Events:
         self._in_a_row = 0
 
     def next(self) -> quorate.Event | None:
-        return self.buffered.popleft() if self.buffered else self._take()
+        while self.buffered:
+            if event := self._judge(*self.buffered.popleft()):
+                return event
+        return self._take()
+
+    def _judge(self, event: quorate.Event, buffered_at: float) -> quorate.Event | None:
+        """Returns a buffered event as it holds now, or None to drop it. C++ has judged it only before the wait."""
+        if isinstance(event, quorate.LeaseChanged) and event.held:
+            return event if self._group.fencing_token() == quorate.FencingToken(event.epoch, event.term) else None
+        if isinstance(event, quorate.ActionDue) and not self.has_actuator:
+            event.actual += self._dispatcher.now() - buffered_at
+        return event
 
     def _take(self) -> quorate.Event | None:
         dispatcher = self._dispatcher
@@ -88,7 +100,7 @@ class Events:
         for _ in range(_BATCH):
             if not (event := self._take()):
                 break
-            self.buffered.append(event)
+            self.buffered.append(event, self._dispatcher.now())
         for wake_up in list(self._wake_ups) if self.buffered else ():
             with contextlib.suppress(RuntimeError):  # the loop was closed while a task was waiting
                 wake_up()

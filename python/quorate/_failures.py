@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import atexit
 import os
+import sys
 import time
 import weakref
 from collections import deque
@@ -35,6 +36,19 @@ def logger() -> logging.Logger:
     import logging  # imported lazily, to keep `import quorate` fast
 
     return logging.getLogger("quorate")
+
+
+def reaches_only_stderr(target: logging.Logger) -> bool:
+    """Returns whether `target` writes only to standard error, where it would repeat a warning of the C++ library."""
+    import logging
+
+    current: logging.Logger | None = target
+    while current:
+        if not all(isinstance(each, logging.StreamHandler) and each.stream is sys.__stderr__
+                   for each in current.handlers):
+            return False
+        current = current.parent if current.propagate else None
+    return sys.stderr is sys.__stderr__
 
 
 def log(source: str, problem: object) -> None:
@@ -177,6 +191,7 @@ class Outcomes:
         self._group_name = group_name
         self.has_handler = False  # whether on_request_done() is set
         self.are_pulled = False
+        self.warns_on_stderr = False  # whether the C++ library prints this group's warnings
         self.departures = 0  # the number of Left events, which complete leave_group()
         self.refusal: quorate.Error | None = None  # set if the group refused this member, and no handler was set
         self._writes: dict[int, str] = {}  # the function of each outstanding registry write that has no callback
@@ -195,7 +210,8 @@ class Outcomes:
     def on_refused(self, refused: quorate.Refused) -> None:
         """The default handler of the Refused event."""
         self.refusal = quorate.Error(quorate.ErrorCode.refused, refused.reason)
-        log(self.source("join_group"), self.refusal)
+        if not (self.warns_on_stderr and reaches_only_stderr(logger())):
+            log(self.source("join_group"), self.refusal)
 
     def unread(self, function: str, error: quorate.Error) -> Unread | None:
         """Returns the report for a failed request that has no callback, or None if it needs none."""
@@ -228,6 +244,12 @@ class Outcomes:
                 self.finished[request] = outcome
                 if outcome.error:
                     log(self.source(function), outcome.error)
+
+
+def warns_on_stderr(coordinator: quorate.Coordinator, options: quorate.LogOptions) -> bool:
+    """Returns whether the C++ library prints a group's warnings. A simulated member writes them to the timeline."""
+    level = options.levels[list(quorate.LogModule).index(quorate.LogModule.group)]
+    return id(coordinator) in coordinators and options.sink is None and level not in ("off", "error")
 
 
 def is_already_delivered(error: quorate.Error) -> bool:

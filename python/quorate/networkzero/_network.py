@@ -100,4 +100,5 @@ def options() -> quorate.CoordinatorOptions:
         ),
         link_bytes=2 * LONGEST_MESSAGE,
         mailbox_events=1_000_000,
+        mailbox_bytes=2 * LONGEST_MESSAGE,  # the default could not hold the pieces of one long message
     )

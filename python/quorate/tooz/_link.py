@@ -12,7 +12,7 @@ import threading
 import time
 
 import quorate
-from quorate import _fork, _green
+from quorate import _failures, _fork, _green
 
 from ._host import Place, take_place
 from ._url import Settings
@@ -40,9 +40,10 @@ class _Member:
         self.group.on_refused(lambda refused: setattr(self, "why_out", refused.reason))
         self.group.on_disk_changed(lambda disk: setattr(self, "why_out", disk.sentence))
         self.group.on_left(lambda _: setattr(self, "is_out", True))
-        self.group.on_security_notice(lambda notice: LOG.warning("%s", notice.sentence))
-        self.group.on_split(lambda _: LOG.error("group %s has split: more members are running than its size allows",
-                                                self.group.name()))
+        if not _failures.reaches_only_stderr(LOG):  # the member itself prints these to standard error
+            self.group.on_security_notice(lambda notice: LOG.warning("%s", notice.sentence))
+            self.group.on_split(lambda _: LOG.error("group %s has split: more members are running than its size allows",
+                                                    self.group.name()))
 
     def join(self) -> quorate.Group:
         self.is_out = False
