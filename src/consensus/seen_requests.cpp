@@ -7,7 +7,7 @@ namespace quorate::consensus {
 namespace {
 
 /// Returns the first range that begins above `serial`.
-auto range_after(SeenRequests::OfMember& session, std::uint64_t serial) {
+auto range_after(auto& session, std::uint64_t serial) {
     return std::ranges::upper_bound(session.applied, serial, {}, &SeenRequests::Range::serial);
 }
 
@@ -55,6 +55,18 @@ std::optional<std::uint64_t> SeenRequests::apply(MemberId member, const Request&
     }
     session.last_index = index;
     return std::nullopt;
+}
+
+std::optional<std::uint64_t> SeenRequests::find(MemberId member, std::uint64_t serial) const {
+    const auto found = members_.find(member);
+    if (found == members_.end()) return std::nullopt;
+    const OfMember& session = found->second;
+    if (serial < session.base) return 0;
+    const auto after = range_after(session, serial);
+    if (after == session.applied.begin()) return std::nullopt;
+    const Range& range = *std::prev(after);
+    if (serial - range.serial >= range.count) return std::nullopt;
+    return range.index + (serial - range.serial);
 }
 
 void SeenRequests::was_refused(MemberId member, std::uint64_t serial) {

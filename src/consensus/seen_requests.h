@@ -69,6 +69,9 @@ public:
     ///
     /// `settled_below` must not exceed the last serial number in `range`.
     bool apply_range(MemberId member, const Range& range, std::uint64_t settled_below);
+    /// Returns the log index of the request as apply() would for a duplicate, 0 if `serial` is too
+    /// old to check, or nullopt if the request has not been applied.
+    std::optional<std::uint64_t> find(MemberId member, std::uint64_t serial) const;
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.
     void was_refused(MemberId member, std::uint64_t serial);

@@ -13,6 +13,11 @@ Error no_leader() {
     return {ErrorCode::no_leader, "the group has no leader: wait for the leader_elected event"};
 }
 
+Error retry_too_old() {
+    return {ErrorCode::too_late,
+            "the retried request is too old: the group no longer knows whether it was applied"};
+}
+
 bool is_machine_command(const Payload& bytes) {
     const auto command = consensus::decode(bytes);
     const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
@@ -20,6 +25,12 @@ bool is_machine_command(const Payload& bytes) {
 }
 
 }  // namespace
+
+Error original_was_rejected() {
+    return {ErrorCode::rolled_back,
+            "the original request was rejected, and the reason is no longer known: submit a new "
+            "request"};
+}
 
 void Proposer::finished() {
     fail_all("this member left the group before the request's outcome was known");
@@ -215,6 +226,8 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
         inside_.retries.forget(*serial);
         return;
     }
+    if (unknown.as_leader && (!group_.leads() || group_.term() != unknown.term))
+        return await_earlier_attempts(*serial, again.request);
     Result<consensus::Command> command = consensus::decode(unknown.command);
     if (!command) {
         // No other member could decode the command either, so it was never applied.
@@ -232,6 +245,44 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     } else {
         inside_.retries.forget(*serial);
     }
+}
+
+/// Handles the retry of a leader's request whose term has ended. An earlier attempt may still
+/// commit until an entry of a later term has, so the retry stays pending until then.
+void Proposer::await_earlier_attempts(RequestId serial, RequestId retry) {
+    const Retries::Unknown& unknown = inside_.retries.at(serial);
+    Requests::Pending pending{retry, unknown.term, context_.now() + request_timeout,
+                              unknown.command, true};
+    inside_.retries.forget(serial);
+    const Raft& raft = *group_.raft;
+    if (raft.log().term_at(raft.handed_out()).value_or(0) > pending.term)
+        return report_earlier_attempts(serial, pending);
+    requests_.add(serial, std::move(pending));
+}
+
+/// Completes `retry` from the deduplication records, which also cover the entries that a snapshot
+/// has replaced. All committed entries of the request's term must have been applied.
+void Proposer::report_earlier_attempts(RequestId serial, const Requests::Pending& retry) {
+    const RequestId request = retry.component_request;
+    const auto index = group_.machine->seen_requests().find(context_.self, serial);
+    if (!index) {
+        return context_.failed(request, ErrorCode::not_leader,
+                               "the request was not applied, and cannot be repeated because the "
+                               "term in which this member made it as the leader has ended");
+    }
+    if (*index == 0) return context_.failed(request, retry_too_old());
+    if ((*index & consensus::SeenRequests::refused) != 0)
+        return context_.failed(request, original_was_rejected());
+    const auto command = consensus::decode(retry.command);
+    const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
+    const auto addressed = message != nullptr && message->for_machine
+                               ? consensus::AddressedCommand::read(message->data.view())
+                               : std::nullopt;
+    context_.outbox.post(
+        addressed
+            ? io::tagged_outcome(request, *index,
+                                 Payload(addressed->machine, message->data.owner()), context_.self)
+            : RequestDone{request, {}, *index, {}});
 }
 
 std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command command,
@@ -385,13 +436,17 @@ void Proposer::too_old(RequestId serial, bool is_retry) {
     if (!ended) return;
     const bool retry_is_pending = ended->component_request != serial;
     if (!is_retry && retry_is_pending) return requests_.add(serial, std::move(*ended));
-    context_.failed(
-        ended->component_request, ErrorCode::too_late,
-        "the retried request is too old: the group no longer knows whether it was applied");
+    context_.failed(ended->component_request, retry_too_old());
 }
 
 void Proposer::term_began(raft::Term term) {
-    fail_all(requests_.end_before_term(term),
+    std::vector<Requests::Ended> ended = requests_.end_before_term(term);
+    std::erase_if(ended, [this](const Requests::Ended& each) {
+        if (!each.pending.as_leader || each.pending.component_request == each.serial) return false;
+        report_earlier_attempts(each.serial, each.pending);
+        return true;
+    });
+    fail_all(std::move(ended),
              "the outcome is unknown because a leader was elected while the request was pending: "
              "check whether the request took effect before repeating it");
 }

@@ -28,6 +28,9 @@
 
 namespace quorate::group {
 
+/// Returns the error for the retry of a request that the state machine has rejected.
+Error original_was_rejected();
+
 class Proposer {
 public:
     Proposer(Context& context, const GroupState& group, const QuorumWatch& watch)
@@ -68,6 +71,10 @@ public:
     /// original request id, so the command is applied at most once. The outcome is reported under
     /// `again.request`, without a new proposal if it is already known. `staged` is null, or a copy
     /// of message_to_retry() with header space as for send_ordered().
+    ///
+    /// A leader's request is proposed again only while this member leads in the same term. After
+    /// that, the retry only reports what became of the earlier attempts, as soon as the log shows
+    /// it.
     void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
     /// Returns the data that a retry of `request` would send. Returns an empty payload unless
     /// `request` is an ordered message that can still be retried.
@@ -97,7 +104,8 @@ public:
     /// attempt (`is_retry` is false) does not fail a pending retry, which may still be applied.
     void too_old(RequestId serial, bool is_retry);
     /// Called for the first applied entry of `term`. Fails the requests that were proposed in
-    /// earlier terms and are still pending, with unknown_outcome.
+    /// earlier terms and are still pending, with unknown_outcome. The retry of a leader's request
+    /// gets its final outcome instead.
     void term_began(raft::Term term);
     /// Fails every pending request with unknown_outcome.
     void fail_all(std::string_view why) { fail_all(requests_.end_all(), why); }
@@ -125,6 +133,8 @@ private:
     std::optional<Error> propose(const Origin& origin, consensus::Command command,
                                  StagedCopy* staged = nullptr);
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
+    void await_earlier_attempts(RequestId serial, RequestId retry);
+    void report_earlier_attempts(RequestId serial, const Requests::Pending& retry);
     bool has_to_wait() const;
     void go_on_with_changes();
     void fail_changes(ErrorCode code, const char* why);

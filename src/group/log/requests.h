@@ -101,14 +101,19 @@ public:
         /// The outcome, if the entry was applied while the request was kept.
         std::optional<RequestDone> outcome;
         bool as_leader = false;
+        raft::Term term = 0;          ///< The term in which the request was proposed.
         RequestId refused_retry = 0;  ///< The latest retry that could not be proposed, if any.
     };
 
     void keep(RequestId serial, Requests::Pending request, base::Nanos now) {
         forget(serial);
         bytes_ += request.command.size();
-        unknown_[serial] = {
-            request.component_request, std::move(request.command), now, {}, request.as_leader};
+        unknown_[serial] = {request.component_request,
+                            std::move(request.command),
+                            now,
+                            {},
+                            request.as_leader,
+                            request.term};
         while (unknown_.size() > 1 && (unknown_.size() > most || bytes_ > most_bytes)) {
             forget(unknown_.begin()->first);
         }

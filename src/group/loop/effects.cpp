@@ -95,12 +95,7 @@ struct GroupLoop::Impl::Effects {
         if (effect.from != context.self) return;
         if (effect.refused) {
             loop.proposer_.applied(
-                RequestDone{effect.request,
-                            Error{ErrorCode::rolled_back,
-                                  "the original request was rejected, and the reason is no longer "
-                                  "known: submit a new request"},
-                            effect.index,
-                            {}});
+                RequestDone{effect.request, original_was_rejected(), effect.index, {}});
         } else if (effect.index != 0) {
             loop.proposer_.applied(
                 effect.machine.size() > 0
