@@ -32,6 +32,20 @@ bool is_covered_by_snapshot(const consensus::Effect& effect) {
            std::holds_alternative<consensus::RosterChanged>(effect);
 }
 
+/// Returns whether applying the entry with this effect again would repeat an event.
+bool is_reported_to_component(const consensus::Effect& effect) {
+    return std::holds_alternative<consensus::Ordered>(effect) ||
+           std::holds_alternative<consensus::PollOpened>(effect) ||
+           std::holds_alternative<consensus::PollClosed>(effect) ||
+           std::holds_alternative<consensus::ActionOff>(effect) ||
+           std::holds_alternative<consensus::RosterJoined>(effect) ||
+           std::holds_alternative<consensus::RosterLeft>(effect) ||
+           std::holds_alternative<consensus::RosterChanged>(effect);
+}
+
+/// How long before a crash an event may have been posted, and still be repeated after the restart.
+constexpr Nanos repeats_events_for = std::chrono::milliseconds(500);
+
 /// Returns whether `output` persists a snapshot of protocol level 7, or the entry that adopts it.
 bool adopts_level_7(const raft::Output& output) {
     if (output.snapshot &&
@@ -138,6 +152,7 @@ void RaftDriver::apply_all(const raft::Entries& entries) {
             const auto& probe = context_.options.probe.applied;
             for (; probe && next != end; ++next) probe(next->index, *next);
             applied_index_ = last_event_index_ = group_.machine->applied();
+            note_event(applied_index_);
             applied_bytes_ += bytes;
             was_in_run_ = true;
             may_apply_ -= std::min(may_apply_, bytes);
@@ -168,8 +183,20 @@ void RaftDriver::apply(const raft::Entry& entry) {
     applied_bytes_ += entry.data.size();
     for (consensus::Effect& effect : group_.machine->apply(entry.index, entry.data)) {
         if (!is_covered_by_snapshot(effect)) last_event_index_ = entry.index;
+        if (is_reported_to_component(effect)) note_event(entry.index);
         steps_.take_effect(effect);
     }
+}
+
+void RaftDriver::note_event(raft::Index index) {
+    last_reported_index_ = index;
+    if (context_.run > 0 && unstored_event_.index <= writes_.stored_applied())
+        unstored_event_ = {index, context_.now() + repeats_events_for};
+}
+
+void RaftDriver::store_event_index() {
+    if (writes_.stored_applied() < last_reported_index_) persist_applied();
+    unstored_event_ = {};
 }
 
 void RaftDriver::compact_log(raft::Index applied) {
@@ -290,6 +317,7 @@ void Writes::add(base::Moment now, raft::Output& output) {
         const raft::Index applied_index =
             output.committed.empty() ? raft_.handed_out() : output.committed.front().index - 1;
         const bool needs_level_7 = adopts_level_7(output);
+        stored_applied_ = std::max(stored_applied_, applied_index);
         store_->write(++number_, {.hard_state = output.hard_state,
                                   .received = output.snapshot,
                                   .truncate_from = output.truncate_from,
@@ -302,6 +330,7 @@ void Writes::add(base::Moment now, raft::Output& output) {
 }
 
 void Writes::persist_applied(raft::Index applied) {
+    stored_applied_ = std::max(stored_applied_, applied);
     if (store_ != nullptr) store_->write(++number_, {.applied = applied});
 }
 

@@ -55,6 +55,8 @@ public:
     void compact(std::shared_ptr<const raft::Snapshot> state) {
         if (store_ != nullptr) store_->compact(std::move(state));
     }
+    /// Returns the highest applied index that has been passed to the store.
+    raft::Index stored_applied() const { return stored_applied_; }
     bool under_way() const { return !waiting_.empty(); }
 
     void check_invariants() const;  ///< Defined in tests/invariants.
@@ -75,6 +77,7 @@ private:
     std::uint64_t& number_;
     Send send_;
     std::deque<Waiting> waiting_;
+    raft::Index stored_applied_ = 0;
 };
 
 /// Tracks the state of a durable member's disk and reports changes to the component.
@@ -135,6 +138,7 @@ public:
     void begin_turn() {
         may_apply_ = cost_outside_runs * context_.options.applied_a_turn;
         may_send_ = context_.options.sent_a_turn;
+        if (context_.now() >= unstored_event_.store_at) store_event_index();
     }
     void process_output();
     /// Returns whether process_output() should run again at once: committed entries remain to be
@@ -171,6 +175,8 @@ private:
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry);
     void apply_all(const raft::Entries& entries);
+    void note_event(raft::Index index);
+    void store_event_index();
     void compact_log(raft::Index applied);
     /// Returns the size of the registry and the user state machines.
     std::size_t state_bytes() const;
@@ -198,6 +204,13 @@ private:
     raft::Index compacted_index_ = 0;
     /// No applied entry after this index has an event that a snapshot would skip.
     raft::Index last_event_index_ = 0;
+    /// An applied entry whose events a restart may repeat. Every log write stores the applied
+    /// index, so only an idle member needs a write of its own at `store_at`.
+    struct {
+        raft::Index index = 0;
+        Nanos store_at = base::never;
+    } unstored_event_;
+    raft::Index last_reported_index_ = 0;  ///< The last applied entry that caused an event.
     raft::Term applied_term_ = 0;
     /// Entries with a lower term than this may predate the host's last reboot. It is 0 unless
     /// note_reboot() was called. That call sets it to the maximum value, and applying the next
