@@ -77,6 +77,9 @@ struct RetainedSettings {
         std::string reason;  ///< why the component is not ready; may be empty
     };
     std::optional<Readiness> readiness = {};  ///< Empty until the first Group::set_ready().
+    /// The latest actions that were reported as missed. Under a new id, the member would otherwise
+    /// report them again as actions in which it had no vote.
+    std::vector<PollId> missed_actions = {};
 };
 
 struct LoopOptions {

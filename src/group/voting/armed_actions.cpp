@@ -58,6 +58,28 @@ void ArmedActions::on_heartbeat() {
             !doubts_own_clock(terms))
             arm(armed_.extract(armed).mapped().action, true);
     }
+    report_absences();
+}
+
+void ArmedActions::report_absences() {
+    if (!context_.joined || (context_.run > 0 && !context_.admitted)) return;
+    std::erase_if(agreed_in_absence_, [this](const auto& entry) {
+        const auto& [poll, action] = entry;
+        if (clocks_.waits_for_measurement(action.terms) || doubts_own_clock(action.terms))
+            return false;
+        const auto& missed = context_.options.retained->missed_actions;
+        if (clocks_.read_for(action.terms) < action.terms.at && !is_by_former_clock(action) &&
+            !armed_.contains(poll) && std::ranges::find(missed, poll) == missed.end())
+            miss(action, "this member was absent when the group voted on the action");
+        return true;
+    });
+}
+
+void ArmedActions::remember_missed(PollId poll) {
+    constexpr std::size_t kept = consensus::StateMachine::max_actions;
+    std::vector<PollId>& missed = context_.options.retained->missed_actions;
+    if (missed.size() == 2 * kept) missed.erase(missed.begin(), missed.begin() + kept);
+    missed.push_back(poll);
 }
 
 /// Sets the alarm for `action`, defers it until the time is known, or reports the action as missed.
@@ -65,8 +87,13 @@ void ArmedActions::on_heartbeat() {
 /// the group has readmitted the member.
 void ArmedActions::arm(const consensus::Action& action, bool is_stored) {
     context_.wall_clocks.note_action(context_.now());
-    if (!base::is_among(context_.self, action.electorate)) return;
     const consensus::ActionTerms& terms = action.terms;
+    if (!base::is_among(context_.self, action.electorate)) {
+        const MemberOptions& member = context_.options.member;
+        if (member.role != Role::witness && !member.tie_breaker && !was_settled(action.poll, terms))
+            agreed_in_absence_.emplace(action.poll, action);
+        return;
+    }
     if (was_settled(action.poll, terms)) return PollAuditLog(context_).settled_before(action);
     recorder_.record_outcome(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
@@ -119,6 +146,7 @@ void ArmedActions::record_missed(const consensus::Action& action, const std::str
 void ArmedActions::miss(const consensus::Action& action, const std::string& why,
                         std::optional<Nanos> lateness) {
     record_missed(action, why, lateness);
+    remember_missed(action.poll);
     settled_.report(ActionMissed{action.poll, action.topic.str(), action.terms.shown_at(), why});
 }
 
@@ -193,6 +221,7 @@ bool ArmedActions::cancel_alarm(const Entry& armed) {
 
 void ArmedActions::cancel(PollId poll) {
     recorder_.record_cancellation(poll);
+    agreed_in_absence_.erase(poll);
     const auto armed = armed_.find(poll);
     if (armed == armed_.end() || !cancel_alarm(armed)) return;
     const consensus::Action action = std::move(armed->second.action);
@@ -201,6 +230,7 @@ void ArmedActions::cancel(PollId poll) {
 }
 
 void ArmedActions::disarm_all(const std::string& why) {
+    agreed_in_absence_.clear();
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
         if (!cancel_alarm(armed)) continue;
@@ -246,6 +276,7 @@ void ArmedActions::persist(io::LogStore& store, std::uint64_t& last_write,
     if (!settled_.needs_write()) return;
     std::vector<PollId> settled;
     for (const auto& [poll, action] : machine.actions()) {
+        if (agreed_in_absence_.contains(poll)) continue;
         const auto armed = armed_.find(poll);
         if (armed == armed_.end() || armed->second.is_imminent) settled.push_back(poll);
     }
@@ -286,6 +317,8 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
     for (const auto& [id, action] : machine.actions()) {
         if (!known.contains(id)) agreed(action, machine);
     }
+    std::erase_if(agreed_in_absence_,
+                  [&](const auto& each) { return !machine.actions().contains(each.first); });
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
         const PollId id = armed->first;

@@ -47,11 +47,13 @@ public:
     /// - this member's clock is unsuitable for the action, or was reset by a reboot;
     /// - the scheduled time has passed; or
     /// - the action may have run before this member's restart (see begin_recovery()).
+    ///
+    /// If this member was absent during the vote, on_heartbeat() reports the action as missed.
     void arm(const consensus::Action& action) {
         arm(action, context_.run > 1 && !context_.admitted);
     }
     /// Arms the actions that have been waiting, since a restart, for the wall clock to be checked
-    /// against the majority time.
+    /// against the majority time. Reports the pending actions in which this member had no vote.
     void on_heartbeat();
     /// Arms an action that the group has agreed on. Unlike arm(), it first repairs
     /// ActionTerms::strayed, which a leader of version 0.1.0 overwrites (see request_clocks.h).
@@ -134,6 +136,8 @@ private:
     bool doubts_own_clock(const consensus::ActionTerms& terms) const;
     void miss(const consensus::Action& action, const std::string& why,
               std::optional<Nanos> lateness = {});
+    void report_absences();
+    void remember_missed(PollId poll);
     void post_due(consensus::Action action, const io::ActionWoke& woke);
     void record_done(const consensus::Action& action, Nanos lateness);
     void record_missed(const consensus::Action& action, const std::string& why,
@@ -161,6 +165,9 @@ private:
     bool clock_is_new_ = false;
     std::set<PollId> opened_before_start_;
     base::RecyclingMap<PollId, Armed> armed_;
+    /// The agreed actions in which this member had no vote. They wait until it has caught up with
+    /// the log, which may cancel them, and until it knows whether their time has passed.
+    base::RecyclingMap<PollId, consensus::Action> agreed_in_absence_;
     base::RecyclingVector<Undispatched> undispatched_;
 };
 
