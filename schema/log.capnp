@@ -360,6 +360,9 @@ struct OpenPoll {
   action @9 :ActionTerms;  # when to act, and how precisely; set only if `subject` is `action`
   stamp @10 :Stamp;        # for an action: the leader's timestamp, on the action's clock
   minYes @11 :UInt32;      # the number of yes votes that the poll needs; only in openPollWithMinimum
+  # If not 0, `minYes` was derived from this number of absent members, and not stated by the requester.
+  # It is only reported, so a member that ignores it reaches the same outcome.
+  absent @12 :UInt32;
 }
 
 # A timestamp from the leader, as an interval: the clock reading, widened on both sides by the
@@ -480,6 +483,9 @@ struct State {
   machines @15 :UserMachines;     # set if the group has user state machines; requires protocol level 4
   epoch @16 :UInt64;              # the epoch of fencing tokens, if it exceeds the founding's
   departed @17 :List(MemberRecord);  # members with a token that left the roster, oldest first; without properties
+  # The empty seats that a witness or tie-breaker held last. Only a leader reads it, to set
+  # OpenPoll.minYes, so members with different values still apply each entry identically.
+  emptyArbiterSeats @18 :UInt32;
 }
 
 struct UserMachines {
@@ -583,6 +589,7 @@ struct Poll {
   electorate @9 :List(Ballot);    # sorted by voter id
   action @10 :ActionTerms;
   minYes @11 :UInt32;
+  absent @12 :UInt32;
 }
 
 struct Ballot {
@@ -610,4 +617,5 @@ struct PollResult {
   cancelled @9 :Bool;
   action @10 :ActionTerms;  # the terms of the agreed action; null if the poll agreed on none
   minYesUnreachable @11 :Bool;
+  absent @12 :UInt32;
 }

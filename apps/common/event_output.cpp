@@ -172,7 +172,7 @@ Json describe(const VoteRequest& e) {
 Json describe(const VoteResult& e) {
     Json json{{"event", "vote_result"}, {"poll", e.poll.hex()}, {"outcome", to_string(e.outcome)},
               {"yes", e.yes_votes},     {"no", e.no_votes},     {"electorate", e.electorate},
-              {"index", e.index}};
+              {"absent", e.absent},     {"index", e.index}};
     for (const MemberId& id : e.unsynchronised) json["unsynchronised"].push_back(id.hex());
     if (e.min_yes_unreachable) json["min_yes_unreachable"] = true;
     return json;

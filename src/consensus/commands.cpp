@@ -18,7 +18,7 @@ using schema = schema_log::Command;
 constexpr std::uint16_t command_version = 1;
 constexpr base::Nanos max_poll_timeout = std::chrono::hours(24);
 /// The root, and the small fields of any command.
-constexpr std::size_t command_words = 24;
+constexpr std::size_t command_words = 25;
 
 constexpr const char* no_time = "invalid timestamp in an action command";
 
@@ -60,6 +60,7 @@ struct Writer {
     void operator()(const OpenPoll& command) {
         auto open = command.min_yes > 0 ? root.initOpenPollWithMinimum() : root.initOpenPoll();
         open.setMinYes(command.min_yes);
+        open.setAbsent(command.absent);
         write_id(open.getPoll(), command.poll);
         write_id(open.getRequester(), command.requester);
         open.setRequest(command.request);
@@ -380,6 +381,7 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
         case schema::OPEN_POLL_WITH_MINIMUM: {
             OpenPoll& open = command.emplace<OpenPoll>();
             open.min_yes = root.getOpenPollWithMinimum().getMinYes();
+            open.absent = root.getOpenPollWithMinimum().getAbsent();
             if (open.min_yes == 0) return "missing min_yes in an OpenPoll command";
             return read(root.getOpenPollWithMinimum(), open);
         }

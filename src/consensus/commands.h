@@ -142,6 +142,8 @@ struct OpenPoll {
     std::optional<ActionTerms> action = {};
     Stamp stamp = {};  ///< actions: the leader's, on their clock
     std::uint32_t min_yes = 0;
+    /// The planned members that count as not yes. If it is not 0, Attendance has set `min_yes`.
+    std::uint32_t absent = 0;
 };
 /// Returns the error for a poll with `min_yes` in a group that cannot adopt level_of_min_yes.
 Error min_yes_unsupported();

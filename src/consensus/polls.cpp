@@ -25,10 +25,6 @@ Payload keep(std::string topic) {
     return {*kept, kept};
 }
 
-bool has_vote(const MemberRecord& member, std::uint16_t level) {
-    return member.role != Role::witness && !(level >= level_of_pairs && is_tie_breaker(member));
-}
-
 }  // namespace
 
 Error min_yes_unsupported() {
@@ -136,8 +132,9 @@ void StateMachine::take(std::uint64_t index, OpenPoll& command, Effects& effects
     poll.action = command.action;
     poll.opened_at = index;
     poll.min_yes = command.min_yes;
+    poll.absent = command.absent;
     for (const MemberRecord& member : roster_) {
-        if (has_vote(member, level_)) poll.electorate.emplace(member.id, Ballot{});
+        if (has_vote(member)) poll.electorate.emplace(member.id, Ballot{});
     }
     const Poll& opened = polls_.emplace(poll.id, std::move(poll)).first->second;
     const auto outcome = opened.certain();
@@ -225,6 +222,7 @@ void StateMachine::close_poll(std::uint64_t index, const Poll& poll, Outcome out
     closed.electorate = static_cast<std::uint32_t>(poll.electorate.size());
     closed.index = index;
     closed.min_yes_unreachable = !poll.can_reach_min_yes();
+    closed.absent = poll.absent;
     for (const auto& [voter, ballot] : poll.electorate) {
         closed.voters.push_back(voter);
         if (ballot.unsynchronised) closed.unsynchronised.push_back(voter);

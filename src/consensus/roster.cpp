@@ -110,6 +110,7 @@ void StateMachine::take(std::uint64_t index, const Join& command, Effects& effec
     // The leader admits; but two leaders, one after the other, may have had the same place in mind.
     if (!has_room_for(member)) return;
     roster_.push_back(member);
+    track_arbiter_seats(nullptr, &member);
     std::erase_if(departed_, [&](const auto& each) { return each.id == member.id; });
     begin_session(member.id);
     if (growing_) growing_->joined = index;
@@ -121,7 +122,9 @@ void StateMachine::take(std::uint64_t /*index*/, const SetProperties& command, E
         std::find_if(roster_.begin(), roster_.end(),
                      [&](const MemberRecord& member) { return member.id == command.member; });
     if (known == roster_.end() || known->properties == command.properties) return;
+    const MemberRecord before = *known;
     known->properties = command.properties;
+    track_arbiter_seats(&before, &*known);
     effects.push_back(RosterChanged{*known});
 }
 
@@ -133,7 +136,9 @@ void StateMachine::take(std::uint64_t index, const Leave& command, Effects& effe
     effects.push_back(RosterLeft{*known, command.reason, command.run, command.sent});
     if (known->token != 0) departed_.emplace_back(*known).properties.clear();
     if (departed_.size() > max_roster) departed_.erase(departed_.begin());
+    const MemberRecord left = std::move(*known);
     roster_.erase(known);
+    track_arbiter_seats(&left, nullptr);
     end_session(index, command.member, command.reason);
     close_polls_without(index, command.member, effects);
 }

@@ -1,4 +1,6 @@
 // How many members the group is deployed with, changed through the log (rule 1).
+#include <algorithm>
+
 #include "consensus/seats.h"
 #include "consensus/state_machine.h"
 
@@ -85,6 +87,9 @@ void StateMachine::take(std::uint64_t index, const Resize& command, Effects& eff
         growing_ = Growing{command.size, command.requester, command.request, index};
         return;
     }
+    // The request does not name the seats that go. Removing those of witnesses and tie-breakers
+    // first never excuses a full member that is absent.
+    empty_arbiter_seats_ -= std::min(empty_arbiter_seats_, spec().size - command.size);
     founding_.spec.size = command.size;
     effects.push_back(Resized{command.requester, command.request, command.size});
 }

@@ -46,6 +46,7 @@ void write_poll(schema_log::Poll::Builder builder, const Poll& poll) {
     write_id(builder.getRequester(), poll.requester);
     builder.setOpenedAt(poll.opened_at);
     builder.setMinYes(poll.min_yes);
+    builder.setAbsent(poll.absent);
     builder.setTimeoutNs(poll.timeout.count());
     builder.setKind(to_schema<schema_log::Voting>(poll.kind));
     if (poll.action) {
@@ -69,6 +70,7 @@ bool read_poll(schema_log::Poll::Reader reader, Poll& poll) {
     poll.requester = read_id<MemberId>(reader.getRequester());
     poll.opened_at = reader.getOpenedAt();
     poll.min_yes = reader.getMinYes();
+    poll.absent = reader.getAbsent();
     poll.timeout = base::Nanos(reader.getTimeoutNs());
     if (!poll.id || reader.getTopicBytes() > StateMachine::max_topic_bytes) return false;
     Subject subject{};
@@ -103,6 +105,7 @@ void write_result(schema_log::PollResult::Builder builder, const PollClosed& res
     builder.setOutcome(to_schema<schema_log::Outcome>(result.outcome));
     builder.setCancelled(result.cancelled);
     builder.setMinYesUnreachable(result.min_yes_unreachable);
+    builder.setAbsent(result.absent);
     if (result.action) write_terms(builder.initAction(), *result.action);
     write_ids(builder.initVoters(count_of(result.voters.size())), result.voters);
     write_ids(builder.initUnsynchronised(count_of(result.unsynchronised.size())),
@@ -117,6 +120,7 @@ bool read_result(schema_log::PollResult::Reader reader, PollClosed& result) {
     result.electorate = reader.getElectorate();
     result.cancelled = reader.getCancelled();
     result.min_yes_unreachable = reader.getMinYesUnreachable();
+    result.absent = reader.getAbsent();
     if (!result.poll || !read_ids(reader.getVoters(), result.voters) ||
         !read_ids(reader.getUnsynchronised(), result.unsynchronised)) {
         return false;
@@ -252,6 +256,7 @@ Payload StateMachine::serialize_beginning() const {
     state.setRegistryChangedAt(registry_.changed_at());
     state.setLevel(level_);
     state.setEpoch(raised_epoch_);
+    state.setEmptyArbiterSeats(empty_arbiter_seats_);
     if (has_machines) write_machines(state.initMachines(), user_machines_);
     if (!departed_.empty()) write_roster(state.initDeparted(count_of(departed_.size())), departed_);
     return message.finish_behind_length();
@@ -294,6 +299,8 @@ Result<StateMachine> StateMachine::restore_beginning(std::string_view bytes,
         std::erase_if(machine.departed_, [&machine](const MemberRecord& member) {
             return machine.find_member(member.id) != nullptr;
         });
+        machine.empty_arbiter_seats_ = state.getEmptyArbiterSeats();
+        if (machine.empty_arbiter_seats_ > machine.spec().size) return bad;
         if (!read_growing(state.getGrowing(), machine.spec(), machine.growing_)) return bad;
         if (state.hasRetiming() &&
             !read_retiming(state.getRetiming(), machine.spec(), machine.retiming_.emplace())) {

@@ -72,6 +72,7 @@ struct Poll {
     };
     base::RecyclingMap<MemberId, Ballot> electorate;
     std::uint32_t min_yes = 0;
+    std::uint32_t absent = 0;  ///< as in OpenPoll
     /// Whether that member has a vote here that may still come.
     bool waits_for(MemberId member) const {
         const auto ballot = electorate.find(member);
@@ -88,6 +89,17 @@ struct Poll {
     std::optional<Outcome> certain() const;
     /// An action that has its yes, and waits for the leader to say when that was (rule 9).
     bool waits_for_stamp() const { return action && certain() == Outcome::yes; }
+};
+
+/// The members that a poll counts, if it opens in a given state.
+struct Attendance {
+    std::uint32_t electorate = 0;  ///< includes observers
+    std::uint32_t absent = 0;      ///< planned members, except lost witnesses and tie-breakers
+    std::uint32_t arbiters = 0;    ///< the witnesses and tie-breakers that are present
+
+    /// Sets `min_yes` and `absent` of `poll` so that the whole group counts, unless its requester
+    /// has stated `min_yes`. Returns whether `poll` has changed.
+    bool apply_to(OpenPoll& poll) const;
 };
 
 /// An action that is agreed on, for those that had a vote in it.
@@ -184,6 +196,7 @@ struct PollClosed {
     std::optional<ActionTerms> action = {};  ///< what was agreed on
     Payload topic = {};                      ///< not kept with the result
     bool min_yes_unreachable = false;
+    std::uint32_t absent = 0;  ///< as in OpenPoll
 };
 /// An action has its yes: the leader says the time (CloseAction).
 struct ActionAgreed {
@@ -317,6 +330,7 @@ public:
     /// How many of the roster count towards the deployment's size (no observers).
     std::uint32_t deployed() const;
     std::uint32_t witnesses() const;
+    Attendance attendance() const;
     const std::optional<Retiming>& retiming() const { return retiming_; }
     /// How long a lease may last that was given up to here.
     base::Nanos longest_lease() const;
@@ -418,6 +432,9 @@ private:
     void begin_session(MemberId member);
     void end_session(std::uint64_t index, MemberId member, Departure reason);
     void find_orphaned_locks();
+    // attendance.cpp
+    bool has_vote(const MemberRecord& member) const;
+    void track_arbiter_seats(const MemberRecord* before, const MemberRecord* after);
 
     std::optional<Error> find_problem_in(const OpenPoll& command) const;
     std::optional<Error> find_problem_in(const CastVote& command) const;
@@ -436,6 +453,8 @@ private:
     std::vector<MemberRecord> roster_;
     /// Up to max_roster durable members that left the roster, oldest first.
     std::vector<MemberRecord> departed_;
+    /// The empty seats that a witness or tie-breaker held last. It never exceeds the empty seats.
+    std::uint32_t empty_arbiter_seats_ = 0;
     std::uint16_t level_;
     std::uint64_t raised_epoch_ = 0;
     std::optional<Growing> growing_;

@@ -173,10 +173,8 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
                          std::to_string(context_.options.member.open_polls) +
                          "): retry when one has finished"};
     }
-    if (asks && std::get<consensus::OpenPoll>(command).min_yes > 0 &&
-        group_.machine->level() < consensus::level_of_min_yes) {
-        if (auto error = raise_level(consensus::level_of_min_yes, consensus::min_yes_unsupported()))
-            return error;
+    if (asks) {
+        if (auto error = set_threshold(std::get<consensus::OpenPoll>(command), bytes)) return error;
     }
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
         const raft::Index unapplied = group_.raft->log().last_index() - group_.raft->handed_out();
@@ -200,6 +198,20 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     auto error = put_in(kind_of(command), bytes);
     if (!error && asks) polls_.will_open();
     return error;
+}
+
+/// Makes `poll` count the whole group, unless its requester has stated `min_yes`, and raises the
+/// protocol level if the poll needs that. Clears `bytes` if the poll has changed.
+std::optional<Error> Appender::set_threshold(consensus::OpenPoll& poll, Payload& bytes) {
+    if (attendance_.at_end_of_log().apply_to(poll)) bytes = {};
+    if (poll.min_yes == 0 || group_.machine->level() >= consensus::level_of_min_yes)
+        return std::nullopt;
+    auto error = raise_level(consensus::level_of_min_yes, consensus::min_yes_unsupported());
+    if (!error || error->code != ErrorCode::refused || poll.absent == 0) return error;
+    // A member of 0.1.0 can count only the members that are present.
+    poll.min_yes = poll.absent = 0;
+    bytes = {};
+    return std::nullopt;
 }
 
 /// Raises the group's protocol level to `level` by appending a RaiseLevel entry, unless this leader

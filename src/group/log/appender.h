@@ -21,6 +21,7 @@
 
 #include "base/recycling.h"
 #include "group/core/frame_sender.h"
+#include "group/log/attendance_forecast.h"
 #include "group/log/round_trips.h"
 #include "group/voting/action_clocks.h"
 #include "group/voting/poll_manager.h"
@@ -69,6 +70,7 @@ private:
     void prune_unapplied();
     std::optional<Error> defer(const consensus::Command& command, Payload& bytes);
     std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
+    std::optional<Error> set_threshold(consensus::OpenPoll& poll, Payload& bytes);
     std::optional<Error> raise_level(std::uint16_t level, const Error& unsupported);
 
     Context& context_;
@@ -77,6 +79,7 @@ private:
     const ActionClocks& clocks_;
     PollManager& polls_;
     RoundTrips round_trips_{context_, group_};
+    AttendanceForecast attendance_{group_};
     std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     std::size_t early_bytes_ = 0;
     /// Retimes that wait for samples of the round trips, in order. Other commands overtake them.

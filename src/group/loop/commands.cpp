@@ -146,20 +146,21 @@ struct GroupLoop::Impl::Commands {
     template <class Asked>
     void open_poll(const Asked& asked, PollId id,
                    std::optional<consensus::ActionTerms> action = {}) const {
-        if (asked.min_yes > 0 && loop.inside_ &&
-            !supports_level(loop.group_, loop.peers_, consensus::level_of_min_yes)) {
+        consensus::OpenPoll poll{.poll = id,
+                                 .requester = context.self,
+                                 .request = asked.request,
+                                 .topic = asked.topic,
+                                 .kind = asked.kind,
+                                 .timeout = asked.timeout,
+                                 .action = action,
+                                 .min_yes = asked.min_yes};
+        if (loop.inside_ && supports_level(loop.group_, loop.peers_, consensus::level_of_min_yes)) {
+            // A leader of 0.4.0 does not count the absent members. Any later one counts them again.
+            allowing_for_pair(loop.group_.machine->attendance(), loop.group_).apply_to(poll);
+        } else if (loop.inside_ && asked.min_yes > 0) {
             return context.failed(asked.request, consensus::min_yes_unsupported());
         }
-        loop.proposer_.ask(asked.request,
-                           consensus::OpenPoll{.poll = id,
-                                               .requester = context.self,
-                                               .request = asked.request,
-                                               .topic = asked.topic,
-                                               .kind = asked.kind,
-                                               .timeout = asked.timeout,
-                                               .action = action,
-                                               .min_yes = asked.min_yes},
-                           deadline);
+        loop.proposer_.ask(asked.request, std::move(poll), deadline);
     }
 
     void operator()(io::StartPoll& command) const {

@@ -204,21 +204,21 @@ void OwnVotes::report_result(const consensus::PollClosed& result) {
                            (open != nullptr ? open->topic : result.topic).str(),
                            0,
                            {},
-                           result.min_yes_unreachable});
+                           result.min_yes_unreachable,
+                           result.absent});
 }
 
 void OwnVotes::report_lost(const consensus::Poll& poll) {
     if (!should_report(poll.id, poll.electorate.contains(context_.self))) return;
     report_if_uncounted(poll.id);
     const auto electorate = static_cast<std::uint32_t>(poll.electorate.size());
-    post_result(VoteResult{poll.id,
-                           Outcome::lost,
-                           poll.yes_votes(),
-                           poll.no_votes(),
-                           electorate,
-                           0,
-                           {},
-                           poll.topic.str()});
+    post_result({.poll = poll.id,
+                 .outcome = Outcome::lost,
+                 .yes_votes = poll.yes_votes(),
+                 .no_votes = poll.no_votes(),
+                 .electorate = electorate,
+                 .topic = poll.topic.str(),
+                 .absent = poll.absent});
 }
 
 }  // namespace quorate::group

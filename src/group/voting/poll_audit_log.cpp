@@ -27,6 +27,11 @@ const char* voted_text(PollAnswer answer) {
 
 }  // namespace
 
+std::string describe_absent(std::uint32_t absent) {
+    return std::to_string(absent) +
+           (absent == 1 ? " absent member counts" : " absent members count") + " as not yes";
+}
+
 PollAnswer answer_on(const consensus::Poll::Ballot& ballot) {
     using Choice = consensus::Poll::Ballot::Choice;
     if (ballot.choice == Choice::none) return ballot.gone ? PollAnswer::gone : PollAnswer::none;
@@ -83,7 +88,11 @@ void PollAuditLog::closed(const VoteResult& result) const {
                        std::to_string(result.yes_votes) + " yes and " +
                        std::to_string(result.no_votes) + " no of " +
                        std::to_string(result.electorate) + ")";
-    if (result.min_yes_unreachable) text.append(": ").append(min_yes_unreachable_reason);
+    if (result.absent > 0) {
+        text.append(": ").append(describe_absent(result.absent));
+    } else if (result.min_yes_unreachable) {
+        text.append(": ").append(min_yes_unreachable_reason);
+    }
     write(result.poll, text);
 }
 

@@ -88,6 +88,7 @@ void RecentPolls::opened(const consensus::Poll& poll) {
     record.requester = poll.requester;
     record.kind = poll.kind;
     record.min_yes = poll.min_yes;
+    if (poll.absent > 0) record.reason = describe_absent(poll.absent);
     record.electorate = static_cast<std::uint32_t>(poll.electorate.size());
     copy_ballots(poll, record);
     PollAuditLog(context_).opened(poll, *group_.machine);
@@ -110,7 +111,8 @@ void RecentPolls::closed(const consensus::PollClosed& result) {
     end(*kept, result.outcome);
     kept->record.yes_votes = result.yes_votes;
     kept->record.no_votes = result.no_votes;
-    if (result.min_yes_unreachable) kept->record.reason = min_yes_unreachable_reason;
+    if (result.min_yes_unreachable && result.absent == 0)
+        kept->record.reason = min_yes_unreachable_reason;
     // The closed poll's ballots are no longer in the state machine, so derive the deciding vote
     // from the outcome: only a yes vote can make yes certain, and only a no vote can make no
     // certain.
@@ -194,7 +196,7 @@ void RecentPolls::record_outcome(const consensus::Action& action, ActionFate fat
     }
     kept->record.fate = fate;
     kept->record.lateness = lateness;
-    kept->record.reason = reason;
+    if (!reason.empty()) kept->record.reason = reason;
 }
 
 void RecentPolls::record_cancellation(PollId poll) {

@@ -1,0 +1,78 @@
+// Counts the planned members that a poll lacks (docs/decisions/047-votes-count-the-whole-group.md).
+//
+// An *arbiter* is a witness or a tie-breaker: a planned member that takes no part in polls.
+#include <algorithm>
+
+#include "consensus/state_machine.h"
+
+namespace quorate::consensus {
+
+namespace {
+
+bool is_arbiter(const MemberRecord& member) {
+    return member.role == Role::witness || is_tie_breaker(member);
+}
+
+/// Returns `from` minus `taken`, or 0 if that would be negative.
+std::uint32_t less(std::uint32_t from, std::uint32_t taken) {
+    return from - std::min(from, taken);
+}
+
+}  // namespace
+
+bool StateMachine::has_vote(const MemberRecord& member) const {
+    return member.role != Role::witness && !(level_ >= level_of_pairs && is_tie_breaker(member));
+}
+
+bool Attendance::apply_to(OpenPoll& poll) const {
+    if (poll.min_yes > 0 && poll.absent == 0) return false;
+    const bool is_majority = poll.kind == Voting::majority;
+    const std::uint32_t counted = is_majority ? less(absent, arbiters) : absent;
+    const std::uint32_t all = electorate + counted;
+    // Without absent members, the poll's kind says it all, and the group's level can stay.
+    const std::uint32_t min_yes = counted == 0 ? 0 : is_majority ? all / 2 + 1 : all;
+    const bool changes = poll.absent != counted || poll.min_yes != min_yes;
+    poll.absent = counted;
+    poll.min_yes = min_yes;
+    return changes;
+}
+
+Attendance StateMachine::attendance() const {
+    Attendance found;
+    std::uint32_t present = 0;
+    for (auto member = roster_.begin(); member != roster_.end(); ++member) {
+        if (has_vote(*member)) ++found.electorate;
+        if (member->role == Role::observer) continue;
+        if (is_arbiter(*member)) {
+            // A restarted volatile arbiter is listed twice until its former id is evicted.
+            const auto is_successor = [&](const MemberRecord& later) {
+                return is_arbiter(later) && later.endpoint == member->endpoint;
+            };
+            if (std::any_of(std::next(member), roster_.end(), is_successor)) continue;
+            ++found.arbiters;
+        }
+        ++present;
+    }
+    found.absent = less(spec().size, present + empty_arbiter_seats_);
+    return found;
+}
+
+/// Updates `empty_arbiter_seats_` after a change of the roster. `before` is null for a member that
+/// has joined, and `after` for one that has left.
+void StateMachine::track_arbiter_seats(const MemberRecord* before, const MemberRecord* after) {
+    // Two records with one name or endpoint are two runs of one arbiter, which has one seat.
+    const auto is_sole_run = [this](const MemberRecord& member) {
+        return std::ranges::none_of(roster_, [&](const MemberRecord& other) {
+            return other.id != member.id && is_arbiter(other) &&
+                   (other.name == member.name || other.endpoint == member.endpoint);
+        });
+    };
+    const bool was_arbiter = before != nullptr && is_arbiter(*before);
+    if (was_arbiter && after == nullptr && is_sole_run(*before)) ++empty_arbiter_seats_;
+    if (!was_arbiter && after != nullptr && is_arbiter(*after) && is_sole_run(*after))
+        empty_arbiter_seats_ = less(empty_arbiter_seats_, 1);
+    // A full member takes an arbiter's seat only if no other seat is empty.
+    empty_arbiter_seats_ = std::min(empty_arbiter_seats_, less(spec().size, deployed()));
+}
+
+}  // namespace quorate::consensus
