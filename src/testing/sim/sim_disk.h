@@ -43,6 +43,8 @@ public:
     /// is stalled by hold_for().
     bool stop() { return works() && is_done(log_writer_.stop()); }
     bool works() const { return !failed_ && !fails_ && !full_ && scheduler_.now() >= held_until_; }
+    /// Returns whether the disk works, and has synced all writes.
+    bool is_idle() const { return works() && !syncing_; }
     /// Returns null after a failure or a power cut, which may have interrupted the writer.
     const storage::LogWriter* intact_writer() const {
         return failed_ || folder_.is_off() ? nullptr : &log_writer_;

@@ -60,7 +60,8 @@ bool PollOutcomes::told(MemberId member, const VoteResult& result, Nanos now) {
     const VoteResult& agreed = known->second;
     if (agreed.outcome != result.outcome || agreed.yes_votes != result.yes_votes ||
         agreed.no_votes != result.no_votes || agreed.electorate != result.electorate ||
-        agreed.index != result.index || agreed.min_yes_unreachable != result.min_yes_unreachable) {
+        agreed.absent != result.absent || agreed.index != result.index ||
+        agreed.min_yes_unreachable != result.min_yes_unreachable) {
         fail(describe(result) + "; elsewhere " + describe(agreed));
     }
     const auto minimum = min_yes_.find(result.poll);

@@ -29,6 +29,9 @@ void Referee::started(Process& process) {
     const bool may_hold_lease = !is_leaderless() && !process.is_tie_breaker &&
                                 profile_.role_of(process.node) == Role::member;
     watch(process).roles = {process.label(), process.is_tie_breaker, may_hold_lease};
+    whole_group_.started(process.node,
+                         process.is_tie_breaker || profile_.role_of(process.node) == Role::witness,
+                         process.level);
     notice_id(process);
 }
 
@@ -73,6 +76,8 @@ void Referee::applied(Process& process, const raft::Entry& entry) {
         commands_.given_state(process.life, watch(process).incarnation, snapshot);
     }
     commands_.applied(process.life, entry, digest_of(entry));
+    note_opening_poll(process, entry);
+    note_applied_command(entry);
     if (watch(process).has_joined)
         watch(process).roles.applies(entry.index, process.loop->machine()->level());
     if (profile_.role_of(process.node) != Role::witness) {
@@ -176,6 +181,7 @@ void Referee::turned(Process& process) {
         syncs_.committed(seen.incarnation, process.loop->raft()->commit_index());
         notice_absence(process);
         look_at_group_time(process);
+        if (!process.loop->finished()) check_absences(process);
         look_at_log(process);
         if (levels_.look(process.label(), seen.id, *process.loop->machine(), process.level)) {
             ++counters_.updates;

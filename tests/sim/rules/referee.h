@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/rules/actions_agreed.h"
+#include "tests/sim/rules/actions_as_dispatched.h"
 #include "tests/sim/rules/actions_on_time.h"
 #include "tests/sim/rules/actions_together.h"
 #include "tests/sim/rules/answers_match.h"
@@ -22,6 +23,7 @@
 #include "tests/sim/rules/fencing_tokens.h"
 #include "tests/sim/rules/group_time_held.h"
 #include "tests/sim/rules/incarnation_order.h"
+#include "tests/sim/rules/leader_requests.h"
 #include "tests/sim/rules/levels_understood.h"
 #include "tests/sim/rules/locks_held.h"
 #include "tests/sim/rules/log_matching.h"
@@ -34,6 +36,7 @@
 #include "tests/sim/rules/reads_go_forward.h"
 #include "tests/sim/rules/registry_as_listed.h"
 #include "tests/sim/rules/request_outcomes.h"
+#include "tests/sim/rules/results_stay_delivered.h"
 #include "tests/sim/rules/right_receiver.h"
 #include "tests/sim/rules/same_commands.h"
 #include "tests/sim/rules/seats_never_freed.h"
@@ -48,6 +51,7 @@
 #include "tests/sim/rules/vote_results.h"
 #include "tests/sim/rules/voters_to_spare.h"
 #include "tests/sim/rules/votes_count_once.h"
+#include "tests/sim/rules/whole_group_counts.h"
 #include "tests/sim/world/counters.h"
 #include "tests/sim/world/log_watch.h"
 #include "tests/sim/world/process.h"
@@ -75,6 +79,7 @@ public:
     void sends(const Process& process, const Payload& frame) const;
     void taken(const Payload& frame);
     void woke(Process& process, const io::AlarmSetting& setting, const io::ActionWoke& woke);
+    void dispatched(const Process& process, const Event& event);
 
     /// A poll that a running member was asked about and never told the outcome of.
     std::optional<PollId> owed_poll(const Process& process) const {
@@ -186,10 +191,15 @@ private:
     void look_at_spare_voters(const Process& process);
     const Process* find_running(MemberId id) const;
 
+    // ---- referee_polls.cpp ----
+    void note_opening_poll(const Process& process, const raft::Entry& entry);
+    void check_absences(const Process& process);
+
     // ---- referee_standby.cpp ----
     void note_standby_request(const Process& process, const io::Command& command);
     void note_standby_outcome(const Process& process, const RequestDone& done);
     void check_leader_command(const Process& process, const raft::Entry& entry);
+    void note_applied_command(const raft::Entry& entry);
     void check_standby(const Process& process);
     void forget_lost_writes();
 
@@ -246,7 +256,6 @@ private:
     std::set<MemberId> handed_on_;  ///< leaders that asked another to take over
     std::set<IncarnationId> founded_;
     std::set<std::pair<IncarnationId, std::uint64_t>> epochs_;  ///< those that leaders have used
-    std::set<std::string, std::less<>> sent_as_leader_;         ///< the data of such requests
 
     OneLeaderATerm one_leader_;
     LogMatching log_matching_;
@@ -262,7 +271,11 @@ private:
     SizeAgreed sizes_;
     SizeCarried sizes_carried_;
     SameCommands commands_;
+    LeaderRequests leader_requests_;
     PollOutcomes polls_;
+    WholeGroupCounts whole_group_;
+    ResultsStayDelivered redelivery_;
+    ActionsAsDispatched dispatches_;
     ActionsAgreed actions_;
     ActionsOnTime on_time_;
     ActionsTogether together_;

@@ -285,7 +285,12 @@ void Referee::told(Process& process, const VoteResult& event) {
     // A full mailbox drops other results, but only delays one that has a callback. It may then
     // arrive after the iteration in which its poll was lost.
     if (event.request != 0 && event.outcome == Outcome::lost && watch(process).may_miss) return;
-    if (event.outcome != Outcome::lost) votes_.result(event);
+    if (event.outcome != Outcome::lost) {
+        votes_.result(event);
+        whole_group_.received(event);
+        if (process.disk)
+            redelivery_.received(process.loop->id(), event.poll, process.clock.monotonic());
+    }
     if (event.yes()) actions_.decided(process.loop->id(), event.poll);
     // A lost poll is told to the id that is being given up.
     const MemberId member = event.outcome == Outcome::lost ? watch(process).id : process.loop->id();
@@ -307,6 +312,7 @@ void Referee::woke(Process& process, const io::AlarmSetting& setting, const io::
     actions_.woke(process.loop->id(), setting, woke, true_action_time(process),
                   wall_skew_ + hidden);
     if (woke.found != io::ActionWoke::Found::in_time) return;
+    dispatches_.woke(process.life, setting, woke.actual - setting.at, process.clock.elapsed());
     if (profile_.dimensions.clocks) together_.performed(setting, scheduler_.now(), hidden);
     if (setting.clock == ActionClock::group)
         on_time_.performed(setting.poll, scheduler_.now(), profile_.rate_error());
@@ -322,6 +328,7 @@ void Referee::told(Process& process, const ActionDue& event) {
 
 void Referee::told(Process& process, const ActionMissed& event) {
     ++counters_.missed;
+    dispatches_.settled(process.life, event.poll);
     // Of an incarnation that is being given up, it is the old id that misses it.
     actions_.told(watch(process).id, event.poll, "missed");
     if (story_.on()) {

@@ -12,9 +12,11 @@ void Referee::note_standby_request(const Process& process, const io::Command& co
     } else if (const auto* alone = std::get_if<io::ContinueAlone>(&command)) {
         seen.continuations.requested(alone->request);
     } else if (const auto* ordered = std::get_if<io::SendOrdered>(&command)) {
-        if (ordered->as_leader) sent_as_leader_.insert(ordered->data.str());
+        if (ordered->as_leader)
+            leader_requests_.requested(process.life, ordered->request, ordered->data.str());
     } else if (const auto* again = std::get_if<io::RetryOrdered>(&command)) {
         pair_writes_.retried(process.life, again->request, again->of);
+        leader_requests_.retried(process.life, again->request, again->of);
     } else if (const auto* change = std::get_if<io::SendTransaction>(&command)) {
         if (const auto* create = std::get_if<registry::Create>(&change->parts.front()))
             pair_writes_.requested(process.life, change->request, create->path);
@@ -24,6 +26,7 @@ void Referee::note_standby_request(const Process& process, const io::Command& co
 void Referee::note_standby_outcome(const Process& process, const RequestDone& done) {
     Watch& seen = watch(process);
     seen.roles.answered(done);
+    leader_requests_.answered(process.life, done);
     if (seen.continuations.answered(process.label(), done, process.leads()))
         ++counters_.continuations;
     const raft::Raft* raft = process.loop->raft();
@@ -33,17 +36,25 @@ void Referee::note_standby_outcome(const Process& process, const RequestDone& do
 
 /// Checks an entry that no log has held before.
 void Referee::check_leader_command(const Process& process, const raft::Entry& entry) {
-    if (sent_as_leader_.empty() || entry.kind != raft::EntryKind::application) return;
+    if (leader_requests_.empty() || entry.kind != raft::EntryKind::application) return;
     const auto command = consensus::decode(entry.data);
     const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
-    if (message == nullptr || !sent_as_leader_.contains(message->data.view())) return;
+    if (message == nullptr || !leader_requests_.contains(message->data.view())) return;
     const IncarnationId incarnation = watch(process).incarnation;
     // look_at_role() has not yet seen an election of this iteration.
     if (process.leads())
         one_leader_.leads(incarnation, process.loop->raft()->term(), process.life,
                           process.loop->id());
     one_leader_.sent_as_leader(incarnation, entry.term, message->from);
+    leader_requests_.appended(message->data.view(), entry.term);
     if (message->for_machine) ++counters_.leader_commands;
+}
+
+void Referee::note_applied_command(const raft::Entry& entry) {
+    if (leader_requests_.empty() || entry.kind != raft::EntryKind::application) return;
+    const auto command = consensus::decode(entry.data);
+    const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
+    if (message != nullptr && message->as_leader) leader_requests_.applied(message->data.view());
 }
 
 void Referee::check_standby(const Process& process) {

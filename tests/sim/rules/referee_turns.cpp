@@ -30,6 +30,7 @@ void Referee::notice_id(Process& process) {
     const bool back = profile_.spec.durable && !seen.former_id && find_running(id) == nullptr;
     if (back && gone_.erase(id) > 0) {
         polls_.starts_again(id);
+        redelivery_.starts_again(id, profile_.puts_back);
         actions_.starts_again(id, process.power_was_cut,
                               process.disk_was_full || profile_.puts_back);
         losses_.starts_again(id);

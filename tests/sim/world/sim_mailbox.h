@@ -8,6 +8,7 @@
 #include "group/machines/replication_feed.h"
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
+#include "io/due_actions.h"
 #include "io/event_budget.h"
 #include "io/mailbox.h"
 #include "testing/sim/names.h"
@@ -28,11 +29,16 @@ public:
         return taken;
     }
     bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
-    /// Removes the oldest event, which must exist.
-    Event take() {
+    io::DueActions* due_actions() override { return &due_actions_; }
+    /// Removes the oldest event, which must exist, and returns it as the component dispatches it at
+    /// `now` (Moment::elapsed).
+    Event take(Nanos now) {
         budget_.remove(waiting_.front());
         Event event = std::move(waiting_.front());
         waiting_.pop_front();
+        if (const auto* due = std::get_if<ActionDue>(&event)) {
+            if (auto missed = due_actions_.dispatch(*due, now)) return std::move(*missed);
+        }
         return event;
     }
     Nanos component_silent_since() const override { return silent_since_; }
@@ -83,6 +89,7 @@ public:
 
 private:
     io::EventBudget budget_;
+    io::DueActions due_actions_;
     Watch watch_;
     std::deque<Event> waiting_;
     GroupStatus status_;

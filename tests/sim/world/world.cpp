@@ -418,7 +418,8 @@ void World::check_spinning(Process& process, bool idle) {
 
 void World::let_component_read(Process& process) {
     while (process.reading && !process.mailbox.waiting().empty()) {
-        const Event event = process.mailbox.take();
+        const Event event = process.mailbox.take(process.clock.elapsed());
+        referee_.dispatched(process, event);
         if (on_event) on_event(process, event);
     }
 }
