@@ -406,6 +406,8 @@ struct AppendReply {
   heldFor @16 :UInt16;          # the part of the time since sentNs that was not spent on the network,
                                 # in units of 100 us and rounded up; 0 if not reported
   stopping @17 :Bool;           # the sender is a member of a pair, and is giving up its vote
+  attentive @18 :Bool;          # the sender's component is running, and has been for a while
+  lapsed @19 :Bool;             # the sender's component is silent, or was recently
 }
 
 struct InstallSnapshot {

@@ -109,8 +109,9 @@ struct AppendReply {
     /// election_min is not the receiver's. 0: it is.
     Nanos promised_for{};
     Nanos write_time{};  ///< the duration of the sender's last disk write if that was slow, or 0
-    bool disk_stalled = false;  ///< Raft::set_disk_stalled()
-    bool stopping = false;      ///< Raft::set_stopping()
+    bool disk_stalled = false;                 ///< Raft::set_disk_stalled()
+    bool stopping = false;                     ///< Raft::set_stopping()
+    Attention attention = Attention::unknown;  ///< Raft::set_attention()
 };
 
 /// A chunk of the state for a follower that the log no longer reaches (section 5.3, figure 5.3).

@@ -182,6 +182,15 @@ public:
         options_.priority = priority;
         declines_ = declines;
     }
+    /// Reports the state of this member's application. A leader that `is_silent` transfers
+    /// leadership to an attentive voter, whatever their priorities. The priority of a lapsed voter
+    /// counts only against another lapsed one, or leadership would return to it at once.
+    void set_attention(Attention attention, bool is_silent) {
+        attention_ = attention;
+        is_silent_ = is_silent;
+    }
+    /// Leader: returns whether preferred() names a voter because this member is silent.
+    bool is_relieved(Moment now) const { return is_silent_ && relieves(preferred(now)); }
     /// Reports whether a disk write has been pending for so long that it may never complete. The
     /// member still supports its leader, but drops the messages that would have to wait for the
     /// disk.
@@ -474,6 +483,8 @@ private:
     void hand_on_if_ready(Moment now);
     void tick_transfer(Moment now);
     void hand_on_to_preferred(Moment now);
+    Attention attention_of(MemberId id) const;
+    bool relieves(MemberId id) const;
 
     /// For the exploration, which must tell whether it has been somewhere before
     /// (tests/exploration/fingerprint.h).
@@ -532,6 +543,7 @@ private:
         std::uint32_t rank = 0;
         std::uint8_t priority = 0;
         bool declines = false;
+        Attention attention = Attention::unknown;
         bool disk_stalled = false;
         bool stopping = false;
         Nanos write_time{};  ///< AppendReply::write_time
@@ -587,6 +599,8 @@ private:
     Index commit_index_ = 0;
     Trigger trigger_ = Trigger::none;
     bool declines_ = false;
+    Attention attention_ = Attention::unknown;
+    bool is_silent_ = false;
     Nanos lease_kept_until_ = base::long_ago;
     Promise promise_;
     FormerLeases former_leases_;

@@ -136,6 +136,7 @@ void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer) {
     answer.priority = options_.priority;
     answer.declines = declines_ || disk_stalled_ || stopping_;
     answer.stopping = stopping_;
+    answer.attention = attention_;
     answer.disk_stalled = disk_stalled_;
     answer.write_time = write_time_;
     answer.promise = !withholding(now);

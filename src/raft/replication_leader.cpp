@@ -313,6 +313,7 @@ void Raft::on_append_reply(Moment now, MemberId from, const AppendReply& reply) 
     if (fresh(now, reply.sent)) progress.heard_promptly = now.monotonic;
     progress.priority = reply.priority;
     progress.declines = reply.declines;
+    progress.attention = reply.attention;
     progress.disk_stalled = reply.disk_stalled;
     progress.stopping = reply.stopping;
     progress.write_time = reply.write_time;

@@ -33,7 +33,8 @@ Result<> Raft::transfer_leadership(Moment now, MemberId target) {
     } else {
         // Of those that can take over the most wanted; then who holds most, and was heard last.
         const auto merit = [&](MemberId id) {
-            return std::tuple(!is_dead(id), may_take_over(now, id), caught_up(now, id), wish_of(id),
+            return std::tuple(!is_dead(id), may_take_over(now, id), caught_up(now, id),
+                              wish_of(id) >= 0, attention_of(id) != Attention::lapsed, wish_of(id),
                               match_index(id), heard_at(id));
         };
         for (const MemberId& id : voters) {
@@ -69,6 +70,15 @@ int Raft::wish_of(MemberId id) const {
     const auto found = leading_.progress.find(id);
     if (found == leading_.progress.end()) return 0;
     return found->second.declines ? -1 : found->second.priority;
+}
+
+Attention Raft::attention_of(MemberId id) const {
+    const auto found = leading_.progress.find(id);
+    return found == leading_.progress.end() ? Attention::unknown : found->second.attention;
+}
+
+bool Raft::relieves(MemberId id) const {
+    return is_silent_ && attention_of(id) == Attention::attentive && wish_of(id) >= 0;
 }
 
 void Raft::hand_on_if_ready(Moment now) {
@@ -107,9 +117,17 @@ void Raft::tick_transfer(Moment now) {
 MemberId Raft::preferred(Moment now) const {
     MemberId best;
     const int own = wish_of(options_.self);
-    const auto merit = [&](MemberId id) { return std::pair(wish_of(id), heard_at(id)); };
+    const auto has_lapsed = [&](MemberId id) { return attention_of(id) == Attention::lapsed; };
+    const auto outranks = [&](MemberId id) {
+        return wish_of(id) > own &&
+               (declines_ || attention_ == Attention::lapsed || !has_lapsed(id));
+    };
+    const auto merit = [&](MemberId id) {
+        return std::tuple(relieves(id), !has_lapsed(id), wish_of(id), heard_at(id));
+    };
     for (const MemberId& id : configuration().voters) {
-        if (wish_of(id) <= own || configuration().is_witness(id) || is_dead(id)) continue;
+        if (!(outranks(id) || relieves(id)) || configuration().is_witness(id) || is_dead(id))
+            continue;
         const bool keeps_up = match_index(id) == log_.last_index() || caught_up(now, id);
         if (!keeps_up || !may_take_over(now, id)) continue;
         if (!best || merit(id) > merit(best)) best = id;

@@ -103,4 +103,11 @@ struct HardState {
 
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
+/// Whether the application that uses a member is running. The member's owner decides that.
+enum class Attention : std::uint8_t {
+    unknown,
+    attentive,  ///< It is running, and has been for a while.
+    lapsed,     ///< It is silent, or was recently.
+};
+
 }  // namespace quorate::raft

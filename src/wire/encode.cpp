@@ -338,6 +338,8 @@ struct RaftWriter {
         to.setWriteTimeUs(in_microseconds(m.write_time));
         to.setDiskStalled(m.disk_stalled);
         to.setStopping(m.stopping);
+        to.setAttentive(m.attention == raft::Attention::attentive);
+        to.setLapsed(m.attention == raft::Attention::lapsed);
         to.setRawNs(frame.raw.count());
         if (frame.wall) write(to.initWall(), *frame.wall);
         constexpr base::Nanos unit = RaftFrame::held_for_unit;

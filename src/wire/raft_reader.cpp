@@ -134,6 +134,8 @@ raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) co
     read.write_time = std::chrono::microseconds(source.getWriteTimeUs());
     read.disk_stalled = source.getDiskStalled();
     read.stopping = source.getStopping();
+    if (source.getAttentive()) read.attention = raft::Attention::attentive;
+    if (source.getLapsed()) read.attention = raft::Attention::lapsed;
     read.sent = time(source.getSentNs());
     return read;
 }
