@@ -102,6 +102,8 @@ struct LocalSnapshot {
 /// by both threads.
 struct ReplicaSignals {
     std::atomic<std::uint64_t> cursor{0};
+    /// Like `cursor`, but it passes a command only after apply() has returned.
+    std::atomic<std::uint64_t> applied{0};
     /// A digest of the replies that this member has received for its own commands, or 0 if there is
     /// none to publish. It covers the commands after the snapshot whose id is `claim_snapshot`. The
     /// worker writes it to the log (consensus::ReplyClaim), so that the other replicas can check

@@ -17,6 +17,7 @@
 #include "base/recycling.h"
 #include "base/time.h"
 #include "io/clients.h"
+#include "io/lease_signals.h"
 #include "io/machine_exchange.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
@@ -259,6 +260,11 @@ public:
     /// When the component last gave a sign of life (CLOCK_MONOTONIC); base::never while it waits
     /// for events.
     virtual base::Nanos component_silent_since() const { return base::never; }
+    /// Returns whether the component has called the library since the last call of this function.
+    virtual bool take_sign_of_life() { return true; }
+    /// Causes a dispatch, even if no event waits.
+    virtual void wake_component() {}
+    virtual LeaseSignals& lease_signals() { return unshared_signals_; }
     /// Makes a new status visible to the component's status calls. Never blocks.
     virtual void publish(const GroupStatus& status) = 0;
     /// Makes a new lease end visible (Moment::elapsed; base::long_ago: none): am_leader() reads it.
@@ -287,6 +293,9 @@ public:
     virtual void publish_elections(const std::deque<ElectionRecord>&) {}
     /// Makes visible how late the loop was, lately and at most.
     virtual void publish_lateness(const Lateness& lateness) = 0;
+
+private:
+    LeaseSignals unshared_signals_;  ///< for a mailbox without a component
 };
 
 }  // namespace quorate::io

@@ -67,8 +67,12 @@ private:
 };
 
 struct MirrorChannel {
-    MirrorChannel(std::uint64_t its_id, std::string its_name, std::size_t its_capacity)
-        : id(its_id), name(std::move(its_name)), capacity(its_capacity) {}
+    MirrorChannel(std::uint64_t its_id, std::string its_name, std::size_t its_capacity,
+                  bool is_required)
+        : id(its_id),
+          name(std::move(its_name)),
+          capacity(its_capacity),
+          required_for_lease(is_required) {}
 
     /// Returns the header of the newest block, whether this member published it (`own`) or received
     /// it. Also copies the block to `into` if it fits. Returns nullopt if there is no block, or if
@@ -106,6 +110,7 @@ struct MirrorChannel {
     const std::uint64_t id;  ///< unique among the channels that a group has ever had
     const std::string name;
     const std::size_t capacity;
+    const bool required_for_lease;
     /// The last_sequence() of this member's previous mirror of that name. Subscribers would ignore
     /// blocks that repeat its numbers under the same token. Not used by the worker.
     std::uint64_t sequence_floor = 0;
@@ -129,6 +134,14 @@ private:
     std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
     std::atomic<std::uint64_t> discarded_up_to_{0};
     std::atomic<std::int64_t> discarded_until_{0};
+};
+
+/// The state of a member's mirrors with MirrorOptions::required_for_lease, as the worker sees it.
+struct MirrorsState {
+    /// A mirror that is not current in the present term, or null if there is none.
+    const MirrorChannel* awaited = nullptr;
+    bool is_too_small = false;  ///< True if the newest block does not fit into `awaited`.
+    bool are_ready = true;      ///< True if each mirror has been current, and none is too small.
 };
 
 }  // namespace quorate::io

@@ -221,7 +221,10 @@ group::Woken Process::block(const std::function<bool()>& is_ready, Nanos deadlin
     const Simulation::Condition ends = [&] { return has_ended() || is_ready(); };
     const Nanos end = std::max(host_.clock->when_monotonic(deadline), simulation_.now());
     const BlockedCalls::Scope blocked(simulation_.blocked_calls(), *this, ends, end);
-    if (!simulation_.wait(ends, end)) return group::Woken::timeout;
+    if (calls().value() != calls_after_block_) ++signs_while_busy_;
+    const bool has_woken = simulation_.wait(ends, end);
+    calls_after_block_ = calls().value();
+    if (!has_woken) return group::Woken::timeout;
     return has_ended() ? group::Woken::interrupted : group::Woken::ready;
 }
 

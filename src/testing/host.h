@@ -76,6 +76,9 @@ public:
     void when_idle(std::function<void()> action);
     /// Implements io::Mailbox::component_silent_since().
     Nanos silent_since() const;
+    /// Returns a number that changes whenever the busy component has called the library. The calls
+    /// that a test makes while the component sleeps or hangs do not count.
+    std::uint64_t signs_while_busy() const { return signs_while_busy_; }
 
     // ---- faults ----
     bool has_ended() const { return ended_ != nullptr; }
@@ -143,6 +146,8 @@ private:
     int depth_ = 0;  ///< the number of nested run_as_component() calls
     /// When the component's thread last left dispatch(), if it is busy and not waiting there.
     Nanos busy_since_ = base::never;
+    std::uint64_t signs_while_busy_ = 0;
+    std::uint32_t calls_after_block_ = 0;  ///< calls() when block() last returned
     std::vector<Worker*> workers_;
     std::function<void()> dispatcher_ = [this] { coordinator_->dispatch(); };
     std::deque<Task> tasks_;

@@ -50,9 +50,15 @@ private:
         Mailbox(Worker& worker, const group::ComponentSide& component);
         bool accept(Event& event) override;
         Nanos component_silent_since() const override { return worker_.process_.silent_since(); }
+        bool take_sign_of_life() override {
+            const std::uint64_t signs = worker_.process_.signs_while_busy();
+            return std::exchange(signs_seen_, signs) != signs ||
+                   component_silent_since() == base::never;
+        }
 
     private:
         Worker& worker_;
+        std::uint64_t signs_seen_ = 0;
     };
 
     Result<io::LogStore::Stored> open_disk();

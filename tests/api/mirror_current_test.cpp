@@ -6,12 +6,15 @@
 namespace quorate::testing {
 namespace {
 
+/// The lease would otherwise wait for is_current(), and hide when that changes.
+constexpr MirrorOptions beside_the_lease{.required_for_lease = false};
+
 class MirrorCurrent : public ::testing::Test {
 protected:
     MirrorCurrent() {
         plant.start_all();
         plant.cluster.elect(plant.host(0));
-        active.emplace(plant.group(0), "pid", block.size());
+        active.emplace(plant.group(0), "pid", block.size(), beside_the_lease);
     }
     bool becomes_current(const Mirror& mirror) {
         return plant.await([&] { return mirror.is_current(); });
@@ -33,13 +36,13 @@ TEST_F(MirrorCurrent, BecomesCurrentWithoutDataIfNoOtherMemberHasAMirror) {
 TEST_F(MirrorCurrent, ALeaderThatOpensItsMirrorLateIsCurrentOnlyOnceItHasThePublishedBlock) {
     ASSERT_TRUE(active->publish(block));
     plant.cluster.elect(plant.host(1));
-    const Mirror late(plant.group(1), "pid", block.size());
+    const Mirror late(plant.group(1), "pid", block.size(), beside_the_lease);
     ASSERT_TRUE(becomes_current(late));
     EXPECT_TRUE(late.info());
 }
 
 TEST_F(MirrorCurrent, IsNotCurrentWhileTheNewestBlockExceedsItsCapacity) {
-    const Mirror small(plant.group(1), "pid", 8);
+    const Mirror small(plant.group(1), "pid", 8, beside_the_lease);
     ASSERT_TRUE(active->publish(std::span(block).first(8)));
     ASSERT_TRUE(becomes_current(small));
     ASSERT_TRUE(active->publish(block));
@@ -56,11 +59,11 @@ TEST_F(MirrorCurrent, BecomingCurrentKeepsTheErrorOfAnOversizedPublish) {
 }
 
 TEST_F(MirrorCurrent, BecomesCurrentOnceNoMemberHoldsTheOversizedBlock) {
-    const Mirror small(plant.group(1), "pid", 8);
+    const Mirror small(plant.group(1), "pid", 8, beside_the_lease);
     ASSERT_TRUE(active->publish(block));
     ASSERT_TRUE(plant.await([&] { return small.problem().has_value(); }));
     EXPECT_FALSE(becomes_current(small));
-    active.emplace(plant.group(0), "pid", 8);
+    active.emplace(plant.group(0), "pid", 8, beside_the_lease);
     ASSERT_TRUE(becomes_current(small));
     EXPECT_FALSE(small.info());
     EXPECT_FALSE(small.problem());
@@ -68,8 +71,8 @@ TEST_F(MirrorCurrent, BecomesCurrentOnceNoMemberHoldsTheOversizedBlock) {
 
 TEST_F(MirrorCurrent, AnOversizedBlockHidesTheOlderOnesEvenAfterItsHolderHasFailed) {
     std::array<std::byte, 8> into{};
-    Mirror small(plant.group(1), "pid", into.size());
-    const Mirror unaware(plant.group(2), "pid", into.size());
+    Mirror small(plant.group(1), "pid", into.size(), beside_the_lease);
+    const Mirror unaware(plant.group(2), "pid", into.size(), beside_the_lease);
     ASSERT_TRUE(active->publish(into));
     ASSERT_TRUE(plant.await([&] { return small.read(into) && unaware.read(into); }));
     plant.cluster.isolate(plant.host(2));
@@ -90,8 +93,8 @@ TEST_F(MirrorCurrent, AnOversizedBlockHidesTheOlderOnesEvenAfterItsHolderHasFail
 }
 
 TEST_F(MirrorCurrent, TheNewLeaderBecomesCurrentWithoutWaitingForTheIsolatedOldLeader) {
-    const Mirror first(plant.group(1), "pid", 16);
-    const Mirror second(plant.group(2), "pid", 16);
+    const Mirror first(plant.group(1), "pid", 16, beside_the_lease);
+    const Mirror second(plant.group(2), "pid", 16, beside_the_lease);
     ASSERT_TRUE(active->publish(block));
     ASSERT_TRUE(becomes_current(first) && becomes_current(second));
     plant.cluster.isolate(plant.host(0));
@@ -103,8 +106,8 @@ TEST_F(MirrorCurrent, TheNewLeaderBecomesCurrentWithoutWaitingForTheIsolatedOldL
 }
 
 TEST_F(MirrorCurrent, ASuccessorDoesNotWaitForTheFailedLeaderAfterAFurtherHandOver) {
-    const Mirror first(plant.group(1), "pid", 16);
-    const Mirror second(plant.group(2), "pid", 16);
+    const Mirror first(plant.group(1), "pid", 16, beside_the_lease);
+    const Mirror second(plant.group(2), "pid", 16, beside_the_lease);
     ASSERT_TRUE(active->publish(block));
     ASSERT_TRUE(becomes_current(first) && becomes_current(second));
     plant.cluster.isolate(plant.host(0));
@@ -124,11 +127,11 @@ TEST(MirrorAmongTwenty, GetsTheBlockOfASingleHolderEvenIfTheLeaderHasNoMirror) {
     plant.start_all();
     plant.cluster.run_for(2s);
     plant.cluster.elect(plant.host(0));
-    Mirror holder(plant.group(0), "pid", 16);
+    Mirror holder(plant.group(0), "pid", 16, beside_the_lease);
     ASSERT_TRUE(holder.publish(std::array<std::byte, 16>{}));
     plant.cluster.elect(plant.host(1));
     for (const std::size_t member : {2U, 1U}) {
-        const Mirror late(plant.group(member), "pid", 16);
+        const Mirror late(plant.group(member), "pid", 16, beside_the_lease);
         ASSERT_TRUE(plant.await([&] { return late.is_current(); }));
         EXPECT_TRUE(late.info()) << "member " << member;
     }

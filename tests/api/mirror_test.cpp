@@ -18,7 +18,7 @@ TEST(Mirror, ServesALateJoinerAfterThePublisherHasGone) {
     };
     {
         Mirror active(publisher.group, "pid", 4096);
-        ASSERT_TRUE(active.publish(block));
+        ASSERT_TRUE(room.await([&] { return active.publish(block); }));
         ASSERT_TRUE(room.await([&] { return has_block(standby); }));
     }
     room.cluster.stop(publisher.coordinator);

@@ -313,7 +313,7 @@ TEST(CarriedState, KeepStateOnResetKeepsDataButNeitherLocksNorActions) {
     plant.agree_on_action(10s);
     Mirror mirror(plant.group(0), "loop", 1);
     std::array block{std::byte{7}};
-    ASSERT_TRUE(mirror.publish(block));
+    ASSERT_TRUE(plant.cluster.run_until([&] { return mirror.publish(block); }));
     Lock held(plant.group(1).registry(), "/lock");
     held.acquire();
     ASSERT_TRUE(plant.await([&] { return held.held(); }));

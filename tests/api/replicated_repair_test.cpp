@@ -213,6 +213,9 @@ TEST_P(DepartingSubmitter, ItsLastCommandSurvivesIfItCrashesRestartsAndThenHangs
 }
 
 TEST_P(DepartingSubmitter, AReplicaThatStillDiffersAfterAReplayIsNotCurrent) {
+    // The leader's replica wins a tie, so member 1 must be able to lead while its replica differs.
+    replace_all({.required_for_lease = false});
+    ASSERT_TRUE(plant.await_agreement());
     plant[2].table.unknown_keys = {"pumps"};
     ASSERT_TRUE(plant.submit(0, "pumps 11").ok());
     kill_submitter();

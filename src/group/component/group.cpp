@@ -9,6 +9,7 @@ Group::Group(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Group::~Group() = default;
 
 Group::Impl& Group::impl() const {
+    impl_->count_call();
     if (!impl_->in_child()) return *impl_;
     // Never joined, and never will be. Of this process alone, so that its locks are free.
     static Impl* const nobody = new Impl("", *new group::SystemPlatform, Impl::forked());

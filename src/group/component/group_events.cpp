@@ -102,12 +102,18 @@ void Group::Impl::free_state() {
 }
 
 void Group::Impl::show_life(bool waits) {
-    if (running_ && options_.component_timeout == Duration::zero()) return;
+    count_call();
+    if (running_ && options_.component_timeout.value_or(Duration{}) == Duration{}) return;
     published_.set_silent_since(waits ? base::never : clock_.monotonic());
 }
 
 std::size_t Group::Impl::dispatch(std::size_t& budget) {
-    if (pulled_ || is_defunct()) return 0;
+    if (is_defunct()) return 0;
+    if (pulled_) {
+        // Consume a wake-up that brought no event, or a loop that polls and dispatches would spin.
+        if (pending_.empty() && events_wait_.is_raised()) show_pending();
+        return 0;
+    }
     const ShowAtEnd show_at_end{*this};
     if (pending_.size() < budget) collect(budget);
     // What an event tells of is in the registry by now, and whoever looks at it is told first.
@@ -211,6 +217,10 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
             if (auto missed = thread_->mailbox().due_actions()->dispatch(*due, clock_.elapsed()))
                 taken.replaced.emplace(std::move(*missed));
             wake_worker();  // It records the outcome.
+        } else if (const auto* lease = std::get_if<LeaseChanged>(&event)) {
+            if (!admits(*lease)) continue;
+        } else if (std::holds_alternative<EventsLost>(event)) {
+            lease_events_.on_events_lost();
         } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
             std::lock_guard lock(mutex_);
             last_direct_from_ = message->from;
@@ -226,6 +236,16 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
         return taken;
     }
     return std::nullopt;
+}
+
+bool Group::Impl::admits(const LeaseChanged& event) {
+    if (lease_events_.admits(event, fencing_token())) return true;
+    if (lease_events_.has_dropped_start()) {
+        // The lease may resume before the worker has noticed its interruption.
+        published_.replication().lease_signals().wants_lease_event = true;
+        wake_worker();
+    }
+    return false;
 }
 
 /// Queues, ahead of Left, the outcomes and vote results that the worker has not posted. Returns
@@ -314,6 +334,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
     const CountedCall call(*this);
     const ShowAtEnd show_at_end{*this};  // no sooner: this call sleeps on that flag
     while (true) {
+        count_call();
         collect();
         // The replicas supply replies, and checkpoints must not wait for this call. One of their
         // handlers may await another request, which invalidates `searched`.

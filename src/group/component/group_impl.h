@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "base/hidden.h"
+#include "group/component/lease_event_filter.h"
 #include "group/component/outstanding_requests.h"
 #include "group/component/registry_impl.h"
 #include "group/component/server_interface.h"
@@ -124,6 +125,8 @@ public:
     std::size_t dispatch(std::size_t& budget);
     /// The component lives now; `waits`: and until the next call, as it waits for events.
     void show_life(bool waits);
+    /// Records a sign of life that does not satisfy a stated component_timeout. Any thread.
+    void count_call() const { published_.count_call(); }
     group::ServingBackend serving_backend();
     /// Returns an error if this member's role or kind of group rules out `what`, such as a
     /// registry.
@@ -152,8 +155,12 @@ public:
     class Link {
     public:
         explicit Link(Impl* group) : group_(group) {}
-        /// Returns null if the group is destroyed or defunct.
-        Impl* get() const { return group_ != nullptr && !group_->is_defunct() ? group_ : nullptr; }
+        /// Returns null if the group is destroyed or defunct. Counts as a call of the component.
+        Impl* get() const {
+            if (group_ == nullptr || group_->is_defunct()) return nullptr;
+            group_->count_call();
+            return group_;
+        }
         /// Returns the reason why get() returns null.
         Error error() const;
 
@@ -170,7 +177,8 @@ public:
     // These three belong to the component's thread.
     group::Replicas& replicas() { return replicas_; }
     /// Returns null if a mirror with that name is open.
-    std::shared_ptr<io::MirrorChannel> open_mirror(const std::string& name, std::size_t capacity);
+    std::shared_ptr<io::MirrorChannel> open_mirror(const std::string& name, std::size_t capacity,
+                                                   bool required_for_lease);
     void close_mirror(const std::shared_ptr<io::MirrorChannel>& channel);
 
     // ---- queries; any thread ----
@@ -227,6 +235,7 @@ private:
     };
     void collect(std::size_t enough = group::InprocMailbox::all_events);
     std::optional<Taken> take_next();
+    bool admits(const LeaseChanged& event);
     bool fail_outstanding();
     struct Answered {
         Completion completion;
@@ -267,7 +276,7 @@ private:
     /// Only crash() changes these two, and a simulated host has only one thread.
     std::shared_ptr<const Error> outside_;
     bool crashed_ = false;
-    group::Published published_;
+    group::Published published_{&platform_.calls()};
     struct ClockOptions {
         ActionClock clock = ActionClock::realtime;
         std::optional<Duration> error;
@@ -310,6 +319,7 @@ private:
     bool not_told_ = false;  ///< some came since the registry was followed
     base::Nanos told_at_ = base::long_ago;
     bool pulled_ = false;
+    group::LeaseEventFilter lease_events_;
     int calls_ = 0;  ///< the number of CountedCalls
     const std::shared_ptr<Link> link_ = std::make_shared<Link>(this);
     group::BackgroundThread snapshot_thread_{[this] { wake_component(); }};
@@ -336,7 +346,8 @@ private:
          .complete_address =
              [this](const std::string& part) { return platform_.complete_address(part); },
          .process_id = [this] { return platform_.process_id(); },
-         .clock = host_clock()}};
+         .clock = host_clock(),
+         .wake_worker = [this] { wake_worker(); }}};
 };
 
 }  // namespace quorate

@@ -8,6 +8,7 @@
 namespace quorate {
 
 group::StatusSummary Group::Impl::summary() const {
+    count_call();
     return in_child() ? group::StatusSummary{} : published_.summary();
 }
 
@@ -22,6 +23,7 @@ std::optional<FencingToken> Group::Impl::fencing_token() const {
 }
 
 group::ActionTime Group::Impl::action_clock() const {
+    count_call();
     const ClockOptions options = in_child() ? ClockOptions{} : clock_options_.load();
     return {options.clock, {options.error, published_.group_time(), clock_}};
 }
@@ -101,7 +103,8 @@ GroupStatus Group::status() const {
     return impl().status();
 }
 GroupMetrics Group::metrics() const {
-    return impl().metrics();
+    // This call is no sign of life, because a MetricsServer makes it on a thread of its own.
+    return impl_->in_child() ? GroupMetrics{} : impl_->metrics();
 }
 std::vector<ElectionRecord> Group::elections() const {
     return impl().elections();

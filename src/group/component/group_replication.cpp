@@ -44,10 +44,12 @@ void Group::Impl::wake_worker() {
 }
 
 std::shared_ptr<io::MirrorChannel> Group::Impl::open_mirror(const std::string& name,
-                                                            std::size_t capacity) {
+                                                            std::size_t capacity,
+                                                            bool required_for_lease) {
     if (std::ranges::find(mirrors_, name, &io::MirrorChannel::name) != mirrors_.end())
         return nullptr;
-    mirrors_.push_back(std::make_shared<io::MirrorChannel>(++mirrors_opened_, name, capacity));
+    mirrors_.push_back(
+        std::make_shared<io::MirrorChannel>(++mirrors_opened_, name, capacity, required_for_lease));
     mirrors_.back()->sequence_floor = closed_mirror_sequences_[name];
     published_.replication().publish_mirrors(mirrors_);
     wake_worker();
@@ -58,6 +60,7 @@ void Group::Impl::close_mirror(const std::shared_ptr<io::MirrorChannel>& channel
     closed_mirror_sequences_[channel->name] = channel->last_sequence();
     std::erase(mirrors_, channel);
     published_.replication().publish_mirrors(mirrors_);
+    wake_worker();  // The lease may have been waiting for this mirror.
 }
 
 std::size_t Group::Impl::run_replicas(std::size_t& budget, std::size_t share) {

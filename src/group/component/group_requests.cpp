@@ -179,6 +179,7 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
     constexpr bool has_topic = requires {
         command.topic;
     };
+    count_call();
     // The caller's payload and topic are destroyed after the lock is released.
     Payload given_data;
     std::string given_topic;

@@ -93,7 +93,9 @@ public:
 
     bool held() const {
         const std::uint64_t session = session_.load();
-        return session != 0 && backend_->usable() && !is_revoked() && is_confirmed(session);
+        if (!backend_->usable()) return false;
+        backend_->published.count_call();
+        return session != 0 && !is_revoked() && is_confirmed(session);
     }
     std::uint64_t token() const { return held() ? token_.load() : 0; }
     bool is_blocked() const { return is_blocked_; }

@@ -12,7 +12,8 @@ namespace quorate {
 
 class QUORATE_HIDDEN Mirror::Impl {
 public:
-    Impl(Group::Impl& group, const std::string& name, std::size_t capacity)
+    Impl(Group::Impl& group, const std::string& name, std::size_t capacity,
+         const MirrorOptions& options)
         : link_(group.link()), clock_(group.host_clock()) {
         if (!base::is_identifier(name)) {
             rejection_ = Error{ErrorCode::bad_argument,
@@ -22,7 +23,8 @@ public:
             rejection_ = Error{ErrorCode::bad_argument, "invalid mirror capacity " +
                                                             std::to_string(capacity) +
                                                             ": expected 1 byte to 1 MiB"};
-        } else if (channel_ = group.open_mirror(name, capacity); !channel_) {
+        } else if (channel_ = group.open_mirror(name, capacity, options.required_for_lease);
+                   !channel_) {
             rejection_ = Error{ErrorCode::bad_argument,
                                "this member already has a mirror named \"" + name +
                                    "\": destroy that Mirror first, or use another name"};
@@ -59,6 +61,7 @@ public:
 
     /// Describes the newest block, and copies it to `into` if it fits.
     std::optional<MirrorInfo> newest(std::span<std::byte> into) const {
+        (void)link_->get();  // a sign of life
         const std::optional<io::BlockHeader> block =
             channel_ ? channel_->newest(into) : std::nullopt;
         if (!block) return std::nullopt;
@@ -93,8 +96,8 @@ private:
     io::Mutex publish_mutex_;
 };
 
-Mirror::Mirror(Group& group, std::string name, std::size_t capacity, MirrorOptions)
-    : impl_(std::make_unique<Impl>(group.impl(), name, capacity)) {}
+Mirror::Mirror(Group& group, std::string name, std::size_t capacity, MirrorOptions options)
+    : impl_(std::make_unique<Impl>(group.impl(), name, capacity, options)) {}
 Mirror::Mirror(Mirror&&) noexcept = default;
 Mirror& Mirror::operator=(Mirror&&) noexcept = default;
 Mirror::~Mirror() = default;

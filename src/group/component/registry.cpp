@@ -288,7 +288,23 @@ Registry::Impl::~Impl() {
     }
 }
 
-Node Registry::Impl::find(std::string_view path) const {
+/// From the first read on, the lease waits until the component has the former leaders' changes. A
+/// lease that is already running has not waited, so that read switches to the latest tree.
+void Registry::Impl::begin_reading() {
+    published_.count_call();
+    if (std::exchange(is_read_, true)) return;
+    signals_.registry_seen = 0;
+    follow();
+}
+
+void Registry::Impl::report_seen(std::uint64_t published) {
+    if (!is_read_ || signals_.registry_seen == published) return;
+    signals_.registry_seen = published;
+    if (signals_.awaits_component) backend_->wake_worker();
+}
+
+Node Registry::Impl::find(std::string_view path) {
+    begin_reading();
     const registry::Node* node = published_.registry().now().find(path);
     return node ? Node(node, registry::name_in(path)) : Node();
 }
@@ -299,6 +315,7 @@ std::optional<Error> Registry::Impl::problem() const {
 
 View Registry::Impl::watch(std::string path, bool whole_tree,
                            std::function<void(const Change&)> changed) {
+    begin_reading();
     auto watching = std::make_shared<View::Watching>(
         View::Watching{std::move(path), std::move(changed), {}, 0, whole_tree});
     if (views_.size() >= prune_threshold_) forget_ended();
@@ -369,7 +386,14 @@ bool Registry::Impl::session_has_changed() {
 }
 
 void Registry::Impl::follow() {
-    if (next_ == 0 && published_.registry().follow()) ++trees_read_;
+    if (next_ != 0) return;
+    const std::uint64_t published = signals_.registry_published;
+    group::SingleReaderValue<registry::Tree>& shown = published_.registry();
+    if (shown.follow()) ++trees_read_;
+    followed_ = published;
+    // A view has the tree only once notify_views() has run its handler.
+    if (std::ranges::all_of(views_, &std::weak_ptr<View::Watching>::expired))
+        report_seen(published);
 }
 
 std::size_t Registry::Impl::dispatch() {
@@ -389,7 +413,9 @@ std::size_t Registry::Impl::dispatch() {
     handled += changed ? run_all_listeners() : run_due_listeners();
     erase_finished(kept_);
     std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
+    const std::uint64_t notified = followed_;
     handled += notify_views();
+    report_seen(notified);
     const bool others = published_.is_watched() && publish_watched_paths();
     follow();  // a handler may have awaited a request, whose change must now be visible
     // If a newer tree arrived during this dispatch, the listeners and views may not have seen it.

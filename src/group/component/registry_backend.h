@@ -51,6 +51,7 @@ struct RegistryBackend {
         return clock.now().time_since_epoch();
     };
     std::function<base::Nanos()> elapsed = [clock = clock] { return clock.uptime(); };
+    std::function<void()> wake_worker = [] {};
     bool open = true;
     mutable std::uint64_t contenders = 0;  ///< the number of Locks created so far
 

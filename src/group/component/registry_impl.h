@@ -57,7 +57,7 @@ public:
     Request retry(RequestId request, Completion done) {
         return backend_->retry(request, std::move(done));
     }
-    Node find(std::string_view path) const;
+    Node find(std::string_view path);
     std::optional<Error> problem() const;
     View watch(std::string path, bool whole_tree, std::function<void(const Change&)> changed);
     View watch_session(std::function<void(Session)> handler);
@@ -98,6 +98,9 @@ public:
     std::size_t dispatch_due();
 
 private:
+    void begin_reading();
+    /// Reports that the component's reads and views include the first `published` trees.
+    void report_seen(std::uint64_t published);
     std::size_t notify_session();
     std::size_t notify_session(Session now);
     std::size_t notify_views();
@@ -111,6 +114,8 @@ private:
 
     const std::shared_ptr<group::RegistryBackend> backend_;
     group::Published& published_ = backend_->published;
+    io::LeaseSignals& signals_ = published_.replication().lease_signals();
+    bool is_read_ = false;  ///< true from the first find() or watch()
     Registry handle_{*this};
     mutable io::Mutex identities_mutex_;
     std::vector<std::string> identities_;
@@ -127,6 +132,7 @@ private:
     std::size_t next_ = 0;
     bool fresh_ = false;  ///< true if a view has not had its first notification
     std::uint64_t trees_read_ = 0;
+    std::uint64_t followed_ = 0;  ///< LeaseSignals::registry_published, read before the last follow
     /// The value of trees_read_ when all listeners last ran. It is not_by_all while listeners are
     /// running, and after a listener has thrown.
     std::uint64_t checked_tree_ = 0;

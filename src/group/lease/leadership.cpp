@@ -1,33 +1,9 @@
 #include "group/lease/leadership.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::group {
-
-Nanos Leadership::hung_at() const {
-    const Nanos timeout = context_.options.member.component_timeout.value_or(Nanos{0});
-    if (timeout == Nanos{0}) return base::never;
-    // While the component is waiting for events, it does not count as silent. It could still hang
-    // in its next handler, so the timeout then counts from now.
-    return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
-}
-
-/// Computes two flags from this member's state machine replicas that have `required_for_lease` set:
-/// - replicas_ready_: each replica has caught up at least once since its last fault or restore. The
-///   member needs this to be elected.
-/// - replicas_current_: each replica is caught up right now, as confirmed by a sync with the
-///   leader. Once elected, the member needs this to get the lease.
-///
-/// Requiring replicas_current_ for an election would deadlock: after a loss of quorum, that flag is
-/// false on every member until there is a leader to sync with.
-void Leadership::follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced) {
-    replicas_ready_ = replicas_current_ = true;
-    for (const io::LocalReplica& replica : replicas) {
-        if (!replica.required_for_lease || replica.closed) continue;
-        replicas_ready_ &= replica.ready && replica.member == context_.self;
-        replicas_current_ &= synced != 0 && replica.current_in == synced;
-    }
-}
 
 void Leadership::follow_program(const ProgramRules& rules) {
     program_ = rules;
@@ -35,16 +11,34 @@ void Leadership::follow_program(const ProgramRules& rules) {
 }
 
 void Leadership::on_turn() {
-    if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
-        hung_ = hung;
-        context_.log_info(hung ? "declining leadership: the component is unresponsive "
-                                 "(component_timeout has expired)"
-                               : "the component is responsive again");
-    }
-    declines_ = hung_ || !replicas_ready_ || context_.now() < resigned_until_ ||
-                context_.options.member.tie_breaker;
+    check_component();
+    // A silent leader does not decline, because Raft would then pick any voter as its successor.
+    declines_ = revokes_locks() || (hung_ && !group_.leads()) || data_.declines() ||
+                context_.now() < resigned_until_ || context_.options.member.tie_breaker;
     report_lease();  // The lease may have expired.
+    std::atomic<bool>& wants_event = mailbox_.lease_signals().wants_lease_event;
+    if (wants_event && wants_event.exchange(false) && reported_.held && data_.is_current())
+        context_.outbox.post(reported_);
     update_raft();
+}
+
+void Leadership::check_component() {
+    component_.on_turn();
+    if (group_.raft) group_.raft->set_attention(component_.attention(), component_.is_silent());
+    const bool has_timed_out = context_.now() >= component_.timeout_at();
+    const bool is_relieved = component_.is_silent() &&
+                             (group_.leads() ? group_.raft->is_relieved(context_.time) : hung_);
+    const bool was_hung = std::exchange(hung_, has_timed_out || is_relieved);
+    if (hung_ == was_hung) return;
+    if (is_relieved) {
+        context_.log_warning(
+            "transferring leadership: the component has not called the library for 10 s");
+    } else if (has_timed_out) {
+        context_.log_info(
+            "declining leadership: the component is unresponsive (component_timeout has expired)");
+    } else if (!component_.is_silent()) {
+        context_.log_info("the component is responsive again");
+    }
 }
 
 void Leadership::release() {
@@ -74,7 +68,7 @@ Nanos Leadership::lease_until() const {
 }
 
 Nanos Leadership::offered_until() const {
-    if (!group_.leads() || declines() || !replicas_current_) return base::long_ago;
+    if (!group_.leads() || declines() || hung_ || !data_.is_current()) return base::long_ago;
     const Raft& raft = *group_.raft;
     // A leader must see the current registry before it acts. That requires being in the roster and
     // having applied everything that earlier leaders committed.
@@ -114,7 +108,7 @@ void Leadership::report_lease() {
 /// Only a leader needs an exact deadline. A follower can wait for its next heartbeat.
 Nanos Leadership::next_deadline() const {
     if (!group_.leads()) return base::never;
-    Nanos next = hung_ ? base::never : hung_at();
+    Nanos next = hung_ ? base::never : component_.timeout_at();
     if (reported_.held || is_kept()) {
         const Nanos end = reported_.held ? shown_until_ : kept_until_;
         next = std::min(next, context_.now() + (end - context_.time.elapsed));

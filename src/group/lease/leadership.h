@@ -1,6 +1,6 @@
 // Decides whether the component may act as the leader. The component is given Raft's leader lease
-// only while it is responsive and this member is up to date (docs/internals/leases.md, The
-// component's lease).
+// only while it is responsive and its data is up to date (docs/internals/leases.md, The component's
+// lease).
 //
 //   leadership.on_turn();                          // before Raft runs: may decline leadership
 //   const Nanos until = leadership.lease_until();  // the lease that may be published
@@ -11,22 +11,17 @@
 
 #include "group/core/context.h"
 #include "group/core/group_state.h"
+#include "group/lease/component_data.h"
+#include "group/lease/component_watch.h"
 
 namespace quorate::group {
 
 class Leadership {
 public:
-    Leadership(Context& context, const GroupState& group, const io::Mailbox& mailbox)
+    Leadership(Context& context, const GroupState& group, io::Mailbox& mailbox)
         : context_(context), group_(group), mailbox_(mailbox) {}
 
-    /// Records whether the replicas with ReplicatedOptions::required_for_lease have caught up
-    /// enough for this member to lead and to hold the lease.
-    ///
-    /// `synced` is a generation number (io::MachineView::synced). It drops to 0 when this member
-    /// loses contact with the group, and gets a new value after the next sync with the leader. A
-    /// replica that caught up in an earlier generation may have missed commands, so it must catch
-    /// up again before this member gets the lease.
-    void follow_replicas(std::span<const io::LocalReplica> replicas, std::uint64_t synced);
+    ComponentData& data() { return data_; }
     /// The conditions that apply once the component has called Group::set_ready() (loop/program.h).
     struct ProgramRules {
         bool declines = false;
@@ -38,9 +33,11 @@ public:
     void follow_program(const ProgramRules& rules);
     void on_turn();
     Nanos next_deadline() const;
-    /// Returns whether the component has exceeded component_timeout, as of on_turn().
+    /// Returns whether the component counts as hung, as of on_turn(): it has exceeded a stated
+    /// component_timeout, or it is silent and another member's component takes over.
     bool is_hung() const { return hung_; }
-    bool has_ready_replicas() const { return replicas_ready_; }
+    /// Returns whether the component must give up its locks, which takes a stated timeout.
+    bool revokes_locks() const { return hung_ && context_.options.member.component_timeout; }
     /// Returns whether this member declines leadership.
     bool declines() const { return declines_ || (program_ && program_->declines); }
 
@@ -67,22 +64,17 @@ public:
     void check_invariants() const;  ///< Defined in tests/invariants.
 
 private:
-    /// Returns the time at which the component counts as hung if it stays unresponsive, or never if
-    /// component_timeout is off.
-    Nanos hung_at() const;
+    void check_component();
     void report_lease();
     void update_raft() const;
 
     Context& context_;
     const GroupState& group_;
-    const io::Mailbox& mailbox_;
+    io::Mailbox& mailbox_;
+    ComponentWatch component_{context_, mailbox_};
+    ComponentData data_{context_, group_, mailbox_};
     bool hung_ = false;
-    // Whether the state machine replicas have caught up enough for this member to be elected
-    // (`replicas_ready_`) and to hold the lease (`replicas_current_`). See follow_replicas().
-    bool replicas_ready_ = true;
-    bool replicas_current_ = true;
-    /// True on a tie-breaker, if the component is hung or has resigned, or if `replicas_ready_` is
-    /// false.
+    /// True on a tie-breaker, if the component is hung or has resigned, or if its data is unfit.
     bool declines_ = false;
     /// When the pause that was passed to resign() ends (CLOCK_MONOTONIC).
     Nanos resigned_until_ = base::long_ago;

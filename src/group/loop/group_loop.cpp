@@ -178,7 +178,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     const bool interrupted = context_.copy_budget.is_spent();
     context_.copy_budget = CopyBudget(context_.options.copied_a_turn);
     notice_lateness();
-    leadership_.follow_replicas(mailbox_.replicas(), machine_publisher_.synced());
+    check_component_data();
     leadership_.on_turn();
     for (const io::Written& written : inputs.written) {
         context_.measurements.values().disk_syncs = written.syncs;
@@ -270,7 +270,7 @@ void GroupLoop::Impl::settle() {
         inside_->checkpoints.on_turn(replicas);
         machine_publisher_.on_turn(inside_->syncs, replicas);
         inside_->syncs.on_turn();
-        inside_->lock_revoker.on_turn(leadership_.is_hung());
+        inside_->lock_revoker.on_turn(leadership_.revokes_locks());
         inside_->session_lease.on_turn();
         inside_->member_sessions.on_turn();
         inside_->client_sessions.on_turn();
@@ -307,7 +307,20 @@ void GroupLoop::Impl::settle() {
 void GroupLoop::Impl::publish_machines() {
     if (!inside_) return;
     machine_publisher_.publish(inside_->driver.applied_index(), inside_->syncs.is_synced());
-    leadership_.follow_replicas(mailbox_.replicas(), machine_publisher_.synced());
+    if (leadership_.data().needs_takeover()) {
+        publisher_.show_registry();
+        leadership_.data().take_over();
+    }
+    check_component_data();
+}
+
+void GroupLoop::Impl::check_component_data() {
+    leadership_.data().update(machine_publisher_.synced(), mirrors_.required_state());
+}
+
+std::string GroupLoop::Impl::what_it_waits_for() {
+    std::string text = waiting_for(context_, group_, peers_, watch_, joining_);
+    return text.empty() && !context_.leaving ? leadership_.data().obstacle() : text;
 }
 
 void GroupLoop::Impl::notice_leader() {

@@ -69,7 +69,9 @@ private:
     /// iteration's inputs have been handled.
     void settle();
     void publish_machines();
-    void on_heartbeat();  ///< Runs the periodic work that needs no exact deadline.
+    void check_component_data();
+    std::string what_it_waits_for();  ///< Returns GroupStatus::waiting_for.
+    void on_heartbeat();              ///< Runs the periodic work that needs no exact deadline.
     void notice_leader();
     void on_other_timing();
     void look_for_group();
@@ -284,15 +286,9 @@ private:
     DiagnosticsCollector diagnostics_{context_,          group_, peers_,  sender_, transport_,
                                       failure_detector_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, failure_detector_, watch_};
-    StatusPublisher publisher_{context_,
-                               group_,
-                               transport_,
-                               watch_,
-                               seats_,
-                               leadership_,
-                               disk_,
-                               mailbox_,
-                               [this] { return waiting_for(context_, group_, peers_, watch_, joining_); }};
+    StatusPublisher publisher_{context_, group_,   transport_,
+                               watch_,   seats_,   leadership_,
+                               disk_,    mailbox_, [this] { return what_it_waits_for(); }};
     MachinePublisher machine_publisher_{context_, group_, peers_, watch_, mailbox_};
     Inspections inspections_;
     Links links_{context_,  group_,   peers_,      sender_, transport_, discovery_.hellos(),

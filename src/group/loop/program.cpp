@@ -182,9 +182,11 @@ std::optional<standby::Ending> Program::Impl::reason_to_end() {
         return standby::Ending{standby::Cause::planned, "maintenance",
                                shared_.control().key_behind(shared_.name())};
     if (leadership_.is_hung())
-        return standby::Ending{standby::Cause::hang, "component_timeout expired"};
-    if (!leadership_.has_ready_replicas())
-        return standby::Ending{standby::Cause::unhealthy, "a replica is not ready"};
+        return standby::Ending{standby::Cause::hang, context_.options.member.component_timeout
+                                                         ? "component_timeout expired"
+                                                         : "the component is unresponsive"};
+    if (!leadership_.data().is_ready())
+        return standby::Ending{standby::Cause::unhealthy, "a replica or mirror is not ready"};
     if (group_.leads() && group_.raft->handing_on())
         return standby::Ending{standby::Cause::planned, "leadership was transferred"};
     if (!status_.lease || token() != activation_)
@@ -214,8 +216,8 @@ std::pair<standby::ProgramState, std::string_view> Program::Impl::state() const 
         status_, context_.options.spec, context_.now() - started_at_, shared_.awaits_orders());
     if (phase != standby::Phase::idle)
         return {standby::ProgramState::starting, reason_to_wait(phase)};
-    if (!leadership_.has_ready_replicas())
-        return {standby::ProgramState::starting, "a replica is not ready"};
+    if (!leadership_.data().is_ready())
+        return {standby::ProgramState::starting, "a replica or mirror is not ready"};
     if (leadership_.declines())
         return {standby::ProgramState::starting, "the component has resigned"};
     return {standby::ProgramState::ready, {}};

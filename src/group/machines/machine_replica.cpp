@@ -430,6 +430,7 @@ void MachineReplica::update_status(const UserMachine& stored) {
     status_changed_ |= std::exchange(status_.ready, ready) != ready;
     status_changed_ |= std::exchange(status_.current_in, period) != period;
     signals().cursor.store(cursor_, std::memory_order_relaxed);
+    if (signals().applied.load(std::memory_order_relaxed) != cursor_) signals().applied = cursor_;
     publish_claim();
     // Forget the waived commands (those that this member will never report as successful) that
     // precede the stored snapshot. Keep an index equal to `snapshot_id`: the command that creates a
@@ -476,7 +477,7 @@ std::size_t MachineReplica::notify() {
         ++handled;
         std::function{on_error}(error);
     }
-    if (current_in_ != 0 && !std::exchange(notified_current_, true) && on_current) {
+    if (is_current() && !std::exchange(notified_current_, true) && on_current) {
         ++handled;
         std::function{on_current}(true);
     }

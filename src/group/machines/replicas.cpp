@@ -152,6 +152,7 @@ std::size_t Replicas::run(std::size_t& budget) {
         handled += replica->notify();
     }
     due_ = std::ranges::any_of(replicas_, &MachineReplica::has_backlog);
+    if (handled > 0 && backend_.feed.lease_signals().awaits_component) backend_.wake_worker();
     return handled;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "group/lock_free/single_reader_value.h"
+#include "io/lease_signals.h"
 #include "io/machine_exchange.h"
 #include "io/mirror_channel.h"
 
@@ -47,7 +48,13 @@ public:
     }
     /// Frees the local snapshots that the worker no longer reads.
     void release_replicas() { replicas_.release_unused(); }
+    /// `mirrors` must be in the order of their ids.
     void publish_mirrors(const std::vector<std::shared_ptr<io::MirrorChannel>>& mirrors) {
+        std::uint64_t last_required = 0;
+        for (const auto& mirror : mirrors) {
+            if (mirror->required_for_lease) last_required = mirror->id;
+        }
+        last_required_mirror_.store(last_required);
         mirrors_.show(mirrors);
         mirrors_.release_unused();
     }
@@ -61,10 +68,14 @@ public:
     // ---- any thread ----
     /// Returns MachineView::synced of the latest view.
     std::uint64_t synced() const { return synced_.load(); }
-    /// Returns true if a replica with `required_for_lease` is not ready, because it is new or has
-    /// failed. The caller must then treat the leader lease as lost. The published lease can still
-    /// look valid, because the worker withdraws it only in its next loop iteration.
-    bool blocks_lease() const { return blocks_lease_.load(); }
+    /// Returns true if a replica or mirror with `required_for_lease` is new, or if such a replica
+    /// has failed. The caller must then treat the leader lease as lost. The published lease can
+    /// still look valid, because the worker withdraws it only in its next loop iteration.
+    bool blocks_lease() const {
+        return blocks_lease_.load() ||
+               last_required_mirror_.load() > signals_.mirrors_confirmed.load();
+    }
+    io::LeaseSignals& lease_signals() { return signals_; }
 
 private:
     SingleReaderValue<io::MachineView> view_;
@@ -73,6 +84,8 @@ private:
     std::atomic<std::uint64_t> synced_{0};
     std::atomic<bool> has_replicas_{false};
     std::atomic<bool> blocks_lease_{false};
+    std::atomic<std::uint64_t> last_required_mirror_{0};  ///< its id, or 0
+    io::LeaseSignals signals_;
 };
 
 }  // namespace quorate::group

@@ -140,6 +140,25 @@ void Mirrors::on_turn() {
         std::optional<Block> copy;
         for (auto& [id, subscriber] : mirror.subscribers) offer(mirror, id, subscriber, copy);
     }
+    std::atomic<std::uint64_t>& confirmed = mailbox_.lease_signals().mirrors_confirmed;
+    if (confirmed < mirrors_.back().id && required_state().awaited == nullptr)
+        confirmed = mirrors_.back().id;
+}
+
+io::MirrorsState Mirrors::required_state() const {
+    const bool is_same_term =
+        token_ == FencingToken{group_.epoch(), group_.term()} && leader_ == group_.leader();
+    io::MirrorsState state;
+    for (const OpenMirror& mirror : mirrors_) {
+        if (!mirror.channel->required_for_lease || (is_same_term && mirror.channel->current))
+            continue;
+        const bool has_rejected = mirror.rejected_size != 0;
+        state.are_ready &= mirror.was_complete && !has_rejected;
+        if (state.is_too_small) continue;
+        state.awaited = mirror.channel;
+        state.is_too_small = has_rejected;
+    }
+    return state;
 }
 
 void Mirrors::stop() {

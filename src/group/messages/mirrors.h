@@ -28,6 +28,9 @@ public:
     void on_turn();
     /// Marks all mirrors as possibly out of date. Call it when the member stops.
     void stop();
+    /// Returns the state of the mirrors that the lease needs. It is valid until the next on_turn()
+    /// or stop().
+    io::MirrorsState required_state() const;
     void handle(MemberId from, const wire::MirrorRequest& request);
     void handle(MemberId from, const wire::MirrorBlock& block);
 

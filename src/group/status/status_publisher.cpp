@@ -119,7 +119,9 @@ const registry::Tree& StatusPublisher::current_registry() const {
 
 void StatusPublisher::show_registry() {
     const registry::Tree& tree = current_registry();
-    if (!(tree == registry_)) mailbox_.publish_registry(registry_ = tree);
+    if (tree == registry_) return;
+    mailbox_.publish_registry(registry_ = tree);
+    ++mailbox_.lease_signals().registry_published;
 }
 
 void StatusPublisher::notice_other_token() {

@@ -45,6 +45,8 @@ public:
     /// Returns the registry's tree as the component sees it after the next publish().
     const registry::Tree& current_registry() const;
     void publish();
+    /// Publishes only the registry.
+    void show_registry();
     /// Updates the number of tolerable failures if this member leads and its log has a new
     /// configuration. Call before Raft builds its outgoing messages, which carry that number.
     void on_configuration() { seats_.on_configuration(); }
@@ -53,7 +55,6 @@ public:
 
 private:
     void notice_other_token();
-    void show_registry();
     void show_lease(Nanos until);
     void show();
 

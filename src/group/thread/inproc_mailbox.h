@@ -21,6 +21,7 @@
 #include <limits>
 #include <memory>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -74,6 +75,12 @@ public:
     io::EventList* reserve_ordered(std::size_t count, std::size_t bytes) override;
     bool has_room_for(const Event& event) const override { return budget_.has_room_for(event); }
     base::Nanos component_silent_since() const override { return published_.silent_since(); }
+    bool take_sign_of_life() override {
+        const std::uint32_t calls = published_.calls();
+        return std::exchange(calls_seen_, calls) != calls;
+    }
+    void wake_component() override { wakes_component_ = true; }
+    io::LeaseSignals& lease_signals() override { return published_.replication().lease_signals(); }
     void publish(const GroupStatus& status) override { published_.set_status(status); }
     void publish_lease(base::Nanos lease_until) override { published_.set_lease(lease_until); }
     void publish_commit(std::uint64_t commit_index) override {
@@ -175,6 +182,7 @@ private:
     alignas(apart) QueuedRequest* next_request_ = nullptr;
     EventBatch* last_batch_ = nullptr;  ///< valid while batches_ is not 0
     base::RecyclingVector<Event> batch_;
+    std::uint32_t calls_seen_ = 0;
     bool wakes_component_ = false;  ///< true if the next flush() must wake it even without events
     std::size_t decided_ = 0;       ///< outcomes in it of what went through the log
     std::size_t former_batch_ = 0;  ///< how many it had: the next one may have as many

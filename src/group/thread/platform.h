@@ -9,6 +9,7 @@
 
 #include "group/core/options.h"
 #include "group/thread/action_thread.h"
+#include "group/thread/call_counter.h"
 #include "group/thread/inproc_mailbox.h"
 #include "group/thread/published.h"
 #include "group/thread/wake_up.h"
@@ -65,6 +66,12 @@ public:
     /// return an error.
     virtual void check_dispatch() {}
     virtual void check_descriptor() {}
+
+    /// Counts the component's calls. A call on one group is a sign of life for all.
+    CallCounter& calls() { return calls_; }
+
+private:
+    CallCounter calls_;
 };
 
 }  // namespace quorate::group

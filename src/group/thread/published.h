@@ -18,6 +18,7 @@
 #include "group/lock_free/single_reader_value.h"
 #include "group/machines/replication_feed.h"
 #include "group/thread/action_time.h"
+#include "group/thread/call_counter.h"
 #include "group/thread/clients_feed.h"
 #include "group/thread/event_queue.h"
 #include "io/mutex.h"
@@ -89,6 +90,15 @@ private:
 
 class Published {
 public:
+    /// `calls` must outlive this object. It may be null if no worker watches the component.
+    explicit Published(CallCounter* calls = nullptr) : calls_(calls) {}
+
+    /// Records a sign of life of the component. Lock-free.
+    void count_call() const {
+        if (calls_ != nullptr) calls_->count();
+    }
+    std::uint32_t calls() const { return calls_ != nullptr ? calls_->value() : 0; }
+
     /// Lock-free.
     StatusSummary summary() const { return summary_.load(); }
     /// Moment::elapsed until which this member's lease holds. Lock-free.
@@ -214,6 +224,7 @@ public:
 
 private:
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
+    CallCounter* const calls_;
     MultiReaderValue<StatusSummary> summary_;
     RetiredValues retired_;
     std::atomic<std::uint64_t> commit_index_{0};

@@ -18,7 +18,7 @@ std::string mirror_block(std::uint64_t serial, std::size_t size) {
 }
 
 std::optional<FencingToken> lease_token_of(const Process& process) {
-    if (!process.holds_lease()) return std::nullopt;
+    if (!process.am_leader()) return std::nullopt;
     return FencingToken{process.mailbox.status().epoch, process.mailbox.status().term};
 }
 
@@ -26,7 +26,8 @@ std::optional<FencingToken> lease_token_of(const Process& process) {
 
 void MirrorHosts::open(Process& process) {
     std::erase_if(open_, [&](const auto& entry) { return world_.find(entry.first) == nullptr; });
-    const auto channel = std::make_shared<io::MirrorChannel>(++opened_, "block", capacity);
+    const auto channel = std::make_shared<io::MirrorChannel>(++opened_, "block", capacity,
+                                                             world_.profile().lease_needs_data);
     open_[process.life] = {channel};
     process.mailbox.replication().publish_mirrors({channel});
     world_.wake_worker(process);

@@ -56,6 +56,8 @@ struct Process {
     std::uint32_t idle_turns = 0;
 
     bool holds_lease() const { return mailbox.lease_until() > clock.now().elapsed; }
+    /// Returns what Group::am_leader() would.
+    bool am_leader() const { return holds_lease() && !mailbox.blocks_lease(); }
     bool leads() const { return loop->raft() && loop->raft()->role() == raft::Role::leader; }
     /// Returns whether the member's latest configuration has no other voter.
     bool is_sole_voter() const {

@@ -118,6 +118,8 @@ struct Profile {
     /// If true, some replicas take their snapshots in the background, and are slow at it.
     bool snapshots_in_background = false;
     bool submits_as_leader = false;  ///< If true, replicas also call submit_as_leader().
+    /// If true, replicas and mirrors have the default `required_for_lease`. Pinned seeds lack that.
+    bool lease_needs_data = false;
 
     /// Returns whether the run ends with the phase of incidents.h.
     bool has_incidents() const { return spec.durable && (dimensions.fleet || dimensions.disks); }

@@ -43,6 +43,8 @@ public:
     }
     Nanos component_silent_since() const override { return silent_since_; }
     void set_silent_since(Nanos since) { silent_since_ = since; }
+    bool take_sign_of_life() override { return silent_since_ == base::never; }
+    io::LeaseSignals& lease_signals() override { return replication_.lease_signals(); }
     void publish(const GroupStatus& status) override { status_ = status; }
     void publish_lease(Nanos lease_until) override { lease_until_ = lease_until; }
     void publish_commit(std::uint64_t commit_index) override { commit_index_ = commit_index; }
@@ -76,6 +78,7 @@ public:
     const GroupStatus& status() const { return status_; }
     /// Moment::elapsed; what am_leader() reads.
     Nanos lease_until() const { return lease_until_; }
+    bool blocks_lease() const { return replication_.blocks_lease(); }
     std::uint64_t commit_index() const { return commit_index_; }
     const registry::Tree& registry() const { return registry_; }
     /// With which this member's locks go; 0: none.

@@ -1,0 +1,163 @@
+// Tests what happens to a leader whose component is silent, if no component_timeout is stated.
+#include "room.h"
+
+namespace quorate::testing {
+namespace {
+
+/// A group in which member 0 leads, and all components have been running for a while.
+struct LedRoom : Room {
+    explicit LedRoom(std::uint32_t size = 3, const Adjust& adjust = {}) : Room(size, adjust) {
+        cluster.elect(host(0));
+        cluster.run_for(1s);
+    }
+    Coordinator& host(std::size_t i) { return (*this)[i].coordinator; }
+    Group& group(std::size_t i) { return (*this)[i].group; }
+    /// Returns whether member `i` holds the lease throughout `time`.
+    bool keeps_lease(std::size_t i, Duration time) {
+        return !cluster.run_until([&] { return !group(i).am_leader(); }, time);
+    }
+    bool gets_lease(std::size_t i, Duration time) {
+        return cluster.run_until([&] { return group(i).am_leader(); }, time);
+    }
+};
+
+TEST(HungLeader, HandsOverAfterTenSecondsAndKeepsItsLocks) {
+    LedRoom room;
+    Lock lock(room.group(0).registry(), "/valve");
+    lock.acquire();
+    ASSERT_TRUE(room.await([&] { return lock.held(); }));
+    room.cluster.hang(room.host(0));
+    EXPECT_TRUE(room.keeps_lease(0, 9900ms));
+    room.cluster.run_for(500ms);
+    EXPECT_FALSE(room.group(0).am_leader());
+    EXPECT_NE(room.leader_now(), nullptr);
+    room.cluster.run_for(30s);
+    EXPECT_TRUE(lock.held());
+}
+
+TEST(HungLeader, HandsOverWhateverOptionsDelayAPlannedHandOver) {
+    for (const bool is_program : {false, true}) {
+        Cluster cluster{{.seed = 1}};
+        std::vector<Group*> groups;
+        for (int i = 0; i < 3; ++i) {
+            groups.push_back(&*cluster.add().join_group(
+                "plant", "A", {}, {.keeps_lease = true, .waits_for_resign = true}));
+            if (is_program) groups.back()->set_ready(true);
+        }
+        Coordinator& leader = cluster.run_until_leader();
+        cluster.hang(leader);
+        cluster.run_for(11s);
+        EXPECT_NE(cluster.leader(), &leader);
+        EXPECT_NE(cluster.leader(), nullptr);
+    }
+}
+
+TEST(HungLeader, ChoosesTheComponentThatWasAliveOverOneOfHigherPriority) {
+    LedRoom room;
+    room.group(0).set_priority(2);
+    room.group(1).set_priority(1);
+    room.cluster.run_for(20s);
+    room.cluster.hang(room.host(0));
+    room.cluster.run_for(3s);
+    room.cluster.hang(room.host(1));
+    room.cluster.add_invariant("member 1 never leads", [&] { return !room.group(1).am_leader(); });
+    EXPECT_TRUE(room.gets_lease(2, 8s));
+}
+
+TEST(HungLeader, KeepsTheLeaseIfAllComponentsAreBusyAtAboutTheSameTime) {
+    LedRoom room;
+    room.cluster.run_for(20s);
+    for (std::size_t i = 0; i < 3; ++i) {
+        room.cluster.hang(room.host(i));
+        EXPECT_TRUE(room.keeps_lease(0, 3s));
+    }
+    EXPECT_TRUE(room.keeps_lease(0, 30s));
+    for (const std::size_t i : {2, 1, 0}) {
+        room.cluster.resume(room.host(i));
+        EXPECT_TRUE(room.keeps_lease(0, 3s));
+    }
+}
+
+TEST(HungLeader, KeepsTheLeaseAmongComponentsThatEachRunOnceAMinute) {
+    LedRoom room;
+    for (std::size_t i = 0; i < 3; ++i) room.cluster.hang(room.host(i));
+    for (std::size_t turn = 1; turn < 12; ++turn) {
+        EXPECT_TRUE(room.keeps_lease(0, 20s));
+        room.cluster.resume(room.host(turn % 3));
+        EXPECT_TRUE(room.keeps_lease(0, 200ms));
+        room.cluster.hang(room.host(turn % 3));
+    }
+}
+
+TEST(HungLeader, AnyCallIsASignOfLifeExceptReadingTheMetrics) {
+    const std::vector<std::function<void(Group&)>> calls{
+        [](Group& group) { group.am_leader(); }, [](Group& group) { group.send("reading"); },
+        [](Group& group) { group.registry().find("/"); }, [](Group& group) { group.metrics(); }};
+    for (const auto& call : calls) {
+        LedRoom room;
+        room.cluster.after(0s, [&] {
+            for (int cycle = 0; cycle < 10; ++cycle) {
+                call(room.group(0));
+                room.cluster.sleep(room.host(0), 3s);
+            }
+        });
+        room.cluster.run_for(30s);
+        EXPECT_EQ(room.group(0).am_leader(), &call != &calls.back());
+    }
+}
+
+TEST(HungLeader, ACallOnAnotherGroupOfTheComponentIsASignOfLife) {
+    LedRoom room;
+    Group& other = room.host(0).join_group("other", "A", {.size = 1});
+    room.cluster.after(0s, [&] {
+        for (int cycle = 0; cycle < 10; ++cycle) {
+            other.am_leader();
+            room.cluster.sleep(room.host(0), 3s);
+        }
+    });
+    room.cluster.run_for(30s);
+    EXPECT_TRUE(room.group(0).am_leader());
+}
+
+TEST(HungLeader, KeepsTheLeaseWithoutAMemberThatCanHoldIt) {
+    LedRoom alone(1);
+    alone.cluster.hang(alone.host(0));
+    EXPECT_TRUE(alone.keeps_lease(0, 60s));
+}
+
+TEST(HungLeader, DoesNotHandOverToAMemberThatIsNotReady) {
+    LedRoom room(2);
+    room.group(1).set_ready(false);
+    room.cluster.hang(room.host(0));
+    EXPECT_TRUE(room.keeps_lease(0, 60s));
+}
+
+TEST(HungLeader, KeepsTheLeaseIfComponentTimeoutIsZero) {
+    LedRoom room(3, [](CoordinatorOptions& options) { options.component_timeout = 0s; });
+    room.cluster.hang(room.host(0));
+    EXPECT_TRUE(room.keeps_lease(0, 60s));
+}
+
+TEST(HungLeader, RegainsLeadershipByPriorityOnlyAfterTenSecondsOfLife) {
+    LedRoom room;
+    room.group(0).set_priority(9);
+    room.cluster.hang(room.host(0));
+    room.cluster.run_for(11s);
+    EXPECT_FALSE(room.gets_lease(0, 60s));
+    room.cluster.resume(room.host(0));
+    EXPECT_FALSE(room.gets_lease(0, 9s));
+    EXPECT_TRUE(room.gets_lease(0, 2s));
+}
+
+TEST(HungLeader, AHungFollowerThatWinsAnElectionHandsOverAtOnce) {
+    for (const std::size_t hung : {1, 2}) {
+        LedRoom room;
+        room.cluster.hang(room.host(hung));
+        room.cluster.run_for(20s);
+        room.cluster.power_off(room.host(0));
+        EXPECT_TRUE(room.gets_lease(3 - hung, 1s));
+    }
+}
+
+}  // namespace
+}  // namespace quorate::testing
