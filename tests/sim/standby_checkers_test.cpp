@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "registry/registry.h"
+#include "tests/sim/rules/lease_has_data.h"
 #include "tests/sim/small_world.h"
 #include "tests/sim/violated_rule.h"
 #include "tests/sim/world/pair_drills.h"
@@ -21,6 +22,15 @@ RequestDone outcome(RequestId request, std::optional<ErrorCode> code = {}) {
     done.request = request;
     if (code) done.error = Error{*code, "failed"};
     return done;
+}
+
+TEST(LeaseHasData, DetectsAHolderThatLacksTheWritesOfAnEarlierTerm) {
+    LeaseHasData rule;
+    rule.reached(first, 1, "table", 5);
+    rule.reached(first, 2, "table", 9);
+    EXPECT_NO_THROW(rule.check("ann", first, 2, "table", 5));
+    EXPECT_NO_THROW(rule.check("ann", second, 3, "table", 0));
+    EXPECT_THROW(rule.check("ann", first, 3, "table", 8), RuleBroken);
 }
 
 TEST(PairWrites, DetectsALostWriteUnlessNoMemberHeldIt) {

@@ -42,6 +42,8 @@ public:
 
     /// Returns whether `state` equals `earlier` or was derived from it.
     bool includes(Hash state, Hash earlier) const;
+    /// Returns the number of commands that have led to `state`.
+    std::size_t length_of(Hash state) const { return steps_.at(state).depth; }
     /// Returns the largest difference between the timestamp of the command at `index` and that of a
     /// later command, or zero if there is no such command.
     Nanos age_of(IncarnationId in, std::uint64_t index);

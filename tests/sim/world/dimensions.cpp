@@ -19,7 +19,7 @@ struct DimensionName {
     std::uint64_t one_in;  ///< the share of seeds that enable it
 };
 
-constexpr std::array<DimensionName, 11> dimension_names = {{
+constexpr std::array<DimensionName, 12> dimension_names = {{
     {&Dimensions::size, "size", 3},
     {&Dimensions::fleet, "fleet", 3},
     {&Dimensions::links, "links", 3},
@@ -31,6 +31,7 @@ constexpr std::array<DimensionName, 11> dimension_names = {{
     {&Dimensions::pair, "pair", 0},          // see enable_standby_dimensions()
     {&Dimensions::tie_breaker, "tie_breaker", 0},
     {&Dimensions::readiness, "readiness", 0},
+    {&Dimensions::busy, "busy", 0},  // see draw_dimensions()
 }};
 
 template <class Value>
@@ -274,6 +275,8 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     }
     base::Random standby_random(seed ^ 0x57a2db1ULL);
     enable_standby_dimensions(standby_random, profile, allowed);
+    base::Random busy_random(seed ^ 0xb5e7ULL);
+    on.busy = busy_random.one_in(4) && allowed.busy && profile.spec.kind == Kind::coordinated;
     on.fleet &= !profile.outages;
     on.disks &= profile.spec.durable;
     if (profile.spec.kind != Kind::coordinated) on.clocks = on.components = false;
@@ -282,6 +285,8 @@ void draw_dimensions(Profile& profile, std::uint64_t seed, Dimensions allowed) {
     omit_faults(random, profile);
     if (on.size) draw_group_size(random, profile);
     draw_standby(standby_random, profile);
+    if (on.busy && busy_random.one_in(2))
+        profile.user_machines = std::max(profile.user_machines, 1U);
     if (on.size || on.links) draw_shipped_timing(random, profile);
     if (on.fleet) draw_fleet(random, profile);
     if (on.links) draw_links(random, profile);

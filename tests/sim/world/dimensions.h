@@ -26,6 +26,7 @@ struct Dimensions {
     bool pair = false;
     bool tie_breaker = false;
     bool readiness = false;
+    bool busy = false;
 
     bool operator==(const Dimensions&) const = default;
     bool any() const { return *this != Dimensions{}; }
@@ -45,7 +46,8 @@ inline constexpr Dimensions default_dimensions{.size = true,
                                                .state = true,
                                                .pair = true,
                                                .tie_breaker = true,
-                                               .readiness = true};
+                                               .readiness = true,
+                                               .busy = true};
 
 /// Parses "all", "none" or names separated by commas. Returns nullopt for an unknown name.
 std::optional<Dimensions> parse_dimensions(std::string_view text);

@@ -13,6 +13,7 @@ Replication::Replication(World& world, std::uint64_t seed)
         ReplicatedOptions options;
         options.snapshot_after_bytes = 1 + random_.below(4000);
         options.snapshot_interval = random_.between(100ms, 5s);
+        options.required_for_lease = world.profile().lease_needs_data;
         machines_.push_back({i == 0 ? "a" : "second_machine", options,
                              ReplicasAgree(world.profile().spec.durable)});
     }
@@ -26,7 +27,7 @@ Replication::Replication(World& world, std::uint64_t seed)
 void Replication::begin(Process& process) {
     // Simulated old versions run the current code, so skip members whose protocol level predates
     // user state machines.
-    if (machines_.empty() || process.level < consensus::level_of_machines ||
+    if (machines_.empty() || is_closed_ || process.level < consensus::level_of_machines ||
         world_.profile().role_of(process.node) == Role::witness) {
         return;
     }
@@ -84,6 +85,7 @@ void Replication::turned(Process& process) {
     if (host == hosts_.end()) return;
     host->second->wake();
     mirrors_.check(process);
+    if (!calm_ && world_.profile().lease_needs_data) check_lease(process);
     const Profile& profile = world_.profile();
     const consensus::StateMachine* const state = process.loop->machine();
     const bool is_spare = process.node >= world_.size() && process.node < profile.deployed();
@@ -91,6 +93,23 @@ void Replication::turned(Process& process) {
         std::ranges::count(state->roster(), process.loop->id(), &consensus::MemberRecord::id) > 0) {
         for (MachineRecord& machine : machines_) machine.spare_took_over = true;
     }
+}
+
+void Replication::check_lease(const Process& process) {
+    if (!process.incarnation() || world_.referee().is_dismissed()) return;
+    const ReplicaHost& host = *hosts_.at(process.life);
+    const std::uint64_t term = process.loop->raft()->term();
+    for (const MachineRecord& machine : machines_) {
+        if (!host.is_open(machine)) continue;
+        const std::size_t commands = machine.history.length_of(host.state(machine).chain);
+        const io::LocalReplica& replica = host.replica(machine).status();
+        if (replica.member == process.loop->id() && replica.ready)
+            data_.reached(process.incarnation(), term, machine.name, commands);
+        if (process.am_leader())
+            data_.check(process.label(), process.incarnation(), term, machine.name, commands);
+    }
+    if (process.am_leader() && mirrors_.is_open(process) && !mirrors_.is_current(process))
+        broken("the lease comes with the data", process.label() + "'s mirror is not current");
 }
 
 bool Replication::take(Process& process, const Event& event) {
@@ -124,6 +143,16 @@ void Replication::converge(const std::function<void()>& settle) {
     while (const auto missing = what_is_missing()) {
         if (scheduler.now() >= deadline) broken("replicas and mirrors converge", *missing);
         scheduler.run_until(scheduler.now() + 100ms);
+    }
+}
+
+void Replication::close_all() {
+    is_closed_ = true;
+    for (const auto& [life, host] : hosts_) {
+        Process* const process = world_.find(life);
+        if (process == nullptr) continue;
+        for (const MachineRecord& machine : machines_) host->close(machine);
+        process->mailbox.replication().publish_mirrors({});
     }
 }
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "tests/sim/rules/lease_has_data.h"
 #include "tests/sim/world/mirror_hosts.h"
 #include "tests/sim/world/replica_host.h"
 
@@ -28,11 +29,14 @@ public:
     /// member replicas and a mirror. Throws RuleBroken unless all of them converge and the stored
     /// commands are compacted. `settle` must run the simulation until all members have rejoined.
     void converge(const std::function<void()>& settle);
+    /// Destroys all replicas and mirrors. Processes that start later get none.
+    void close_all();
 
 private:
     /// Calls `action` at random intervals of up to `longest` while the component can run.
     void repeat(Life life, Nanos longest, std::function<void(Process&)> action);
     void act(Process& process);
+    void check_lease(const Process& process);
     std::optional<std::string> what_is_missing();
     std::optional<std::string> find_difference(const MachineRecord& machine);
 
@@ -41,10 +45,12 @@ private:
     std::deque<MachineRecord> machines_;
     std::map<Life, std::unique_ptr<ReplicaHost>> hosts_;
     MirrorHosts mirrors_{world_};
+    LeaseHasData data_;
     Nanos request_gap_{};
     Nanos publish_gap_{};
     bool injects_faults_ = false;  ///< if true, faults are injected into node 0's replicas
     bool calm_ = false;
+    bool is_closed_ = false;
     bool injects_shared_faults_ = false;
     bool retries_promptly_ = false;
     /// Each process's ReplicaHost::succeeded count before converge() last submitted requests to it.

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "tests/sim/rules/link_order.h"
 #include "tests/sim/world/bulk_load.h"
+#include "tests/sim/world/busy_components.h"
 #include "tests/sim/world/default_settling.h"
 #include "tests/sim/world/faults.h"
 #include "tests/sim/world/hostile.h"
@@ -62,6 +63,7 @@ public:
         world_.on_start = [this](Process& process) {
             pair_faults_.begin(process);
             readiness_.begin(process);
+            busy_.begin(process);
             workload_.begin(process);
             replication_.begin(process);
         };
@@ -76,6 +78,7 @@ public:
             clients_.turned(process);
             replication_.turned(process);
             pair_faults_.turned(process);
+            busy_.turned(process);
         };
         world_.on_exit = [this](Node node) { faults_.exited(node); };
     }
@@ -93,6 +96,7 @@ public:
         }
         faults_.begin();
         pair_faults_.begin();
+        busy_.begin();
         hostile_.begin();
         operator_.begin();
         clients_.begin();
@@ -105,6 +109,7 @@ public:
         replication_.calm_down();
         pair_faults_.calm_down();
         readiness_.calm_down();
+        busy_.calm_down();
         hostile_.stop();
         // During a resize, the size of a majority depends on the operator's progress.
         if (profile_.dimensions.any() && profile_.spec.kind == Kind::coordinated &&
@@ -123,6 +128,10 @@ public:
         const bool has_drills = profile_.spec.pair && !profile_.outages;
         if (has_drills) drills.run();
         replication_.converge(settle);
+        if (busy_.hang_the_holder()) settle();
+        // The following phases replace the hooks through which the components dispatch.
+        busy_.stop_reading();
+        if (profile_.lease_needs_data) replication_.close_all();
         put_back_.run();
         // A durable group is left out, because its disks stall for longer than the vote's timeout.
         if (profile_.dimensions.components && !profile_.spec.durable)
@@ -175,6 +184,7 @@ private:
     Replication replication_;
     PairFaults pair_faults_{world_, seed_};
     Readiness readiness_{world_, seed_};
+    BusyComponents busy_{world_, seed_};
     TimeServices time_services_{world_, seed_};
     std::optional<LinkModel> links_;
     std::optional<std::string> tcp_shortfall_;
@@ -220,6 +230,7 @@ Verdict run_world(Profile profile, std::uint64_t seed, const RunOptions& options
     const bool transfers =
         has_large_state(seed, options.dimensions) && profile.spec.kind == Kind::coordinated;
     profile.snapshots_in_background = options.dimensions.state;
+    profile.lease_needs_data = options.dimensions.busy;
     if (!makes_mistake && !transfers && !has_faults) return {};
     Verdict verdict;
     verdict.seed = seed;
