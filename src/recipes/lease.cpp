@@ -89,7 +89,11 @@ private:
     }
     void grant() const {
         const std::uint64_t token = registry_.find(own_path()).created_at();
-        end(Lease(registry_.host_clock(), asked_at_ + options_.length, token));
+        const Lease lease(registry_.host_clock(), asked_at_ + options_.length, token);
+        if (lease.held()) return end(lease);
+        end(Error{ErrorCode::too_late, "the lease of " + path_ +
+                                           " expired before its grant was dispatched: take it "
+                                           "again, or use a greater length"});
     }
     void end(const Result<Lease>& outcome) const {
         if (callback_) callback_(outcome);

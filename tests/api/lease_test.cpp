@@ -52,6 +52,18 @@ TEST(Lease, OutlastsItsHolderAtTheStatedClockDrift) {
     EXPECT_FALSE(lease->held());
 }
 
+TEST(Lease, IsNotGrantedIfItHasExpiredWhenTheGrantIsDispatched) {
+    Room room(3);
+    Coordinator& host = room[1].coordinator;
+    room.cluster.set_dispatcher(host, [&] {
+        room.cluster.sleep(host, 2s);
+        host.dispatch();
+    });
+    const Result<Lease> lease = take_lease(room, room[1], {.holder = "busy", .length = 1s});
+    ASSERT_FALSE(lease);
+    EXPECT_EQ(lease.error().code, ErrorCode::too_late);
+}
+
 TEST(Lease, is_granted_to_at_most_the_configured_number_of_holders) {
     Room room(2);
     const auto take = [&](const char* holder) {
