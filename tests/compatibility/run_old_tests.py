@@ -24,7 +24,9 @@ SUITES = {
     "tutorial": [],
 }
 # The tests that must fail because the changelog corrects a result: the name in ctest, and the result that it expects.
-CORRECTED: dict[str, str] = {}
+CORRECTED = {
+    "Python.examples": "one of its tests expects two members of three to reach a consensus",
+}
 
 
 def assemble_tree() -> None:

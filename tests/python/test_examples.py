@@ -52,23 +52,21 @@ def voter(members: Members, file: Path) -> Program:
     return members.example("vote.py", file.name, str(file))
 
 
-def test_vote_example_survives_a_leader_crash_and_votes_no_once_the_files_differ(
-    members: Members, tmp_path: Path
-) -> None:
+def test_vote_example_votes_no_once_the_files_differ_or_a_member_is_absent(members: Members, tmp_path: Path) -> None:
     voters = {name: voter(members, tmp_path / name) for name in ("anna", "bert", "carl")}
     agreed = voters["carl"].first(r"decision (\d+): yes, 3 yes and 0 no of 3")
     for member in voters.values():
         member.first(f"decision {agreed}: (yes), .*")
 
+    (tmp_path / "anna").write_text("set point 0.9")
+    refused = voters["anna"].first(r"decision (\d+): no, . yes and [12] no of 3")
+    voters["bert"].first(f"decision {refused}: (no), .*")
+
     until(members.one_may_fail)
     voters.pop(voters["carl"].all(r"(\w+) leads, .*")[-1]).end(signal.SIGKILL)
-    (name, one), (_, other) = voters.items()
-    one.first(r"decision (\d+): yes, 2 yes and 0 no of 2", since=len(one.lines))
-
-    since = len(one.lines)
-    (tmp_path / name).write_text("set point 0.9")
-    refused = one.first(r"decision (\d+): no, . yes and 1 no of 2", since)
-    other.first(f"decision {refused}: (no), .*")
+    one, other = voters.values()
+    incomplete = one.first(r"decision (\d+): no, 0 yes and 0 no of 2", since=len(one.lines))
+    other.first(f"decision {incomplete}: (no), .*")
     assert one.end(signal.SIGTERM) == 0
 
 

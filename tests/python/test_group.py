@@ -240,7 +240,7 @@ def test_the_coordinators_data_dir_has_a_subdirectory_for_each_durable_group(tmp
     with quorate.Coordinator(beacon="", data_dir=tmp_path / "data") as coordinator:
         coordinator.join_group("plant", "A", size=1, durable=True, priority=3)
         coordinator.join_group("plant", "B", size=1, durable=True, data_dir=tmp_path / "own")
-        coordinator.join_group("volatile", "A", size=1)
+        coordinator.join_group("volatile", "A", size=1, data_dir="")
         with pytest.raises(quorate.Error, match="data_dir is not set"):
             coordinator.join_group("plant", "C", quorate.GroupSpec(durable=True), quorate.MemberOptions(beacon=""))
     assert [each.name for each in (tmp_path / "data").iterdir()] == ["plant.A"]

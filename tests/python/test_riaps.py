@@ -267,7 +267,7 @@ def test_exchanges_messages_and_votes_with_a_cpp_member(plant: Plant) -> None:
     assert plain.event("message", data="from Python")["from"] == relay.group.getGroupId().hex()
     plain.type("send from C++")
     until(lambda: b"from C++" in relay.seen("message"))
-    plain.type("request-vote consensus 20000 lunch")
+    plain.type("request-vote majority 20000 lunch")
     poll = plain.event("vote_result", outcome="yes", yes=2)["poll"]
     assert (relay.result(poll), relay.seen("asked")) == ("yes", [(poll, b"lunch")])
     poll = until(lambda: relay.group.requestVote(b"tea"))
