@@ -135,7 +135,7 @@ public:
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec = {});
     /// The same with options for this group alone, for instance a listening port of its own. They replace
-    /// all of the Coordinator's options, including its keys, so start from CoordinatorOptions::member().
+    /// all of the Coordinator's options, so start from CoordinatorOptions::member().
     /// If the Coordinator has keys, the join fails with bad_argument unless `options` has keys or Security::trust_network.
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec, const MemberOptions& options);
@@ -181,8 +181,8 @@ public:
     std::size_t dispatch(Duration timeout, std::size_t max_events);
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();
-    /// level-triggered. On rare occasions it is readable though no event waits: call dispatch() all
-    /// the same, it costs little. Poll it, don't read it.
+    /// level-triggered. It can be readable though no event waits, for example after 2.5 s without a call, to check
+    /// that the component is alive. Call dispatch() all the same. Poll it, don't read it.
     int descriptor() const;
 
     /// Returns the clocks of this component's host, which are virtual in a test cluster.

@@ -96,9 +96,10 @@ struct LeaderElected {
     ElectionTrigger trigger = ElectionTrigger::unknown;
 };
 struct LeaderLost { MemberId leader; std::uint64_t term = 0; std::uint64_t epoch = 0; };
-/// This member may act alone from now on (`held`), or no longer. A lease begins when
-/// that of every former leader has ended, and this member has applied all that they decided. An event
-/// may have waited, so call am_leader() before each act. A full queue never drops the end of a reported lease.
+/// This member may act alone from now on (`held`), or no longer. A lease begins when that of every former leader
+/// has ended, and the component has dispatched all that they wrote. A lease that has ended before its dispatch is not
+/// reported. It can end at any later time, so call am_leader() before each act. A full queue never drops the end of a
+/// reported lease.
 struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t term = 0; };
 struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };
@@ -190,6 +191,7 @@ struct VoteRequest {
 /// `lost`: the incarnation was given up; or this member was given a state in place of the log, and so
 /// many polls have closed since that the group no longer keeps this one's result.
 enum class Outcome : std::uint8_t { yes, no, timeout, lost };
+/// A result does not expire. If the members must act within a time of the decision, use a timed action.
 struct VoteResult {
     PollId poll;
     Outcome outcome = Outcome::lost;
@@ -209,14 +211,16 @@ struct VoteResult {
     /// `topic` is empty, and `poll` is none unless it was opened. After unknown_outcome the poll may have
     /// opened all the same, and then has a result of its own.
     std::optional<Error> error = {};
-    /// True if the outcome is no because too few members could still vote yes to reach VoteOptions::min_yes.
+    /// True if the outcome is no because too few members could still vote yes to reach VoteOptions::min_yes, or to
+    /// outweigh the absent members.
     bool min_yes_unreachable = false;
     /// The planned members that were absent and counted as not yes. They are not part of `electorate`.
     std::uint32_t absent = 0;
     bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };
 
-/// The moment of an agreed action, at a member that had a vote in it. Times on its clock.
+/// The moment of an agreed action, at a member that had a vote in it. Times on its clock. Unless an actuator has
+/// run, a dispatch later than ActionOptions::tolerance gives ActionMissed instead.
 struct ActionDue {
     PollId poll;
     std::string topic;
@@ -224,7 +228,8 @@ struct ActionDue {
     Duration actual{};  ///< when the library woke up for it
     Duration lateness() const { return actual - scheduled; }  ///< how late the library woke up
 };
-/// This member could not act in time, and has not acted. `topic` is empty if that of VoteResult is.
+/// This member could not act in time, or was absent during the vote, and has not acted.
+/// `topic` is empty if that of VoteResult is.
 struct ActionMissed {
     PollId poll;
     std::string topic;
@@ -331,8 +336,7 @@ struct GroupStatus {
     /// With MemberOptions::waits_for_resign, on the leader: the member of higher priority that takes over once the
     /// component resigns. None if there is no such member.
     MemberId successor = {};
-    /// True if the Coordinator has keys, but the options of this join had none. The group is then
-    /// unencrypted, and admits every client.
+    /// Only from a member of 0.4.0, through an Inspector: its Coordinator has keys, but the options of its join had none.
     bool keys_omitted = false;
     /// The reason that this member cannot found or join the group, and the next step. Empty if it has joined, or only
     /// waits for other members to start.
@@ -342,8 +346,8 @@ struct GroupStatus {
     /// `group` and `monotonic`.
     std::optional<Duration> clock_offset = {};
     Duration clock_offset_error{};  ///< bounds the error of that measurement
-    /// What this member waits for, and the next step. Empty once it has joined and has a leader. Equals `join_problem`
-    /// if that is set.
+    /// What this member waits for, and the next step. Equals `join_problem` if that is set. Empty once it has
+    /// joined and has a leader, unless a replica or a mirror withholds the lease: it then names that and its problem.
     std::string waiting_for = {};
     /// The name and endpoint of a member that holds the lease of another group with this group's name; empty if this
     /// member has met none within the last seconds. Two components may then act as the leader.

@@ -109,7 +109,8 @@ public:
     // Errors at once: would_block (that many are outstanding: dispatch, then try again), too_large,
     // bad_argument, left. Errors by RequestDone: no_leader, no_quorum, unknown_outcome, lost, left,
     // and those named at each request. Each receiver gets a member's messages of one kind (to the
-    // group, ordered, direct) in the order in which they were sent.
+    // group, ordered, direct) in the order in which they were sent. A receiver drops a former leader's
+    // late messages (MemberOptions::drop_stale_leader_messages).
     //
     // A message is a Payload, a std::string or a ByteView (bytes.h). A control loop passes a view or
     // reuses a Payload, because building a std::string allocates.
@@ -153,7 +154,7 @@ public:
     /// or not the first attempt succeeded. Done: committed, at RequestDone::index, which may be that
     /// of the first attempt. The last 1,024 such requests are kept, up to 16 MiB together, for 30 s
     /// and as long as their incarnation lasts. A send_ordered_as_leader() is repeated only in its own term.
-    /// Further errors: too_late (the request is no longer kept), not_leader.
+    /// Further errors: too_late (the request is no longer kept), not_leader (its term has ended, and it was not applied).
     ///
     ///   if (done.error && done.error->code == ErrorCode::unknown_outcome) feeder.retry(done.request);
     Request retry(RequestId request, Completion done = {});
@@ -274,7 +275,7 @@ public:
     /// the poll is open, and its id in RequestDone::poll. The outcome comes as VoteResult. It is yes
     /// if the members voted yes, and the log held that decision at least `margin` before the moment.
     /// Then every member that had a vote gets ActionDue at the moment, or ActionMissed if it can't
-    /// act.
+    /// act in time. A member that was absent during the vote gets ActionMissed when it joins.
     ///
     ///   feeder.request_action("close breaker 7", feeder.action_time() + 500ms,
     ///                         {.timeout = 300ms, .tolerance = 2ms});
@@ -329,7 +330,7 @@ public:
     void set_actuator(std::function<void(const ActionDue&)> actuator);
 
     /// Leader only: hands leadership on to that voter. Done: it leads. Further errors: not_leader,
-    /// unknown_member.
+    /// unknown_member (also if that member could not hold the lease).
     Request transfer_leadership(MemberId to, Completion done = {});
 
     /// The component has stopped acting, and another one should go on. This member gives its lease up,
@@ -445,7 +446,7 @@ public:
     /// Returns the token of this member's lease while am_leader() is true, and nothing otherwise.
     /// Lock-free. Send it with each command, so that the receiver can reject a former leader.
     std::optional<FencingToken> fencing_token() const;
-    /// The leader that this member knows; none if it knows none.
+    /// The leader that this member knows; none if it knows none. Only am_leader() permits this member to act.
     MemberId leader() const;
     /// The agreed roster, this member included once it is in; in the order of their joining.
     std::vector<MemberInfo> members() const;

@@ -14,8 +14,8 @@
 // (docs/concepts/guarantees.md). Check held() immediately before you act. To make a registry
 // transaction fail if the lock is lost, add the condition Transaction::held().
 //
-// With MemberOptions::component_timeout, a component that stops calling dispatch() also loses the
-// lock, or its position in the queue. The component is queued again when it resumes.
+// With a stated MemberOptions::component_timeout, a component that stops calling dispatch() also loses
+// the lock, or its position in the queue. The component is queued again when it resumes.
 //
 // recipes/contenders.h lists a lock's holders and waiters. recipes/lock_within.h waits for a lock
 // with a timeout.

@@ -5,8 +5,7 @@
 //   quorate::CoordinatorOptions options{.component = "relay-7"};
 //   options.log = {*levels, [](const quorate::LogLine& line) { syslog(LOG_INFO, "%s", line.text.c_str()); }};
 //
-// A sink that writes to standard error is in quorate/log_to_stderr.h. Lines that
-// nobody wants are never composed.
+// quorate/log_to_stderr.h describes the format on standard error. Lines above a module's level are never composed.
 #pragma once
 
 #include <array>

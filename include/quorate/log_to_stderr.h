@@ -1,4 +1,4 @@
-// A sink for quorate/log.h that writes to standard error. In the library quorate::observe.
+// A sink for quorate/log.h that writes to standard error. An empty LogOptions::sink does the same.
 //
 //   options.log = {*quorate::parse_log_levels("raft=debug"), quorate::log_to_stderr()};
 //
@@ -12,9 +12,8 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// Any number of groups may share the sink. A separate thread writes the lines. A slow reader
-/// costs lines (the oldest that wait; their number is told), but never delays the group. The thread
-/// ends with the last copy of the sink, when all is written, or after 1 s if the reader has stopped.
+/// Any number of groups may share the sink. One thread per process writes the lines. A slow reader
+/// costs lines, which are counted, but never delays the group.
 /// Errors: not_permitted (the machine has no thread to give).
 Result<LogSink> open_log_to_stderr();
 

@@ -46,7 +46,7 @@ struct PollBallot {
 /// The state of a timed action at one member.
 enum class ActionFate : std::uint8_t {
     /// No other state applies: the poll is not an action, is open or was not agreed, or this member
-    /// had no vote in it
+    /// takes no part in it
     none,
     armed,      ///< this member is waiting for the scheduled time
     done,       ///< the action became due (ActionDue)
@@ -81,9 +81,11 @@ struct PollRecord {
     /// For actions: how long after `at` this member woke up; empty if it has not woken up for the
     /// action
     std::optional<Duration> lateness;
-    /// Explains why this member missed the action, or why the poll could not reach `min_yes`.
+    /// Explains why this member missed the action, why the poll could not reach `min_yes`, or how many
+    /// absent members counted as not yes.
     std::string reason;
-    /// The minimum number of yes votes that the poll needs to pass (VoteOptions::min_yes).
+    /// The minimum number of yes votes that the poll needs to pass: VoteOptions::min_yes, or the threshold that
+    /// follows from the absent members.
     std::uint32_t min_yes = 0;
     bool operator==(const PollRecord&) const = default;
 };

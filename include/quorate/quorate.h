@@ -1,5 +1,5 @@
-// Includes everything except the C interface, c.h; typed.h, which needs Cap'n Proto; the headers of the library
-// quorate::observe (metrics_server.h, log_to_stderr.h, inspector.h, registry_copy.h); ensemble.h,
+// Includes everything except the C interface, c.h; typed.h, which needs Cap'n Proto; log_to_stderr.h; the headers of
+// the library quorate::observe (metrics_server.h, inspector.h, registry_copy.h); ensemble.h,
 // of quorate::ensemble; and testing.h, of quorate::testing. The version, for #if, is in quorate/version.h.
 #pragma once
 

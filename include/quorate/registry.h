@@ -11,8 +11,8 @@
 //   if (quorate::Node config = registry.find("/config")) apply(config.data());
 //
 // Every member except a witness holds a full replica and reads it in-process. Changes go through
-// the Raft log, so each change is atomic and all members see them in the same order. The data lasts
-// until the group is reset, that is, bootstraps again with a new log (see GroupReset). A network
+// the Raft log, so each change is atomic and all members see them in the same order. A volatile group can
+// lose data when it is reset, that is, bootstraps again with a new log (see GroupReset). A network
 // outage does not erase the data: a member without a quorum (GroupStatus::quorum) keeps its
 // replica, which may be outdated.
 //
@@ -311,7 +311,8 @@ public:
     void identify(std::vector<std::string> identities);
 
     // ---- reading ----
-    // Reads and views must be used on the component's thread.
+    // Reads and views must be used on the component's thread. Once a component has read the registry, it gets the
+    // group's lease only after it has dispatched all changes of former leaders.
 
     /// Returns the node at `path`, or an absent node if there is none. Never locks, copies or
     /// blocks. This member's own change is visible once its outcome has been delivered. Another

@@ -36,8 +36,8 @@ enum class Role : std::uint8_t {
 };
 
 enum class Voting : std::uint8_t {
-    majority,   ///< yes as soon as more than half of the electorate said yes
-    consensus,  ///< yes only if all said yes
+    majority,   ///< yes as soon as more than half of the members said yes; see VoteOptions::min_yes
+    consensus,  ///< yes only if all members said yes
 };
 
 /// The clock that moments of timed actions are read on.
@@ -218,7 +218,8 @@ struct MemberOptions {
     /// adopts protocol level 7 once all voters are present and support it. Until then, this member is in the electorate.
     bool tie_breaker = false;
     /// Keeps apart applications that use the same group name on one network: members with two different nonempty
-    /// values ignore each other. Up to 64 printable characters.
+    /// values ignore each other. A member without a value joins the first application that it meets, and then ignores
+    /// the others. Up to 64 printable characters.
     std::string application = {};
 };
 std::optional<Error> find_problem(const MemberOptions& options);

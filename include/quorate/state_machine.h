@@ -15,7 +15,8 @@
 //   quorate::Replicated replica{plant, "counter", counter};
 //   replica.submit("increment", [](const quorate::RequestDone& done) { show(done.data.view()); });
 //
-// A durable group keeps the state through any crash. A volatile group can lose it if a majority crashes.
+// A durable group keeps the state through any crash. A volatile group can lose the last commands if a majority
+// crashes, and the state if all members do.
 //
 // The library calls the machine only on the component's thread, inside dispatch(), next_event() or
 // await(). Your code on that thread can therefore read the state without a lock.
@@ -212,7 +213,7 @@ public:
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
     /// - lost: the machine was removed, or the group was reset (it bootstrapped again with a new
     ///   log) and may have lost commands. After a reset, the machine keeps its old state until the
-    ///   handler returns. The machine then gets the new group's state, normally the initial state.
+    ///   handler returns. The machine then gets the new group's state (see GroupReset::carries_state).
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
     ///
     /// If snapshot() does not reproduce the bytes that restore() was given, the error depends on

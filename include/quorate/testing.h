@@ -207,7 +207,8 @@ public:
 
     /// Stops the whole process, as SIGSTOP does. Its clocks keep running.
     void pause(Coordinator& host);
-    /// Stops only the component's thread: handlers and tasks wait, but its groups keep running.
+    /// Stops only the component's thread: handlers and tasks wait, but its groups keep running. A leader then
+    /// hands over as MemberOptions::component_timeout describes.
     void hang(Coordinator& host);
     /// Ends a pause or a hang.
     void resume(Coordinator& host);

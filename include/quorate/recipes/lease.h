@@ -43,9 +43,9 @@ public:
     /// Requests a lease without blocking. Each holder has a child node of `path`, and `path` is
     /// created if it is missing. `told` is called once, with the lease or an error: bad_argument if
     /// `options` is invalid, node_exists if other holders already fill the limit
-    /// LeaseOptions::holders, too_late if the lease has expired by then, and otherwise the error of the last registry request. After
-    /// unknown_outcome the lease may have been granted; call take() again, which renews it in that
-    /// case. Use it only on the component's thread.
+    /// LeaseOptions::holders, too_late if the lease has expired by then, and otherwise the error of the
+    /// last registry request. After unknown_outcome the lease may have been granted; call take() again,
+    /// which renews it in that case. Use it only on the component's thread.
     static void take(Registry& registry, const std::string& path, const LeaseOptions& options,
                      const std::function<void(const Result<Lease>& lease)>& told);
 
