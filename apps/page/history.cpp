@@ -69,6 +69,8 @@ Json describe_poll(const PollRecord& poll) {
             {"yes", poll.yes_votes},
             {"no", poll.no_votes},
             {"electorate", poll.electorate},
+            // The reason of a missed action concerns one member, and is shown beside that member.
+            {"reason", poll.fate == ActionFate::missed ? "" : as_text(poll.reason)},
             {"ballots", std::move(ballots)}};
 }
 
