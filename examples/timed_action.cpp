@@ -40,10 +40,11 @@ void go_on(quorate::Group& group, Rounds& rounds) {
     if (!group.am_leader() || (rounds.heard == 0 && group.size() < group.spec().size)) return;
     const auto moment = rounds.heard == (rounds.wanted + 1) / 2 ? rounds.latest + 1ms : soonest;
     rounds.latest = soonest;
-    // All must be free, and say so in time; who is over 100 ms late at the moment doesn't act.
+    // All that are present must be free, and say so in time: min_yes lets two go on without the
+    // third. A member that is over 100 ms late at the moment doesn't act.
     const auto taken = group.request_action(
         "round " + std::to_string(rounds.heard + 1), moment,
-        {.kind = quorate::Voting::consensus, .timeout = 300ms, .tolerance = 100ms},
+        {.kind = quorate::Voting::consensus, .timeout = 300ms, .tolerance = 100ms, .min_yes = 2},
         [&](const quorate::RequestDone&) { rounds.asking = false; });
     rounds.asking = taken.ok();
     if (!taken) std::cout << "cannot request an action: " << taken.error().message << '\n';

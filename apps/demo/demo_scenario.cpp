@@ -204,11 +204,11 @@ std::string decide(DemoHarness& demo, const std::string& request, const MemberLi
            milliseconds(took_ns) + " after the vote opened.";
 }
 
-/// Returns the smallest majority of `members`. In a majority vote, the demo sends `vote POLL yes`
-/// only to these members, because their votes close the poll and any later `vote` command would
-/// fail.
-MemberList majority_of(const MemberList& members) {
-    return {members.begin(), members.begin() + members.size() / 2 + 1};
+/// Returns the fewest `members` that are a majority of them and the `absent` ones. In a majority
+/// vote, the demo sends `vote POLL yes` only to these members, because their votes close the poll
+/// and any later `vote` command would fail.
+MemberList majority_of(const MemberList& members, std::size_t absent = 0) {
+    return {members.begin(), members.begin() + (members.size() + absent) / 2 + 1};
 }
 
 void vote_by_majority(DemoHarness& demo) {
@@ -264,12 +264,14 @@ std::string kill_leader(DemoHarness& demo) {
     return victim.name();
 }
 
-void vote_by_all(DemoHarness& demo) {
+void vote_without_one(DemoHarness& demo) {
     const MemberList members = demo.step("vote");
     const std::string outcome =
-        decide(demo, "request-vote consensus 10000 close breaker 7?", {}, members);
+        decide(demo, "request-vote majority 10000 close breaker 7?", {}, majority_of(members, 1));
     demo.narrate("The group can still make decisions. " + members[0]->name() +
-                 " requests a unanimous vote on \"close breaker 7?\"." + outcome);
+                 " requests a majority vote on \"close breaker 7?\", in which the lost member "
+                 "counts as not yes." +
+                 outcome);
 }
 
 void bring_back(DemoHarness& demo, const std::string& name) {
@@ -314,7 +316,7 @@ void run_scenario(DemoHarness& demo) {
     vote_by_majority(demo);
     act_together(demo);
     const std::string killed = kill_leader(demo);
-    vote_by_all(demo);
+    vote_without_one(demo);
     bring_back(demo, killed);
     leave(demo);
 }

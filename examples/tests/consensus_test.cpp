@@ -51,7 +51,7 @@ TEST(FileComparison, FinishesTheVoteAndStartsAnotherAfterTheLeaderDies) {
     members.cluster.power_off(members.host(0));
     members.cluster.resume(members.host(2));
     EXPECT_TRUE(members.run_until_printed(1, "decision"));
-    EXPECT_TRUE(members.run_until_printed(1, ": yes, 2 yes and 0 no of 2"));
+    EXPECT_TRUE(members.run_until_printed(1, ": no, 0 yes and 0 no of 2")) << "one is absent";
 }
 
 TEST(FileComparison, NeverCountsThreeYesVotesWhileOneFileDiffersUnderRandomFaults) {

@@ -306,7 +306,9 @@ TEST_F(DataDirectory, action_performed_with_a_full_disk_is_not_rescheduled_after
     }
     for (int i = 0; i < 300; ++i) say(*members_[0], text);
     ASSERT_TRUE(members_[2]->process.await_error("the disk is full"));
-    ASSERT_TRUE(members_[2]->process.await_error("performed the action", long_patience));
+    // Read the member's output, or it would block there and dispatch the action too late.
+    members_[2]->process.await_event("action_due", long_patience);
+    ASSERT_TRUE(members_[2]->process.await_error("performed the action"));
     stop(2);
     fs::remove(ballast);
     EXPECT_TRUE(start(2, options).process.await_error("not arming the action"));

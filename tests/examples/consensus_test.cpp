@@ -16,7 +16,7 @@ namespace quorate::blackbox {
 namespace {
 
 const std::string all_three = "decision [0-9]+: yes, 3 yes and 0 no of 3";
-const std::string both = "decision [0-9]+: yes, 2 yes and 0 no of 2";
+const std::string one_absent = "decision [0-9]+: no, 0 yes and 0 no of 2";
 
 class Consensus : public ::testing::Test {
 protected:
@@ -103,7 +103,7 @@ TEST_F(Consensus, is_no_when_a_member_is_killed_that_was_asked_and_had_not_voted
     members_.kill(third());
     close(file);
     expect_everywhere("decision [0-9]+: no, [0-2] yes and 0 no of 3");
-    expect_everywhere(both);
+    expect_everywhere(one_absent);
 }
 
 TEST_F(Consensus, is_decided_all_the_same_when_the_leader_is_killed_that_had_asked) {
@@ -115,7 +115,7 @@ TEST_F(Consensus, is_decided_all_the_same_when_the_leader_is_killed_that_had_ask
     // If the leader's vote was committed before it died, all three votes count. Otherwise its
     // removal decides the poll, before or after the votes of the other two.
     expect_everywhere("decision [0-9]+: (yes, 3|no, [0-2]) yes and 0 no of 3");
-    expect_everywhere(both);
+    expect_everywhere(one_absent);
 }
 
 }  // namespace
