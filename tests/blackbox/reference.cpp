@@ -87,7 +87,7 @@ Options documented_options(const std::string& heading) {
 Options options_of(const std::string& subcommand) {
     const std::string help = run({subcommand, "--help"}).output;
     static const std::regex option(
-        R"(\n  (?:-\w \[ )?(--[a-z-]+)(?: \])?(?: arg)?(?: \(=([^)]*)\))?)");
+        R"(\n  (?:-\w \[ )?(--[a-z-]+)(?: \])?(?: arg| \[=arg\(=\w+\)\])?(?: \(=([^)]*)\))?)");
     Options options;
     for (std::sregex_iterator i(help.begin(), help.end(), option), end; i != end; ++i) {
         options[(*i)[1]] = (*i)[2];
@@ -363,6 +363,8 @@ TEST(Reference, documents_every_command_with_its_reply_fields) {
           "resize 1", "retime 50 200 300 1000", "transfer m0"}) {
         take(line);
     }
+    group[0].process.await_event("message_to_member");
+    take("reply x");
     take("request-vote majority 20000 t");
     group[0].process.await_event("vote_requested");
     take("vote yes");
