@@ -174,7 +174,7 @@ TEST(Registry, DataSurvivesACrashedMajority) {
 }
 
 TEST(Registry, restores_announced_nodes_and_watches_after_a_group_reset) {
-    GroupOfMembers group(3, {"--refound-after-ms", "2000"});
+    GroupOfMembers group(3, {"--refound-after-ms", "2000", "--keep-state-on-reset=false"});
     Member& last = group.follower();
     EXPECT_EQ(last.ask("create /kept 1")["ok"], true);
     EXPECT_EQ(last.ask("announce /web/here 7")["ok"], true);

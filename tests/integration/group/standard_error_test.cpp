@@ -9,19 +9,22 @@
 namespace quorate::testing {
 namespace {
 
-/// Runs a member until a full group has refused it. Its host stays alive.
+/// Runs a member until a full group has refused it. SIGALRM ends a process that hangs.
 struct RefusedMember {
     explicit RefusedMember(const LogOptions& log = {}) {
-        Group& first = full.join_group("room", "A", spec_of(1));
-        while (!first.am_leader()) full.dispatch(std::chrono::milliseconds(10));
-        Group& second =
-            late.join_group("room", "A", spec_of(1),
-                            {.seeds = {first.status().endpoint}, .beacon = "", .log = log});
+        alarm(20);
+        Group& first = founder.join_group("room", "A", spec_of(2));
+        MemberOptions options{.seeds = {first.status().endpoint}, .beacon = ""};
+        (void)partner.join_group("room", "A", spec_of(2), options);
+        while (first.size() < 2 || !first.leader()) founder.dispatch(std::chrono::milliseconds(10));
+        options.log = log;
+        Group& third = late.join_group("room", "A", spec_of(2), options);
         bool is_refused = false;
-        second.on_refused([&](const Refused&) { is_refused = true; });
+        third.on_refused([&](const Refused&) { is_refused = true; });
         while (!is_refused) late.dispatch(std::chrono::seconds(1));
     }
-    Coordinator full{{.beacon = ""}};
+    Coordinator founder{{.beacon = ""}};
+    Coordinator partner{{.beacon = ""}};
     Coordinator late{{.beacon = ""}};
 };
 
@@ -37,7 +40,6 @@ protected:
         return ends[0];
     }
     [[noreturn]] static void be_refused_and_exit(const LogOptions& log = {}) {
-        alarm(20);
         (void)RefusedMember(log);
         std::exit(0);
     }

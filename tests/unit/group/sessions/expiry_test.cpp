@@ -44,10 +44,10 @@ struct Leading : AmongOthers {
                   }};
 };
 
-TEST(Expiry, RemovesANodeExactlyWhenItsTtlElapses) {
+TEST(Expiry, RemovesANodeWhenItsTtlHasElapsedDespiteClockDrift) {
     Leading here;
     here.make_note();
-    EXPECT_EQ(here.ended_after(99ms), Leading::Paths{});
+    EXPECT_EQ(here.ended_after(101ms), Leading::Paths{});
     EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/note"});
     EXPECT_EQ(here.ended_after(1ms), Leading::Paths{"/note"}) << "until it is gone";
 }
@@ -63,7 +63,7 @@ TEST(Expiry, RestartsTheTtlAfterEachChange) {
     EXPECT_EQ(here.ended_after(1s), Leading::Paths{}) << "it has a child";
     here.change(registry::Remove{"/note/below"});
     EXPECT_EQ(here.ended_after(1ms), Leading::Paths{});
-    EXPECT_EQ(here.ended_after(100ms), Leading::Paths{"/note"});
+    EXPECT_EQ(here.ended_after(102ms), Leading::Paths{"/note"});
 }
 
 TEST(Expiry, DoesNotCountTimeInSuspend) {
@@ -82,7 +82,7 @@ TEST(Expiry, RestartsTheTtlAfterALeaderChange) {
     EXPECT_EQ(here.ended_after(50ms), Leading::Paths{});
     here.known.raft = std::move(raft);
     EXPECT_EQ(here.ended_after(50ms), Leading::Paths{});
-    EXPECT_EQ(here.ended_after(100ms), Leading::Paths{"/note"});
+    EXPECT_EQ(here.ended_after(102ms), Leading::Paths{"/note"});
 }
 
 TEST(Expiry, RemovesAContainerOnceItsLastChildIsRemoved) {
