@@ -384,8 +384,11 @@ class _Watchdog:
 
     @staticmethod
     def _has_events(dispatcher: Dispatcher) -> bool:
-        with contextlib.suppress(OSError):  # the Coordinator has just been closed
-            return dispatcher.descriptor >= 0 and bool(_green.wait_readable([dispatcher.descriptor], 0))
+        with contextlib.suppress(OSError, quorate.Error):  # the Coordinator has just been closed
+            # The descriptor also becomes readable to probe a silent component. Unlike other calls, metrics() is no sign
+            # of life, so this check cannot hide a hang.
+            return (dispatcher.descriptor >= 0 and bool(_green.wait_readable([dispatcher.descriptor], 0)) and
+                    any(group.metrics().events_waiting for group in list(dispatcher.coordinator._groups.values())))
         return False
 
     @staticmethod

@@ -1,5 +1,6 @@
 """Coordinator(background=True), and the warning for a program that never dispatches."""
 
+import select
 import threading
 import warnings
 
@@ -102,6 +103,19 @@ def test_warns_once_for_each_coordinator_that_is_never_dispatched(me, plant):
     assert [(each.category, str(each.message).split()[2]) for each in caught] == [
         (RuntimeWarning, "first.A"), (RuntimeWarning, "second.A")]
     assert "background=True" in str(caught[0].message)
+
+
+def test_a_descriptor_that_only_probes_for_life_does_not_count_as_waiting_events():
+    with quorate.Coordinator(beacon="") as me:
+        group = me.join_group("site", "A", size=1)
+        until(group.am_leader, me)
+        group.wait(group.sync())
+        while me.dispatch(0.2):
+            pass
+        assert select.select([me.descriptor()], [], [], PATIENCE)[0]
+        assert not quorate._dispatcher._Watchdog._has_events(me._dispatcher)
+        group.send_ordered("x")
+        until(lambda: quorate._dispatcher._Watchdog._has_events(me._dispatcher))
 
 
 def test_the_watchdog_thread_does_not_intercept_a_signal_meant_for_sigwait():
