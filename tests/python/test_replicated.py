@@ -389,6 +389,7 @@ def test_mirror_copies_the_leaders_state_to_a_follower_without_dispatch(plant):
     assert copy.info() is None and copy.read() is None and copy.read(into) is None
     assert not copy.publish(b"no lease")
     state = array.array("d", [0.5, 2])
+    until(leader.am_leader)  # a new mirror withholds the lease until it is current
     assert source.publish(state)
     info = until(lambda: copy.read(into))
     assert into == state and copy.read() == state.tobytes() and copy.read(bytearray(15)) is None
