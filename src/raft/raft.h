@@ -184,7 +184,7 @@ public:
     }
     /// Reports the state of this member's application. A leader that `is_silent` transfers
     /// leadership to an attentive voter, whatever their priorities. The priority of a lapsed voter
-    /// counts only against another lapsed one, or leadership would return to it at once.
+    /// does not count, or leadership would return to an application that hangs.
     void set_attention(Attention attention, bool is_silent) {
         attention_ = attention;
         is_silent_ = is_silent;

@@ -115,12 +115,12 @@ void Raft::tick_transfer(Moment now) {
 ///
 /// While the leader declines, no component acts, so it hardly waits between its tries.
 MemberId Raft::preferred(Moment now) const {
+    if (leading_.transfer && relieves(leading_.transfer->target)) return leading_.transfer->target;
     MemberId best;
     const int own = wish_of(options_.self);
     const auto has_lapsed = [&](MemberId id) { return attention_of(id) == Attention::lapsed; };
     const auto outranks = [&](MemberId id) {
-        return wish_of(id) > own &&
-               (declines_ || attention_ == Attention::lapsed || !has_lapsed(id));
+        return wish_of(id) > own && (declines_ || !has_lapsed(id));
     };
     const auto merit = [&](MemberId id) {
         return std::tuple(relieves(id), !has_lapsed(id), wish_of(id), heard_at(id));

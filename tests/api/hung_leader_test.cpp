@@ -149,6 +149,15 @@ TEST(HungLeader, RegainsLeadershipByPriorityOnlyAfterTenSecondsOfLife) {
     EXPECT_TRUE(room.gets_lease(0, 2s));
 }
 
+TEST(HungLeader, DoesNotRegainLeadershipFromASuccessorThatIsBusyToo) {
+    LedRoom room(2);
+    room.group(0).set_priority(9);
+    room.cluster.hang(room.host(0));
+    ASSERT_TRUE(room.gets_lease(1, 11s));
+    room.cluster.hang(room.host(1));
+    EXPECT_TRUE(room.keeps_lease(1, 30s));
+}
+
 TEST(HungLeader, AHungFollowerThatWinsAnElectionHandsOverAtOnce) {
     for (const std::size_t hung : {1, 2}) {
         LedRoom room;
