@@ -213,6 +213,39 @@ TEST_F(LeaseData, ALeaderThatCallsButNeverTakesItsDataHandsOverForGood) {
     EXPECT_LE(cycles_without_lease, 110);
 }
 
+TEST_F(LeaseData, AComponentThatPullsItsEventsIsWokenForTheRegistry) {
+    group(1).pull_events();
+    ASSERT_FALSE(group(1).registry().find("/limit"));
+    set_limit("0");
+    hand_over();
+    ASSERT_FALSE(group(1).am_leader());
+    const Duration began = cluster.now();
+    while (!group(1).am_leader()) {
+        plant.host(1).dispatch(1s);
+        while (group(1).next_event()) {
+        }
+    }
+    EXPECT_LT(cluster.now() - began, 10ms);
+}
+
+TEST_F(LeaseData, AFormerLeaderWhoseReplicaStaysOutdatedIsNotGivenLeadershipAgain) {
+    add_replicas();
+    group(0).set_priority(9);
+    cluster.after(0s, [&] {
+        for (int cycle = 0; cycle < 600; ++cycle) {
+            group(0).am_leader();
+            cluster.sleep(plant.host(0), 100ms);
+        }
+    });
+    // After the outage, a replica is current only once it has been dispatched.
+    cluster.after(1s, [&] { cluster.isolate(plant.host(0)); });
+    cluster.after(1600ms, [&] { cluster.heal(); });
+    int cycles_without_lease = 0;
+    cluster.every(100ms, [&] { cycles_without_lease += cluster.leader() == nullptr; });
+    cluster.run_for(55s);
+    EXPECT_LE(cycles_without_lease, 120);
+}
+
 TEST_F(LeaseData, TheStartOfALeaseThatHasEndedIsNotDispatched) {
     std::vector<bool> events;
     group(1).on_lease([&](const LeaseChanged& lease) { events.push_back(lease.held); });

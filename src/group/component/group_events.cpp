@@ -16,6 +16,11 @@ Error left_before_done() {
     return {ErrorCode::left, "this member left the group before the request completed"};
 }
 
+/// Returns whether the lease waits for the component to dispatch a newer registry.
+bool lease_awaits_registry(const io::LeaseSignals& signals) {
+    return signals.awaits_component && signals.registry_seen < signals.registry_published;
+}
+
 bool is_real_time_worker(const ThreadOptions& options) {
     if (options.policy == Scheduling::inherited) return io::new_threads_are_real_time();
     return options.policy != Scheduling::other;
@@ -170,7 +175,8 @@ bool Group::Impl::pulled_events_wait() {
     if (!pulled_) return false;
     collect(1);
     show_pending();
-    return !pending_.empty() || published_.has_news() || replicas_.has_work();
+    return !pending_.empty() || published_.has_news() || replicas_.has_work() ||
+           lease_awaits_registry(published_.replication().lease_signals());
 }
 
 void Group::Impl::collect(std::size_t enough) {
@@ -191,7 +197,7 @@ void Group::Impl::collect(std::size_t enough) {
 void Group::Impl::show_pending() {
     if (pending_.empty()) collect(1);
     if (!pending_.empty() || published_.has_news() || published_.clients().has_newer_tree() ||
-        replicas_.has_work()) {
+        replicas_.has_work() || lease_awaits_registry(published_.replication().lease_signals())) {
         events_wait_.raise();
     }
 }

@@ -57,7 +57,9 @@ void ComponentData::update(std::uint64_t synced, const io::MirrorsState& mirrors
         registry_needed_ = 0;
         commands_needed_.clear();
     }
-    if (is_current_ || (!group_.leads() && !is_behind)) {
+    // A member that has lost leadership for its data declines until that is current.
+    const bool is_overdue = awaited_since_ <= context_.now() - component_patience;
+    if (is_current_ || (!group_.leads() && !is_overdue)) {
         awaited_since_ = base::never;
     } else {
         awaited_since_ = std::min(awaited_since_, context_.now());

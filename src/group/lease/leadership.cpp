@@ -17,7 +17,7 @@ void Leadership::on_turn() {
                 context_.now() < resigned_until_ || context_.options.member.tie_breaker;
     report_lease();  // The lease may have expired.
     std::atomic<bool>& wants_event = mailbox_.lease_signals().wants_lease_event;
-    if (wants_event && wants_event.exchange(false) && reported_.held && data_.is_current())
+    if (reported_.held && data_.is_current() && wants_event && wants_event.exchange(false))
         context_.outbox.post(reported_);
     update_raft();
 }
