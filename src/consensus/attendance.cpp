@@ -2,6 +2,8 @@
 //
 // An *arbiter* is a witness or a tie-breaker: a planned member that takes no part in polls.
 #include <algorithm>
+#include <set>
+#include <string_view>
 
 #include "consensus/state_machine.h"
 
@@ -71,8 +73,15 @@ void StateMachine::track_arbiter_seats(const MemberRecord* before, const MemberR
     if (was_arbiter && after == nullptr && is_sole_run(*before)) ++empty_arbiter_seats_;
     if (!was_arbiter && after != nullptr && is_arbiter(*after) && is_sole_run(*after))
         empty_arbiter_seats_ = less(empty_arbiter_seats_, 1);
-    // A full member takes an arbiter's seat only if no other seat is empty.
-    empty_arbiter_seats_ = std::min(empty_arbiter_seats_, less(spec().size, deployed()));
+    if (empty_arbiter_seats_ == 0) return;
+    // A full member takes an arbiter's seat only if no other seat is empty. A restarted member is
+    // listed twice until its former id is evicted, but has one endpoint.
+    std::set<std::string_view> machines;
+    for (const MemberRecord& member : roster_) {
+        if (member.role != Role::observer) machines.insert(member.endpoint);
+    }
+    empty_arbiter_seats_ = std::min(empty_arbiter_seats_,
+                                    less(spec().size, static_cast<std::uint32_t>(machines.size())));
 }
 
 }  // namespace quorate::consensus

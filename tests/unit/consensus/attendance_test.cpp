@@ -33,6 +33,15 @@ TEST_F(AttendanceOfFive, CountsARestartedWitnessOnce) {
     EXPECT_EQ(absent(), 1U);
 }
 
+TEST_F(AttendanceOfFive, KeepsTheWitnesssSeatWhileARestartedMemberIsListedTwice) {
+    group.leave(5);
+    MemberRecord again = record(4);
+    again.id = member(6);
+    group.apply(Join{again});
+    group.leave(4);
+    EXPECT_EQ(absent(), 0U);
+}
+
 TEST_F(AttendanceOfFive, GivesTheSeatToAMemberThatBecomesATieBreaker) {
     group.leave(5);
     group.leave(4);
