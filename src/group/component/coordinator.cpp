@@ -290,7 +290,8 @@ JoinResult Coordinator::join_group(const std::string& type, const std::string& i
                                    const GroupSpec& spec) {
     const CoordinatorOptions& options = impl_->options();
     MemberOptions member = options.member();
-    if (!options.data_dir.empty() && !spec.durable && spec.kind != Kind::membership) {
+    if (!options.data_dir.empty() && !spec.durable && spec.kind != Kind::membership &&
+        get_group(type, instance) == nullptr) {
         return Error{
             ErrorCode::bad_argument,
             "the group " + type + "." + instance +
