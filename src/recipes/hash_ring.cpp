@@ -103,7 +103,9 @@ std::vector<std::string> HashRing::owners_of(std::string_view key, std::size_t c
 }
 
 bool HashRing::is_mine(std::string_view key) const {
-    return state_->presence.exists() && owner_of(key) == state_->name;
+    // The others evict a member that is cut off, and take its keys.
+    return state_->registry.session() == Session::connected && state_->presence.exists() &&
+           owner_of(key) == state_->name;
 }
 
 void HashRing::on_changed(std::function<void()> handler) {

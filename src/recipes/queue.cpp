@@ -212,6 +212,14 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
              data](const RequestDone& done) {
                 if (is_outcome_unknown(done)) give_back(where, held_mark);
                 const auto state = weak.lock();
+                if (state && done.ok() &&
+                    (where.session() != Session::connected || !where.find(held_mark))) {
+                    // The claim may have ended before its outcome was dispatched, and another
+                    // consumer may hold the item.
+                    give_back(where, held_mark);
+                    state->asks = false;
+                    return state->recheck();
+                }
                 const std::optional<Taker> taker = state ? state->asked(done) : std::nullopt;
                 if (done.error) return;
                 // If the Queue was destroyed, there is no taker, and ~Held() releases the item for

@@ -71,6 +71,15 @@ TEST(HashRing, moves_only_the_keys_of_a_participant_that_joins_or_leaves) {
     EXPECT_EQ(owners_in(looks), three);
 }
 
+TEST(HashRing, AMemberThatIsCutOffOwnsNoKey) {
+    Room room(3);
+    const HashRing ring(room[0].group.registry(), "/cache", "a");
+    ASSERT_TRUE(room.await([&] { return ring.is_mine("key"); }));
+    room.cluster.isolate(room[0].coordinator);
+    ASSERT_TRUE(room.await([&] { return !room[1].group.registry().find("/cache/a"); }));
+    EXPECT_FALSE(ring.is_mine("key"));
+}
+
 TEST(HashRing, assigns_keys_in_proportion_to_weight) {
     Room room(1);
     Registry& registry = room[0].group.registry();

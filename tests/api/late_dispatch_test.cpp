@@ -1,5 +1,7 @@
 // An action's tolerance applies to the dispatch of its ActionDue, unless an actuator has run.
 #include "feeder.h"
+#include "quorate/recipes/queue.h"
+#include "room.h"
 
 namespace quorate::testing {
 namespace {
@@ -144,6 +146,29 @@ TEST(LateDispatch, IsTheOnlyOutcomeAcrossARestart) {
     feeder.cluster.restart(feeder.host(0));
     feeder.cluster.run_for(5s);
     EXPECT_EQ(feeder.outcomes[0], OutcomeList{"missed trip"});
+}
+
+TEST(LateQueueItem, IsNotDeliveredOnceAnotherConsumerHoldsIt) {
+    Room room(3);
+    room.cluster.elect(room[1].coordinator);
+    Queue busy(room[0].group.registry(), "/jobs");
+    Queue other(room[1].group.registry(), "/jobs");
+    ASSERT_TRUE(room[0].group.await(busy.put("weld")));
+    std::vector<Queue::Held> held;
+    const auto keep = [&](Queue::Held job) { held.push_back(std::move(job)); };
+    busy.hold(keep);
+    room.cluster.hang(room[0].coordinator);
+    room.cluster.run_for(1s);
+    room.cluster.isolate(room[0].coordinator);
+    other.hold(keep);
+    ASSERT_TRUE(room.await([&] { return held.size() == 1; }));
+    room.cluster.resume(room[0].coordinator);
+    room.cluster.run_for(2s);
+    room.cluster.heal();
+    room.cluster.run_for(5s);
+    EXPECT_EQ(held.size(), 1U);
+    held.clear();
+    EXPECT_TRUE(room.await([&] { return held.size() == 1; })) << "its hold() is still pending";
 }
 
 }  // namespace
