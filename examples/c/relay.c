@@ -1,5 +1,6 @@
 // relay: the README's program in C, inside a libuv loop. Three relays elect a leader, which
-// proposes to open a breaker, and all vote.
+// proposes once to open a breaker, and all vote. The C interface has no registry, so a replicated
+// flag records the proposal. The README's programs do not see that flag, and form another group.
 //
 // To try it, run `relay anna`, `relay bert` and `relay carl`. Further arguments are seeds. Without
 // seeds, the members discover each other through the beacon.
@@ -11,6 +12,13 @@
 #include <uv.h>
 
 static const char proposal[] = "open breaker 7";
+
+typedef struct {
+    quorate_coordinator* coordinator;
+    quorate_group* feeder;
+    quorate_replica* replica;
+    bool proposed;  ///< the replicated state
+} Relay;
 
 static void check(int code) {
     if (code != QUORATE_OK) errx(1, "%s: %s", quorate_error_name(code), quorate_error_message());
@@ -26,12 +34,30 @@ static void on_started(void* feeder, const quorate_event* event) {
     printf("%s listens at %s\n", event->name, event->text);
 }
 
-static void propose(void* feeder, const quorate_event* event) {
+static void on_member(void* feeder, const quorate_event* event) {
+    (void)feeder;
     printf("%s %s\n", event->name, event->kind == QUORATE_EVENT_LEADER_ELECTED ? "leads" : "joins");
-    quorate_id leader, self;
-    check(quorate_leader(feeder, &leader));
-    check(quorate_own_id(feeder, &self));
-    if (!quorate_id_equal(leader, self)) return;
+}
+
+/// Sets the flag. Only the group's first command gets a reply that is not empty.
+static int apply(void* proposed, const quorate_command* command, quorate_buffer* reply) {
+    (void)command;
+    if (*(bool*)proposed) return 0;
+    *(bool*)proposed = true;
+    return quorate_buffer_append(reply, "first", 5);
+}
+
+static int snapshot(void* proposed, quorate_buffer* state) {
+    return quorate_buffer_append(state, proposed, sizeof(bool));
+}
+
+static int restore(void* proposed, const void* state, size_t size) {
+    *(bool*)proposed = size > 0 && *(const char*)state != 0;
+    return 0;
+}
+
+static void propose(void* feeder, const quorate_event* reply) {
+    if (reply->error != QUORATE_OK || reply->size == 0) return;
     const quorate_poll_options poll = {.struct_size = sizeof poll, .timeout_ns = 9000 * QUORATE_MS};
     check(quorate_request_vote(feeder, proposal, strlen(proposal), &poll, NULL, NULL, NULL));
 }
@@ -49,12 +75,14 @@ static void on_result(void* feeder, const quorate_event* result) {
 
 static void on_readable(uv_poll_t* handle, int status, int events) {
     (void)status, (void)events;
-    check(quorate_dispatch(handle->loop->data, 0, 64, NULL));
-}
-
-// With component_timeout_ns, an idle loop must dispatch too, to show that it is not hung.
-static void on_timer(uv_timer_t* handle) {
-    check(quorate_dispatch(handle->loop->data, 0, 64, NULL));
+    Relay* relay = handle->data;
+    check(quorate_dispatch(relay->coordinator, 0, 64, NULL));
+    bool leads;
+    size_t members;
+    check(quorate_am_leader(relay->feeder, &leads));
+    check(quorate_member_count(relay->feeder, &members));
+    if (leads && members >= 3 && !relay->proposed)
+        check(quorate_replica_submit(relay->replica, "set", 3, propose, relay->feeder));
 }
 
 static void close_handle(uv_handle_t* handle, void* unused) {
@@ -72,32 +100,31 @@ int main(int argc, char** argv) {
     quorate_options* options;
     check(quorate_options_create(&options));
     check(quorate_options_set_int(options, "size", 3));
-    check(quorate_options_set_int(options, "component_timeout_ns", 1000 * QUORATE_MS));
     if (argc > 2) check(quorate_options_set_string(options, "beacon", ""));
     for (int i = 2; i < argc; ++i) check(quorate_options_set_string(options, "seed", argv[i]));
 
-    quorate_coordinator* coordinator;
-    quorate_group* feeder;
-    check(quorate_coordinator_create(argc > 1 ? argv[1] : "relay", &coordinator));
-    check(quorate_join(coordinator, "feeder", "A", options, &feeder));
+    Relay relay = {.proposed = false};
+    check(quorate_coordinator_create(argc > 1 ? argv[1] : "relay", &relay.coordinator));
+    check(quorate_join(relay.coordinator, "feeder", "C", options, &relay.feeder));
     quorate_options_destroy(options);
+    quorate_group* feeder = relay.feeder;
+    const quorate_machine flag = {
+        .struct_size = sizeof flag, .apply = apply, .snapshot = snapshot, .restore = restore};
+    check(quorate_replica_create(feeder, "proposed", &flag, &relay.proposed, &relay.replica));
     check(quorate_on(feeder, QUORATE_EVENT_REFUSED, on_refused, NULL));
     check(quorate_on(feeder, QUORATE_EVENT_STARTED, on_started, feeder));
-    check(quorate_on(feeder, QUORATE_EVENT_MEMBER_JOINED, propose, feeder));
-    check(quorate_on(feeder, QUORATE_EVENT_LEADER_ELECTED, propose, feeder));
+    check(quorate_on(feeder, QUORATE_EVENT_MEMBER_JOINED, on_member, feeder));
+    check(quorate_on(feeder, QUORATE_EVENT_LEADER_ELECTED, on_member, feeder));
     check(quorate_on(feeder, QUORATE_EVENT_VOTE_REQUEST, vote, feeder));
     check(quorate_on(feeder, QUORATE_EVENT_VOTE_RESULT, on_result, feeder));
 
     int descriptor;
-    check(quorate_descriptor(coordinator, &descriptor));
+    check(quorate_descriptor(relay.coordinator, &descriptor));
     uv_loop_t* loop = uv_default_loop();
-    loop->data = coordinator;
     uv_poll_t readable;
     uv_poll_init(loop, &readable, descriptor);
+    readable.data = &relay;
     uv_poll_start(&readable, UV_READABLE, on_readable);
-    uv_timer_t timer;
-    uv_timer_init(loop, &timer);
-    uv_timer_start(&timer, on_timer, 250, 250);
     uv_signal_t signals[2];
     for (int i = 0; i < 2; ++i) {
         uv_signal_init(loop, &signals[i]);
@@ -105,6 +132,8 @@ int main(int argc, char** argv) {
     }
     uv_run(loop, UV_RUN_DEFAULT);
     uv_loop_close(loop);
-    quorate_coordinator_destroy(coordinator);  // This closes the descriptor, so stop polling first.
+    quorate_replica_destroy(relay.replica);
+    // This closes the descriptor, so stop polling first.
+    quorate_coordinator_destroy(relay.coordinator);
     return 0;
 }

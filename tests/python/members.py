@@ -19,6 +19,7 @@ import quorate
 T = TypeVar("T")
 
 PATIENCE = 20.0
+CLONE_NEWNET = 0x40000000
 # Long timeouts, so that a busy machine causes no election.
 CALM = quorate.Timing(heartbeat=0.05, election_min=0.5, election_max=1.0, peer_timeout=5.0)
 # Unlike glibc, the AddressSanitizer of g++ 12 does not lock its allocator across fork(). If a member's thread is
@@ -31,6 +32,16 @@ def free_beacon() -> str:
     with socket.socket(type=socket.SOCK_DGRAM) as probe:
         probe.bind(("127.0.0.1", 0))
         return f"127.255.255.255:{probe.getsockname()[1]}"
+
+
+def enter_own_network() -> bool:
+    """Moves this thread into a new network namespace. Returns false if that is not permitted."""
+    enable_loopback = ["ip", "link", "set", "lo", "up"]
+    if subprocess.run(["unshare", "--net", *enable_loopback], capture_output=True).returncode != 0:
+        return False
+    assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
+    subprocess.run(enable_loopback, check=True)
+    return True
 
 
 def until(condition: Callable[[], T | None], *coordinators: quorate.Coordinator) -> T:

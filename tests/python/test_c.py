@@ -9,13 +9,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from members import Program, until
+from members import Program, enter_own_network, until
 
 import quorate
 
 QUORATE = os.environ["QUORATE"]
 EXAMPLES = Path(QUORATE).parent / "examples" / "c"
-CLONE_NEWNET = 0x40000000
 
 
 class Processes:
@@ -43,11 +42,7 @@ class Processes:
 
 @pytest.fixture
 def processes() -> Iterator[Processes]:
-    # Other tests use the relay example's group name too, so enter a new network namespace if permitted.
-    enable_loopback = ["ip", "link", "set", "lo", "up"]
-    if subprocess.run(["unshare", "--net", *enable_loopback], capture_output=True).returncode == 0:
-        assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
-        subprocess.run(enable_loopback, check=True)
+    enter_own_network()  # Other tests use the relay example's group name too.
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         processes = Processes(f"tcp://127.0.0.1:{unused.getsockname()[1]}")
@@ -66,16 +61,16 @@ def test_three_relays_vote_and_exit_cleanly(processes: Processes) -> None:
 @pytest.mark.parametrize("victim", ["c", "cpp"])
 def test_c_cpp_and_python_vote_before_and_after_the_leader_is_killed(processes: Processes, victim: str) -> None:
     programs = {"c": processes.example("relay", "c")}
-    programs["cpp"] = processes.start(QUORATE, "member", "--json", "--group=feeder.A", "--size=3", "--name=cpp",
+    programs["cpp"] = processes.start(QUORATE, "member", "--json", "--group=feeder.C", "--size=3", "--name=cpp",
                                       "--vote=yes", "--beacon=off", f"--seed={processes.seeds[1]}")
     with quorate.Coordinator(component="python", beacon="", seeds=processes.seeds) as coordinator:
-        feeder = coordinator.join_group("feeder", "A", size=3)
+        feeder = coordinator.join_group("feeder", "C", size=3)
         feeder.on_vote_request(lambda request: feeder.send_vote(request.poll, True))
 
-        def vote(topic: str) -> tuple[str, int]:
+        def vote(topic: str, min_yes: int = 0) -> tuple[str, int]:
             """Runs a vote, and returns its outcome and the number of eligible voters. An election may abort it."""
             results: list[quorate.VoteResult] = []
-            feeder.request_vote(topic, kind="consensus", timeout=10, on_result=results.append)
+            feeder.request_vote(topic, kind="consensus", timeout=10, min_yes=min_yes, on_result=results.append)
             result = until(lambda: results, coordinator)[0]
             return result.outcome, result.electorate
 
@@ -99,8 +94,9 @@ def test_c_cpp_and_python_vote_before_and_after_the_leader_is_killed(processes: 
         until(victim_leads, coordinator)
         assert programs.pop(victim).end(signal.SIGKILL) == -signal.SIGKILL
         until(lambda: feeder.size() == 2, coordinator)
-        until(lambda: vote("open breaker 7") == ("yes", 2))
-        until(lambda: vote("open breaker 8") == ("yes" if victim == "c" else "no", 2))
+        until(lambda: vote("open breaker 7") == ("no", 2))  # The victim is absent.
+        until(lambda: vote("open breaker 7", min_yes=2) == ("yes", 2))
+        until(lambda: vote("open breaker 8", min_yes=2) == ("yes" if victim == "c" else "no", 2))
         assert programs.popitem()[1].end(signal.SIGTERM) == 0
 
 

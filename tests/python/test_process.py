@@ -178,7 +178,11 @@ def test_exit_doesnt_wait_for_a_handler_that_hangs(plant: Plant) -> None:
 def test_the_readmes_program_completes_a_vote(plant: Plant) -> None:
     program = (Path(__file__).parents[2] / "README.md").read_text().partition("```python")[2].partition("```")[0]
     command = [sys.executable, "-u", "-c", program.replace("Coordinator()", f"Coordinator(beacon={plant.beacon!r})")]
-    with subprocess.Popen(command, stdout=subprocess.PIPE) as anna, subprocess.Popen(command) as bert:
+    with (
+        subprocess.Popen(command, stdout=subprocess.PIPE) as anna,
+        subprocess.Popen(command) as bert,
+        subprocess.Popen(command) as carl,
+    ):
         try:
             assert (output := anna.stdout)
             os.set_blocking(output.fileno(), False)
@@ -186,8 +190,8 @@ def test_the_readmes_program_completes_a_vote(plant: Plant) -> None:
             while b"open breaker 7 yes\n" not in said:
                 said += plant.until(output.read)
         finally:
-            anna.kill()
-            bert.kill()
+            for relay in anna, bert, carl:
+                relay.kill()
 
 
 def test_members_in_python_and_in_cpp_vote_and_act_together(plant: Plant) -> None:
