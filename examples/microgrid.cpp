@@ -29,7 +29,8 @@ public:
         raise_operations(before + 1);
     }
     void synchronize(std::uint64_t token) override {
-        if (std::exchange(token_, token) != token)
+        const unsigned long next = operations() + 1;
+        if (std::exchange(synchronizing_for_, next) != next)
             display("synchronizing, token " + std::to_string(token));
     }
     void ride_through(const quorate::ActionDue&) override { display("riding through"); }
@@ -55,7 +56,7 @@ public:
 private:
     mutable std::mutex mutex_;
     unsigned long operations_ = 0;
-    std::uint64_t token_ = 0;
+    unsigned long synchronizing_for_ = 0;  ///< the number of a switching operation
     std::string share_;
 };
 

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <quorate/quorate.h>
+#include <quorate/recipes/lease.h>
 
 #include <algorithm>
 #include <chrono>
@@ -29,6 +30,8 @@ inline constexpr quorate::Duration switching_delay = 2s;
 inline constexpr quorate::Duration switching_tolerance = 250ms;
 /// The time from a request until the breaker must report its new position.
 inline constexpr quorate::Duration confirmation_timeout = switching_delay + 1s;
+/// The length of the lease on the breaker. Each poll() renews it, so a relay that hangs loses it.
+inline constexpr quorate::Duration breaker_lease = 1s;
 
 inline bool is_box(const std::string& name) {
     return name.ends_with("box");
@@ -42,7 +45,7 @@ public:
     /// Switches the breaker. Called on the action thread.
     virtual void switch_tie(bool closed, const quorate::ActionDue& due) = 0;
     /// Moves this side's phase towards the other's, before the breaker closes. Only one side may do
-    /// so at a time. `token` is the fencing token of the lock that ensures this.
+    /// so at a time. `token` is the fencing token of the lease that ensures this.
     virtual void synchronize(std::uint64_t token) = 0;
     /// Makes the inverter ride through the switching transient. Called on the action thread.
     virtual void ride_through(const quorate::ActionDue& due) = 0;
@@ -65,17 +68,9 @@ public:
     Relay(quorate::Coordinator& coordinator, Equipment& equipment, Settings settings)
         : coordinator_(coordinator), equipment_(equipment), settings_(std::move(settings)) {
         settings_.member.clock = quorate::ActionClock::group;  // needs no NTP or PTP
-        settings_.member.drop_stale_leader_messages = true;
-        settings_.member.component_timeout =
-            1s;  // a leader that hangs is replaced, and loses the lock
         set_membership("leaders", true);
-        if (quorate::Group* leaders = get("leaders"))
-            breaker_->lock.emplace(leaders->registry(), "/breaker");
     }
-    ~Relay() {
-        const std::lock_guard guard(breaker_->mutex);
-        breaker_->lock.reset();
-    }
+    ~Relay() { breaker_->set({}); }
     Relay(const Relay&) = delete;
     Relay& operator=(const Relay&) = delete;
 
@@ -109,19 +104,23 @@ public:
     quorate::Group* island() const {
         return get(equipment_.is_tie_closed() ? "all" : settings_.side);
     }
-    /// Returns true while this relay holds the lock that allows it to close the breaker.
-    bool holds_breaker() const { return breaker_->is_held(); }
+    /// Returns true while this relay holds the lease that allows it to close the breaker.
+    bool holds_breaker() const { return breaker_->get().held(); }
     /// Returns true if this relay could not join a group, or was refused by it.
     bool has_failed() const { return has_failed_; }
 
 private:
-    /// The lock in grid.leaders. The action thread shares it, and may outlive the Relay.
+    /// The lease in grid.leaders. The action thread shares it, and may outlive the Relay.
     struct Breaker {
-        std::mutex mutex;  ///< keeps the lock from being destroyed during is_held()
-        std::optional<quorate::Lock> lock;
-        bool is_held() {
+        std::mutex mutex;
+        quorate::Lease lease;
+        quorate::Lease get() {
             const std::lock_guard guard(mutex);
-            return lock && lock->held();
+            return lease;
+        }
+        void set(const quorate::Lease& value) {
+            const std::lock_guard guard(mutex);
+            lease = value;
         }
     };
 
@@ -179,16 +178,21 @@ private:
         });
     }
 
-    /// Holds the lock from an order to close the breaker until the end of that action.
+    /// Renews the lease from an order to close the breaker until the end of that action.
     void contend_for_breaker() {
-        if (!breaker_->lock) return;
+        quorate::Group* leaders = get("leaders");
         const bool has_order = order_ == "close tie" && is_active();
-        if (!equipment_.is_tie_closed() && (has_order || is_switching())) {
-            breaker_->lock->acquire();
-        } else {
-            breaker_->lock->release();
-        }
-        if (const std::uint64_t token = breaker_->lock->token()) equipment_.synchronize(token);
+        const bool is_needed = !equipment_.is_tie_closed() && (has_order || is_switching());
+        // Without a quorum, the group may be founded again without this lease.
+        if (!is_needed || leaders == nullptr || !leaders->has_quorum()) return breaker_->set({});
+        if (const auto lease = breaker_->get(); lease.held()) equipment_.synchronize(lease.token());
+        if (std::exchange(is_taking_lease_, true)) return;
+        quorate::Lease::take(leaders->registry(), "/breaker",
+                             {.holder = settings_.name, .length = breaker_lease},
+                             [this](const quorate::Result<quorate::Lease>& lease) {
+                                 is_taking_lease_ = false;
+                                 if (lease) breaker_->set(*lease);
+                             });
     }
 
     bool is_switching() const {
@@ -209,11 +213,12 @@ private:
         if (name == "leaders" && !holds_breaker()) return;
         const std::string topic = std::exchange(order_, {}) + " #" +
                                   std::to_string(now().time_since_epoch() / 1us) + signature();
-        // Opening needs all four relays. Closing needs both boxes, and a relay of each side.
-        // Without min_yes, the vote would pass while a relay that objects is cut off.
-        const auto request = group->request_action_in(
-            topic, switching_delay,
-            {.timeout = 1500ms, .tolerance = switching_tolerance, .min_yes = 4});
+        // Opening needs all four relays. Closing needs both boxes and one relay of each side, which
+        // is a count of yes votes: the relays are only observers of grid.leaders.
+        quorate::ActionOptions rule{.timeout = 1500ms, .tolerance = switching_tolerance};
+        if (name == "all") rule.kind = quorate::Voting::consensus;
+        if (name == "leaders") rule.min_yes = 4;
+        const auto request = group->request_action_in(topic, switching_delay, rule);
         equipment_.display(request ? "requested " + topic : request.error().message);
         if (request) unconfirmed_.try_emplace(topic, now() + confirmation_timeout);
     }
@@ -258,7 +263,7 @@ private:
         group.set_actuator([&equipment = equipment_, breaker = breaker_, own = signature(),
                             closes](const quorate::ActionDue& due) {
             equipment.ride_through(due);
-            if (due.topic.ends_with(own) && (!closes || breaker->is_held()))
+            if (due.topic.ends_with(own) && (!closes || breaker->get().held()))
                 equipment.switch_tie(closes, due);
         });
     }
@@ -291,6 +296,7 @@ private:
     Equipment& equipment_;
     Settings settings_;
     bool holding_ = false;
+    bool is_taking_lease_ = false;
     bool has_failed_ = false;
     std::string order_;  ///< the operator's order that is not proposed yet; empty if there is none
     std::chrono::steady_clock::time_point order_expires_;

@@ -59,15 +59,29 @@ struct Grid {
             const bool missed = line.starts_with("missed ");
             if (!missed && !line.starts_with("due ")) return;
             const std::string poll = rest.substr(0, rest.find(':'));
-            EXPECT_TRUE(reported.insert(poll).second) << "a second outcome: " << line;
+            // A relay that joins again is a new member, which is notified that it missed the vote.
+            const bool was_absent = missed && line.find("was absent") != std::string::npos;
+            const bool is_first = reported.insert(poll).second;
+            EXPECT_TRUE(was_absent ? notified.insert(poll + member_ids()).second : is_first)
+                << "a second outcome: " << line;
             EXPECT_NE(performed.contains(poll), missed) << "a false outcome: " << line;
+        }
+        std::string member_ids() const {
+            std::string ids;
+            for (const char* name : {"all", "leaders"}) {
+                if (const quorate::Group* group = host->get_group("grid", name))
+                    ids += group->id().hex();
+            }
+            return ids;
         }
 
         Grid& grid;
+        quorate::Coordinator* host = nullptr;
         microgrid::Relay* relay = nullptr;
         std::string share;
         std::set<std::string> performed;
         std::set<std::string> reported;
+        std::set<std::string> notified;
         std::map<std::pair<const quorate::Group*, std::uint64_t>, std::uint64_t> newest_term;
     };
 
@@ -80,6 +94,7 @@ struct Grid {
             Bay& bay = bays.emplace_back(*this);
             cluster.add(options, [this, &bay, settings](quorate::Coordinator& host) {
                 cluster.set_time_service(host, false);
+                bay.host = &host;
                 bay.relay = &cluster.make<microgrid::Relay>(host, bay, settings);
                 cluster.every(host, 100ms, [this, &bay, &host] { run_cycle(host, *bay.relay); });
             });
@@ -185,7 +200,8 @@ TEST(MicrogridFaults, ReportsAnActionWhosePerformerFailsAndLetsItsSuccessorSwitc
         EXPECT_TRUE(grid.cluster.run_until([&] { return grid.alarms.contains(topic); }));
         EXPECT_FALSE(grid.closed);
 
-        // The former leader is still stuck.
+        // The former leader is still stuck. If it only hangs, it is replaced after 10 s.
+        if (fault == &Cluster::hang) grid.cluster.run_for(8s);
         EXPECT_NE(&grid.request_closing(), &performer);
         EXPECT_TRUE(grid.cluster.run_until([&] { return grid.closed; }));
     }
