@@ -1,6 +1,6 @@
 // control_loop: a 1 kHz loop under SCHED_FIFO, with locked memory, that never allocates. Each
 // member sends a reading to the leader in every cycle. The leader drives the output, and raises the
-// set point when a vote approves. Shows fencing_token(), byte views, a vote's result callback and
+// set point when a vote approves. Shows fencing_token(), Mirror, a vote's result callback and
 // bounded dispatch(). docs/concepts/real_time.md lists the functions that such a loop may call.
 //
 // To try it, run these in three terminals, then kill the member that drives the output:
@@ -16,10 +16,10 @@
 
 #include <atomic>
 #include <csignal>
-#include <cstring>
 #include <iostream>
 #include <span>
 #include <thread>
+#include <utility>
 
 // With clang's -fsanitize=realtime, a NONBLOCKING function that allocates or blocks is an error.
 #if __has_cpp_attribute(clang::nonblocking)
@@ -47,41 +47,41 @@ public:
         group.on_vote_request([this](const quorate::VoteRequest& request) {
             (void)group_.send_vote(request.poll, true);  // a real member checks its limits here
         });
-        group.on_message([this](const quorate::Message& message) {
-            std::uint32_t value = 0;  // host byte order: assumes identical architectures
-            if (message.data.size() != sizeof value) return;
-            std::memcpy(&value, message.data.view().data(), sizeof value);
-            set_point_ = value;
-        });
     }
 
     void cycle() noexcept NONBLOCKING {
         coordinator_.dispatch(0s, events_per_cycle);  // any backlog waits for later cycles
         const std::uint32_t reading = ++cycles_;      // simulates a sensor reading
+        const bool approved = std::exchange(approved_, false);
+        members_ = group_.size();
         if (!group_.has_quorum() || !group_.leader()) return;
         // If the queue is full, this reading is dropped. The next cycle sends a newer one.
         (void)group_.send_to_leader(std::as_bytes(std::span(&reading, 1)));
 
         const auto token = group_.fencing_token();
+        std::uint32_t set_point = 0;  // read after the token: the lease implies the newest value
+        mirror_.read(std::as_writable_bytes(std::span(&set_point, 1)));
+        // A failover can drop this step. That is harmless, because the next leader asks again.
+        if (token && approved) ++set_point;
+        set_point_ = set_point;
         if (!token) return;
         drive(*token);
+        mirror_.publish(std::as_bytes(std::span(&set_point, 1)));
         if (voting_ || reading % 100 != 0) return;
         // std::function stores a capture of up to two pointers without allocating.
         const auto on_result = [this](const quorate::VoteResult& result) {
             voting_ = false;
-            if (!result.yes()) return;
-            // A failover can drop this step. That is harmless, because the next leader asks again.
-            const std::uint32_t raised = set_point_ + 1;
-            (void)group_.send_ordered_as_leader(std::as_bytes(std::span(&raised, 1)));
+            approved_ = result.yes();
         };
         voting_ = group_.request_vote("raise the set point by one step", {}, {}, on_result).ok();
     }
 
-    /// Prints the counters. Call it from another thread, because output can block.
+    /// Prints the counters. Call it from another thread, because output can block. It does not call
+    /// the library, which would take that as a sign of life even if the loop hangs.
     void report() const {
-        std::cout << "cycle " << cycles_ << ": " << group_.size() << " members, set point "
-                  << set_point_ << ", " << readings_ << " readings, drove " << driven_
-                  << " times, last in term " << term_ << '\n';
+        std::cout << "cycle " << cycles_ << ": " << members_ << " members, set point " << set_point_
+                  << ", " << readings_ << " readings, drove " << driven_ << " times, last in term "
+                  << term_ << '\n';
     }
 
 private:
@@ -93,7 +93,10 @@ private:
 
     quorate::Coordinator& coordinator_;
     quorate::Group& group_;
+    quorate::Mirror mirror_{group_, "set_point", sizeof(std::uint32_t)};  // in host byte order
     bool voting_ = false;
+    bool approved_ = false;
+    std::atomic<std::size_t> members_ = 0;
     std::atomic<std::uint32_t> cycles_ = 0, set_point_ = 0, readings_ = 0, driven_ = 0;
     std::atomic<std::uint64_t> term_ = 0;
 };
@@ -121,7 +124,6 @@ int main(int argc, char** argv) {
     quorate::CoordinatorOptions options{.component = arguments[0],
                                         .seeds = {arguments.begin() + 1, arguments.end()}};
     if (!options.seeds.empty()) options.beacon.clear();
-    options.component_timeout = 500ms;  // a leader whose loop hangs is replaced
     if (real_time) options.real_time.group = {quorate::Scheduling::fifo, worker_priority};
     options.real_time.lock_memory = real_time;
     quorate::Coordinator coordinator{options};
