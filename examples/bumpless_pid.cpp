@@ -39,7 +39,6 @@ void run_controller(quorate::Coordinator& coordinator, quorate::Group& group, bo
         const auto token = group.fencing_token();
         double measurement = 0;
         if (!token || message.data.size() != sizeof measurement) return;
-        if (use_mirror && !mirror.is_current()) return;
         std::memcpy(&measurement, message.data.view().data(), sizeof measurement);
         if (use_mirror) mirror.read(std::as_writable_bytes(std::span(&pid, 1)));
         const Output output{*token, pid.step(50 - measurement)};  // The set point is 50.
@@ -86,7 +85,6 @@ int main(int argc, char** argv) {
     if (!options.seeds.empty()) options.beacon.clear();
     const bool is_plant = options.component == "plant";
     if (is_plant) options.role = quorate::Role::observer;  // An observer never holds the lease.
-    options.drop_stale_leader_messages = true;
     quorate::Coordinator coordinator{options};
     quorate::Group& group = coordinator.join_group("bumpless_pid", "A", {.size = 3});
     std::printf("%s listens at %s\n", argv[name], group.status().endpoint.c_str());

@@ -47,7 +47,6 @@ int main(int argc, char** argv) {
     quorate::CoordinatorOptions options{.component = arguments[0],
                                         .seeds = {arguments.begin() + 2, arguments.end()}};
     if (!options.seeds.empty()) options.beacon.clear();
-    options.component_timeout = 1s;  // a leader that hangs is replaced
     quorate::Coordinator coordinator{options};
     auto joined = coordinator.join_group("consensus", "A", {.size = 3});
     if (!joined) {

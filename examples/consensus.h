@@ -30,7 +30,9 @@ public:
             if (result.error) return;  // this member's request failed, so there is no decision
             out << "decision " << result.index << ": " << to_string(result.outcome) << ", "
                 << result.yes_votes << " yes and " << result.no_votes << " no of "
-                << result.electorate << '\n';
+                << result.electorate;
+            if (result.absent > 0) out << ", " << result.absent << " absent";
+            out << '\n';
         });
         // An accepted request can still fail, for example if the leader is lost.
         group.on_request_done([&out](const quorate::RequestDone& done) {

@@ -46,8 +46,7 @@ asio::awaitable<Event> outcome(Start start) {
                                                                             asio::use_awaitable);
 }
 
-/// Runs Quorate's handlers on the io_context. If you set component_timeout, also call dispatch()
-/// from a timer.
+/// Runs Quorate's handlers on the io_context.
 asio::awaitable<void> dispatch_events(asio::io_context& io, quorate::Coordinator& coordinator) {
     // Asio closes the descriptor that it is given, so it gets a duplicate.
     asio::posix::stream_descriptor ready(io, fcntl(coordinator.descriptor(), F_DUPFD_CLOEXEC, 3));

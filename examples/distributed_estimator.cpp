@@ -98,7 +98,6 @@ int main(int argc, char** argv) {
     quorate::CoordinatorOptions options{.component = arguments[0]};
     if (arguments.size() > 2) options.beacon = arguments[2];
     if (arguments.size() > 3) options.listen = arguments[3];
-    options.component_timeout = 1s;  // a leader that hangs is replaced
     quorate::Coordinator coordinator{options};
     auto joined = coordinator.join_group("estimator", "A", {.size = 3});
     if (!joined) {

@@ -107,8 +107,6 @@ int main(int argc, char** argv) {
 
     quorate::CoordinatorOptions options{.component = arguments[0]};
     if (arguments.size() > 3) options.beacon = arguments[3];
-    options.component_timeout = 1s;  // a leader that hangs is replaced
-    options.drop_stale_leader_messages = true;
     quorate::Coordinator coordinator{options};
     Part one(coordinator, arguments[0], arguments[1]);
     Part other(coordinator, arguments[0], arguments[2]);

@@ -64,7 +64,6 @@ struct Outbox : quorate::StateMachine {
 inline quorate::JoinResult join(quorate::Coordinator& host, quorate::CoordinatorOptions options,
                                 bool pair) {
     options.tie_breaker = options.component == "third";
-    options.component_timeout = 10 * period;  // a controller that hangs loses the lease
     const quorate::GroupSpec spec{.size = pair ? 2U : 3U, .durable = true, .pair = pair};
     quorate::MemberOptions member = options.member();
     member.data_dir = options.data_dir;
@@ -85,7 +84,7 @@ public:
             group_.set_ready(!is_ready_, is_ready_ ? "the device does not respond" : ""))
             is_ready_ = !is_ready_;
         const auto token = group_.fencing_token();
-        if (!reading || !token || !mirror_.is_current()) return;
+        if (!reading || !token) return;
 
         mirror_.read(std::as_writable_bytes(std::span(&integral_, 1)));
         const double error = reading->level - 50;
@@ -117,8 +116,7 @@ private:
     double integral_ = 0;
     quorate::Mirror mirror_{group_, "integral", sizeof integral_};
     Outbox outbox_;
-    quorate::Replicated replica_{
-        group_, "outbox", outbox_, {.version = 1, .required_for_lease = true}};
+    quorate::Replicated replica_{group_, "outbox", outbox_, {.version = 1}};
     bool is_ready_ = false;
     bool is_submitting_ = false;
 };

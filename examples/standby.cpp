@@ -1,13 +1,13 @@
 // standby: one of two controllers drives an output every 10 ms, and the other takes over if the
-// first crashes or hangs. Shows component_timeout, tie_breaker, on_lease(), and a set point in the
-// registry. The controller itself is in standby.h.
+// first crashes or hangs. Shows tie_breaker, on_lease(), and a set point in the registry. The
+// controller itself is in standby.h.
 //
 // To try it, run these in three terminals. The third member drives nothing: it stores a copy of the
 // set point and acts as the tie-breaker.
 //   build/release/bin/examples/standby anna
 //   build/release/bin/examples/standby bert
 //   build/release/bin/examples/standby third
-// Then kill the active controller, or make its loop hang:
+// Then kill the active controller, or make its loop hang, which the group tolerates for 10 s:
 //   pkill -USR1 -f 'standby anna'
 // Members discover each other through the beacon, or through seeds given as further arguments:
 //   standby bert tcp://127.0.0.1:40123

@@ -40,11 +40,10 @@ void go_on(quorate::Group& group, Rounds& rounds) {
     if (!group.am_leader() || (rounds.heard == 0 && group.size() < group.spec().size)) return;
     const auto moment = rounds.heard == (rounds.wanted + 1) / 2 ? rounds.latest + 1ms : soonest;
     rounds.latest = soonest;
-    // All that are present must be free, and say so in time: min_yes lets two go on without the
-    // third. A member that is over 100 ms late at the moment doesn't act.
+    // Two of the three must be free, and say so in time. A member that is over 100 ms late at the
+    // moment doesn't act.
     const auto taken = group.request_action(
-        "round " + std::to_string(rounds.heard + 1), moment,
-        {.kind = quorate::Voting::consensus, .timeout = 300ms, .tolerance = 100ms, .min_yes = 2},
+        "round " + std::to_string(rounds.heard + 1), moment, {.timeout = 300ms, .tolerance = 100ms},
         [&](const quorate::RequestDone&) { rounds.asking = false; });
     rounds.asking = taken.ok();
     if (!taken) std::cout << "cannot request an action: " << taken.error().message << '\n';
@@ -52,7 +51,8 @@ void go_on(quorate::Group& group, Rounds& rounds) {
 
 void listen(quorate::Group& group, Rounds& rounds) {
     group.on_vote_request([&](const quorate::VoteRequest& request) {
-        // An act takes 10 ms, and a member does one at a time.
+        // An act takes 10 ms, and a member does one at a time. All members see the same requests
+        // in the same order, so they vote alike.
         const bool free = std::ranges::none_of(rounds.open, [&](const auto& other) {
             return std::chrono::abs(other.second.at - request.at) < 10ms;
         });
@@ -76,7 +76,9 @@ void listen(quorate::Group& group, Rounds& rounds) {
         rounds.open.erase(round.poll);
     });
     group.on_request_done([](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "request failed: " << done.error->message << '\n';
+        // The third vote is too late if the first two have decided the poll.
+        if (done.error && done.error->code != quorate::ErrorCode::too_late)
+            std::cout << "request failed: " << done.error->message << '\n';
     });
     group.on_refused([](const quorate::Refused& refused) {
         std::cerr << refused.reason << '\n';
@@ -99,7 +101,6 @@ int main(int argc, char** argv) {
     options.clock = quorate::ActionClock::monotonic;  // on several hosts: realtime, by NTP or PTP
     if (argc > 3) options.seeds.assign(argv + 3, argv + argc);
     if (argc > 3) options.beacon.clear();
-    options.component_timeout = 1s;  // a leader that hangs is replaced
     quorate::Coordinator coordinator{options};
     auto joined = coordinator.join_group("timed_action", "A", {.size = 3});
     if (!joined) {

@@ -46,9 +46,6 @@ static void drive(Motor* motor, double output, quorate_token token) {
 static void cycle(const quorate_group* group, quorate_mirror* mirror, Motor* motor) {
     quorate_token token;
     if (quorate_fencing_token(group, &token) != QUORATE_OK) return;
-    bool current;
-    check(quorate_mirror_is_current(mirror, &current));
-    if (!current) return;
 
     double integral;
     quorate_block block;
@@ -89,7 +86,6 @@ int main(int argc, char** argv) {
     quorate_options* options;
     check(quorate_options_create(&options));
     check(quorate_options_set_int(options, "size", 3));
-    check(quorate_options_set_int(options, "component_timeout_ns", 1000 * QUORATE_MS));
     if (argc > 3) check(quorate_options_set_string(options, "beacon", ""));
     for (int i = 3; i < argc; ++i) check(quorate_options_set_string(options, "seed", argv[i]));
     quorate_coordinator* coordinator;

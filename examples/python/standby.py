@@ -1,12 +1,13 @@
 """standby: one of two controllers drives an output every 10 ms, and the other takes over if the first crashes or hangs.
-Demonstrates component_timeout, tie_breaker, on_lease(), and a set point stored in the registry.
+Demonstrates tie_breaker, on_lease(), and a set point stored in the registry.
 
 Two members alone cannot distinguish a crashed partner from a network partition, so the group has a third member. It
 drives no output; it only replicates the set point and breaks the tie. To try it, in three terminals:
     python3 examples/python/standby.py anna
     python3 examples/python/standby.py bert
     python3 examples/python/standby.py third
-Then kill the active controller, or make its loop hang for a minute: pkill -USR1 -f 'standby.py anna'
+Then kill the active controller, or make its loop hang, which the group tolerates for 10 s:
+    pkill -USR1 -f 'standby.py anna'
 The members find each other through the beacon, or through a seed address: standby.py bert tcp://127.0.0.1:40123
 
 docs/how-to/standby_program.md compares this with a lock and with a witness.
@@ -66,7 +67,6 @@ if __name__ == "__main__":
         component=name,
         seeds=seeds,
         tie_breaker=name == "third",  # has a seat and the data, but never the lease
-        component_timeout=0.1,  # the loop counts as hung after ten cycles without dispatch()
     )
     if seeds:
         options.beacon = ""

@@ -34,7 +34,8 @@ def take_part(me: quorate.Coordinator, file: Path) -> None:
     def show(result: quorate.VoteResult) -> None:
         # All members see the same decisions in the same order. `index` is the decision's log index.
         counts = f"{result.yes_votes} yes and {result.no_votes} no of {result.electorate}"
-        say(f"decision {result.index}: {result.outcome}, {counts}")
+        absent = f", {result.absent} absent" if result.absent else ""
+        say(f"decision {result.index}: {result.outcome}, {counts}{absent}")
 
     def check(done: quorate.RequestDone) -> None:
         if done.error:  # the request was accepted but failed later, for example because the leader was lost
@@ -62,8 +63,7 @@ if __name__ == "__main__":
         sys.exit("usage: vote.py NAME FILE [SEED...]")
     name, path, *seeds = sys.argv[1:]
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # treat SIGTERM like Ctrl-C
-    # A leader that doesn't dispatch for a second is replaced.
-    options = quorate.CoordinatorOptions(component=name, seeds=seeds, component_timeout=1.0)
+    options = quorate.CoordinatorOptions(component=name, seeds=seeds)
     if seeds:
         options.beacon = ""
     with suppress(KeyboardInterrupt), quorate.Coordinator(options) as coordinator:  # leaves the group on exit

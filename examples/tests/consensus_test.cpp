@@ -51,14 +51,14 @@ TEST(FileComparison, FinishesTheVoteAndStartsAnotherAfterTheLeaderDies) {
     members.cluster.power_off(members.host(0));
     members.cluster.resume(members.host(2));
     EXPECT_TRUE(members.run_until_printed(1, "decision"));
-    EXPECT_TRUE(members.run_until_printed(1, ": no, 0 yes and 0 no of 2")) << "one is absent";
+    EXPECT_TRUE(members.run_until_printed(1, ": no, 0 yes and 0 no of 2, 1 absent"));
 }
 
-TEST(FileComparison, NeverCountsThreeYesVotesWhileOneFileDiffersUnderRandomFaults) {
+TEST(FileComparison, NeverDecidesYesWhileOneFileDiffersUnderRandomFaults) {
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         Members members(seed);
         members.files[2] = "0.9";
-        members.cluster.run_with_faults(30s, [&] { return !members.printed(0, "3 yes"); });
+        members.cluster.run_with_faults(30s, [&] { return !members.printed(0, ": yes"); });
         members.files[2] = "0.8";
         EXPECT_TRUE(members.run_until_printed(0, ": yes, 3 yes"));
     }

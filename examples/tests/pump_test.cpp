@@ -73,9 +73,11 @@ struct Station {
         ASSERT_NE(driver, nullptr);
         ASSERT_NEAR(speed, 40, 1);
     }
-    void expect_bumpless_takeover_by(const Cable& successor) {
-        ASSERT_TRUE(cluster.run_until([&] { return driver == &successor; }, 5s));
-        EXPECT_NEAR(speed, 40, 1);
+    void expect_bumpless_takeover_by(const Cable& successor, quorate::Duration limit = 5s) {
+        const double level_before = reading.level;
+        ASSERT_TRUE(cluster.run_until([&] { return driver == &successor; }, limit));
+        // The proportional term answers the level's drift since the last command, with a gain of 1.
+        EXPECT_NEAR(speed - (reading.level - level_before), 40, 1);
     }
     void expect_every_record() {
         produces = false;
@@ -102,7 +104,7 @@ TEST(PumpController, TakesOverWithTheIntegralAndTheOutboxAfterEachKindOfFault) {
         station.settle();
         const Station::Cable& successor = station.standby();
         (station.cluster.*fault)(*station.driver->host);
-        station.expect_bumpless_takeover_by(successor);
+        station.expect_bumpless_takeover_by(successor, fault == &Cluster::hang ? 11s : 5s);
         // The successor must deliver the stored records, and not create them from this level.
         station.reading.level = 99;
         station.expect_every_record();

@@ -16,7 +16,7 @@ namespace quorate::blackbox {
 namespace {
 
 const std::string all_three = "decision [0-9]+: yes, 3 yes and 0 no of 3";
-const std::string one_absent = "decision [0-9]+: no, 0 yes and 0 no of 2";
+const std::string one_absent = "decision [0-9]+: no, 0 yes and 0 no of 2, 1 absent";
 
 class Consensus : public ::testing::Test {
 protected:

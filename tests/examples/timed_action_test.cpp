@@ -1,4 +1,4 @@
-// timed_action: all act at all the moments that all have agreed on, and at no others.
+// timed_action: all act at all the moments that the group has agreed on, and at no others.
 #include <gtest/gtest.h>
 
 #include <numeric>
@@ -79,6 +79,7 @@ TEST_P(TimedActionKilled, in_the_middle_is_gone_on_with_by_the_others) {
     for (auto& [name, member] : members.all()) stories.push_back(expect_story(name, *member));
     EXPECT_EQ(stories[0].rounds, stories[1].rounds);
     EXPECT_GE(stories[0].rounds, 200);
+    EXPECT_GE(stories[0].acts, 150) << "two of three still agree";
     EXPECT_EQ(stories[0].refused, stories[1].refused);
 }
 

@@ -65,7 +65,7 @@ def test_vote_example_votes_no_once_the_files_differ_or_a_member_is_absent(membe
     until(members.one_may_fail)
     voters.pop(voters["carl"].all(r"(\w+) leads, .*")[-1]).end(signal.SIGKILL)
     one, other = voters.values()
-    incomplete = one.first(r"decision (\d+): no, 0 yes and 0 no of 2", since=len(one.lines))
+    incomplete = one.first(r"decision (\d+): no, 0 yes and 0 no of 2, 1 absent", since=len(one.lines))
     other.first(f"decision {incomplete}: (no), .*")
     assert one.end(signal.SIGTERM) == 0
 
