@@ -149,6 +149,7 @@ int main(int argc, char** argv) {
             spec = {.size = 3, .durable = true};
         } else if (argument == "refound") {
             spec.refound_after = 2s;
+            options.keep_state_on_reset = false;  // so that the replica reports the loss
         } else if (argument == "mailbox") {
             options.mailbox_events = 16;
         } else if (argument == "rare-snapshots") {
