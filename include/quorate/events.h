@@ -226,6 +226,7 @@ struct ActionDue {
     std::string topic;
     Duration scheduled{};
     Duration actual{};  ///< when the library woke up for it
+    Duration tolerance{};  ///< ActionOptions::tolerance, for a program that queues the event before it acts
     Duration lateness() const { return actual - scheduled; }  ///< how late the library woke up
 };
 /// This member could not act in time, or was absent during the vote, and has not acted.

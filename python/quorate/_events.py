@@ -76,7 +76,12 @@ class Events:
         if isinstance(event, quorate.LeaseChanged) and event.held:
             return event if self._group.fencing_token() == quorate.FencingToken(event.epoch, event.term) else None
         if isinstance(event, quorate.ActionDue) and not self.has_actuator:
-            event.actual += self._dispatcher.now() - buffered_at
+            lateness = event.lateness() + self._dispatcher.now() - buffered_at
+            if lateness > event.tolerance:
+                return quorate.ActionMissed(
+                    event.poll, event.topic, event.scheduled,
+                    f"the program took the action from its buffer {1000 * lateness:.0f} ms late, which exceeds the "
+                    "action's tolerance: take the events in a task that awaits nothing else, or use set_actuator()")
         return event
 
     def _take(self) -> quorate.Event | None:

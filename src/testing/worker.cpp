@@ -177,8 +177,8 @@ void Worker::run_action(const io::AlarmSetting& setting, const io::ActionWoke& w
     if (woke.found != io::ActionWoke::Found::in_time) return;
     const ScopedValue running(process_.running_actuators, process_.running_actuators + 1);
     const auto no_waiting = simulation_.forbid_waiting("an actuator");
-    component_.actuator.run(
-        {setting.poll, setting.topic, setting.at + setting.origin, woke.actual + setting.origin});
+    component_.actuator.run({setting.poll, setting.topic, setting.at + setting.origin,
+                             woke.actual + setting.origin, setting.tolerance});
 }
 
 // ---- loop iterations ----

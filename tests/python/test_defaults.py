@@ -127,3 +127,21 @@ def test_a_buffered_lease_event_is_dropped_once_the_lease_has_ended(plant: Plant
     asyncio.run(asyncio.wait_for(scenario(), PATIENCE))
     held = [event.held for event in iter(anna.next_event, None) if isinstance(event, quorate.LeaseChanged)]
     assert held and not any(held)
+
+
+@pytest.mark.parametrize("tolerance, has_actuator, expected", [
+    (0.1, False, quorate.ActionMissed), (5.0, False, quorate.ActionDue), (0.1, True, quorate.ActionDue)])
+def test_a_buffered_action_is_missed_after_its_tolerance(tolerance: float, has_actuator: bool, expected: type) -> None:
+    with Cluster(seed=1) as cluster:
+        host = cluster.add()
+        group = host.join_group("feeder", "A", size=1)
+        group.on_vote_request(lambda asked: group.send_vote(asked.poll, True))
+        group.set_actuator((lambda due: None) if has_actuator else None)
+        cluster.run_until_leader()
+        group.request_action_in("trip", 2, tolerance=tolerance)
+        cluster.run_for(1)
+        group.pull_events()
+        cluster.every(host, 0.01, group._events.buffer)  # as the event loop does while a task awaits a request
+        cluster.run_for(3)
+        outcomes = (quorate.ActionDue, quorate.ActionMissed)
+        assert [type(event) for event in iter(group.next_event, None) if isinstance(event, outcomes)] == [expected]

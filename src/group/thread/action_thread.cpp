@@ -117,7 +117,8 @@ void ActionThread::set(io::AlarmSetting setting) {
     }
     cancel(setting.poll);
     Actions added(1);
-    added.front().due = {setting.poll, std::move(setting.topic), setting.at + setting.origin, {}};
+    added.front().due = {
+        setting.poll, std::move(setting.topic), setting.at + setting.origin, {}, setting.tolerance};
     added.front().setting = std::move(setting);
     {
         std::lock_guard lock(mutex_);

@@ -158,7 +158,7 @@ void ArmedActions::report_cancelled(PollId poll, const Payload& topic, Nanos at)
 void ArmedActions::post_due(consensus::Action action, const io::ActionWoke& woke) {
     const Nanos lateness = woke.actual - action.terms.at;
     ActionDue due{action.poll, action.topic.str(), action.terms.shown_at(),
-                  woke.actual + action.terms.origin};
+                  woke.actual + action.terms.origin, action.terms.tolerance};
     if (!woke.window || due_actions_ == nullptr) {
         record_done(action, lateness);
         return context_.outbox.post(std::move(due));
