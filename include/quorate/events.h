@@ -97,9 +97,9 @@ struct LeaderElected {
 };
 struct LeaderLost { MemberId leader; std::uint64_t term = 0; std::uint64_t epoch = 0; };
 /// This member may act alone from now on (`held`), or no longer. A lease begins when that of every former leader
-/// has ended, and the component has dispatched all that they wrote. A lease that has ended before its dispatch is not
-/// reported. It can end at any later time, so call am_leader() before each act. A full queue never drops the end of a
-/// reported lease.
+/// has ended, and the component has dispatched all that they wrote. If a lease has ended before its dispatch, only its
+/// end is reported. It can end at any later time, so call am_leader() before each act. A full queue never drops the end
+/// of a reported lease.
 struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t term = 0; };
 struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };

@@ -256,10 +256,10 @@ TEST_F(LeaseData, TheStartOfALeaseThatHasEndedIsNotDispatched) {
     cluster.run_for(2s);
     cluster.resume(plant.host(1));
     cluster.run_for(1s);
-    EXPECT_EQ(events, std::vector<bool>{});
+    EXPECT_EQ(events, std::vector{false});
     cluster.elect(plant.host(1));
     cluster.elect(plant.host(0));
-    EXPECT_EQ(events, (std::vector{true, false}));
+    EXPECT_EQ(events, (std::vector{false, true, false}));
 }
 
 TEST_F(LeaseData, ALeaseWhoseEventCameDuringASuspensionIsReportedOnce) {
@@ -268,14 +268,15 @@ TEST_F(LeaseData, ALeaseWhoseEventCameDuringASuspensionIsReportedOnce) {
     group(1).on_leader_elected([&](const LeaderElected&) { mirror.emplace(group(1), "pid", 8); });
     group(1).on_lease([&](const LeaseChanged& lease) {
         events.push_back(lease.held);
-        EXPECT_TRUE(group(1).am_leader());
+        EXPECT_EQ(group(1).am_leader(), lease.held);
     });
     cluster.run_for(100ms);
     cluster.hang(plant.host(1));
     hand_over();
     cluster.resume(plant.host(1));
     cluster.run_for(1s);
-    EXPECT_EQ(events, std::vector{true});
+    ASSERT_EQ(std::ranges::count(events, true), 1);
+    EXPECT_TRUE(events.back());
 }
 
 TEST(LeaseDataAfterAPowerCut, ANewMirrorDoesNotWaitForAVoterThatStaysOff) {

@@ -225,8 +225,6 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
             wake_worker();  // It records the outcome.
         } else if (const auto* lease = std::get_if<LeaseChanged>(&event)) {
             if (!admits(*lease)) continue;
-        } else if (std::holds_alternative<EventsLost>(event)) {
-            lease_events_.on_events_lost();
         } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
             std::lock_guard lock(mutex_);
             last_direct_from_ = message->from;
@@ -246,7 +244,7 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
 
 bool Group::Impl::admits(const LeaseChanged& event) {
     if (lease_events_.admits(event, fencing_token())) return true;
-    if (lease_events_.has_dropped_start()) {
+    if (!lease_events_.has_delivered_start()) {
         // The lease may resume before the worker has noticed its interruption.
         published_.replication().lease_signals().wants_lease_event = true;
         wake_worker();

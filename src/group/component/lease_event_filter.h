@@ -12,26 +12,21 @@ namespace quorate::group {
 class LeaseEventFilter {
 public:
     /// Returns whether to deliver `event`. `held` is the token of the lease at this moment. The end
-    /// of a lease is dropped only if its start was.
+    /// of a lease is always delivered, because the component may have seen its start in
+    /// am_leader().
     bool admits(const LeaseChanged& event, std::optional<FencingToken> held) {
         if (!event.held) {
             delivered_.reset();
-            return !std::exchange(has_dropped_start_, false);
+            return true;
         }
         const FencingToken token{event.epoch, event.term};
-        if (delivered_ == token) return false;  // the worker has repeated the event
-        has_dropped_start_ = held != token;
-        if (!has_dropped_start_) delivered_ = token;
-        return !has_dropped_start_;
+        return held == token && std::exchange(delivered_, token) != token;
     }
-    /// Returns whether the component may hold a lease whose start was not delivered.
-    bool has_dropped_start() const { return has_dropped_start_; }
-    /// Call it for EventsLost. The component then queries the lease, and so needs its end.
-    void on_events_lost() { has_dropped_start_ = false; }
+    /// Returns whether the last delivered event started a lease. The worker may repeat that event.
+    bool has_delivered_start() const { return delivered_.has_value(); }
 
 private:
-    std::optional<FencingToken> delivered_;  ///< The lease that the component believes it holds.
-    bool has_dropped_start_ = false;
+    std::optional<FencingToken> delivered_;
 };
 
 }  // namespace quorate::group
