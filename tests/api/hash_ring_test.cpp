@@ -75,6 +75,7 @@ TEST(HashRing, AMemberThatIsCutOffOwnsNoKey) {
     Room room(3);
     const HashRing ring(room[0].group.registry(), "/cache", "a");
     ASSERT_TRUE(room.await([&] { return ring.is_mine("key"); }));
+    ASSERT_TRUE(room.await([&] { return room[1].group.registry().find("/cache/a").exists(); }));
     room.cluster.isolate(room[0].coordinator);
     ASSERT_TRUE(room.await([&] { return !room[1].group.registry().find("/cache/a"); }));
     EXPECT_FALSE(ring.is_mine("key"));

@@ -141,7 +141,7 @@ TEST_F(KitComponents, MirrorReportsTheAgeOfItsDataInVirtualTime) {
     Mirror source(at_a_, "pid", 8);
     const Mirror copy(at_b_, "pid", 8);
     const std::array block{std::byte{42}};
-    ASSERT_TRUE(source.publish(block));
+    ASSERT_TRUE(cluster_.run_until([&] { return source.publish(block); }));
     cluster_.run_for(5s);
     std::array<std::byte, 1> read{};
     const MirrorInfo info = copy.read(read).value_or(MirrorInfo{});

@@ -28,7 +28,8 @@ public:
         change.parts.emplace_back(registry::Create{.path = "/late"});
         world_.submit(*world_.process(intact), std::move(change));
         run_for(2s);
-        EXPECT_TRUE(has_write(*world_.process(intact)));
+        // A simulated disk may stall for 3 s.
+        EXPECT_TRUE(world_.run_until(5s, [&] { return has_write(*world_.process(intact)); }));
         world_.power_off(intact);
         world_.power_off(restored);
         world_.replace_disk(restored, image);

@@ -65,7 +65,8 @@ protected:
                       io::RequestAction{.topic = "close",
                                         .timeout = 1s,
                                         .at = world_.clock(voter_).realtime() + delay,
-                                        .tolerance = 100ms});
+                                        .tolerance = 100ms,
+                                        .min_yes = 1});
     }
     void isolate_voter() {
         for (const Node learner : learners_) {

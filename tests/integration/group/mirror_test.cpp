@@ -37,8 +37,13 @@ struct MirrorGroup : TableGroup {
         second = (first + 1) % 3;
         third = (first + 2) % 3;
     }
+    /// The leader's new mirror suspends its lease, for which this function then waits.
     Mirror open(std::size_t i, std::size_t capacity = sizeof(MirroredWords)) {
-        return {host(i).group, "pid", capacity};
+        Mirror mirror(host(i).group, "pid", capacity);
+        if (i == first) {
+            EXPECT_TRUE(await([&] { return host(i).group.am_leader(); }));
+        }
+        return mirror;
     }
     std::size_t first = 0;  ///< the index of the initial leader
     std::size_t second = 0;
@@ -82,7 +87,7 @@ TEST(Mirror, GivesTheNextLeaderTheLastBlockAndContinuesTheSequenceNumbers) {
     ASSERT_TRUE(plant.await([&] { return read_words(standby) == 2; }));
     EXPECT_FALSE(publish_words(active, 99));
     const FencingToken former = active.info()->token;
-    ASSERT_TRUE(publish_words(standby, 3));
+    ASSERT_TRUE(plant.await([&] { return publish_words(standby, 3); }));
     ASSERT_TRUE(plant.await([&] { return read_words(active) == 3; }));
     EXPECT_EQ(active.info()->sequence, 3u);
     EXPECT_GT(active.info()->token, former);
@@ -153,7 +158,7 @@ TEST(Mirror, RejectsInvalidArgumentsAndSurvivesItsCoordinator) {
         EXPECT_FALSE(invalid.publish({}));
         EXPECT_FALSE(invalid.info());
     }
-    ASSERT_TRUE(publish_words(mirror, 4));
+    ASSERT_TRUE(plant.await([&] { return publish_words(mirror, 4); }));
     plant.stop(0);
     EXPECT_FALSE(publish_words(mirror, 5));
     EXPECT_EQ(read_words(mirror), 4u);

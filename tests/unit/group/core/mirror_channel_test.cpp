@@ -10,7 +10,7 @@ BlockHeader block_at(std::uint64_t epoch, std::uint64_t term, std::uint64_t sequ
 }
 
 TEST(MirrorChannel, OrdersBlocksByFencingTokenThenBySequenceNumber) {
-    MirrorChannel channel(1, "pid", 8);
+    MirrorChannel channel(1, "pid", 8, true);
     EXPECT_FALSE(channel.newest());
     channel.received.store(block_at(100, 2, 5, 1), nullptr);
     channel.own.store(block_at(100, 1, 900, 2), nullptr);
@@ -18,7 +18,7 @@ TEST(MirrorChannel, OrdersBlocksByFencingTokenThenBySequenceNumber) {
 }
 
 TEST(MirrorChannel, DoesNotReviveABlockOfAnAbandonedIncarnation) {
-    MirrorChannel channel(1, "pid", 8);
+    MirrorChannel channel(1, "pid", 8, true);
     channel.own.store(block_at(100, 1, 7, 10), nullptr);
     channel.discard_above(90, base::Nanos(20));
     EXPECT_FALSE(channel.newest());
