@@ -14,6 +14,7 @@ struct Name {
 /// order, so a name must come before any name that is its prefix.
 constexpr Name names[] = {
     {"CoordinatorOptions::component", "--name"},
+    {"CoordinatorOptions::data_dir", "--data-dir"},
     {"GroupSpec::kind", "--kind"},
     {"GroupSpec::size", "--size"},
     {"GroupSpec::pair", "--pair"},

@@ -77,7 +77,7 @@ std::optional<Error> find_dropped_keys(const Security& coordinator, const Securi
     if (!coordinator.enabled() || group.enabled() || group.trust_network) return std::nullopt;
     return Error{ErrorCode::bad_argument,
                  "the MemberOptions lack the Coordinator's keys, so the group would be unencrypted "
-                 "and admit every client: start from CoordinatorOptions::member(), or set "
+                 "and admit every client: start from `CoordinatorOptions::member()`, or set "
                  "Security::trust_network in the MemberOptions"};
 }
 
@@ -296,7 +296,7 @@ JoinResult Coordinator::join_group(const std::string& type, const std::string& i
             ErrorCode::bad_argument,
             "the group " + type + "." + instance +
                 " is not durable, so it would store nothing in CoordinatorOptions::data_dir: "
-                "set durable in the GroupSpec, or pass CoordinatorOptions::member() to "
+                "set durable in the GroupSpec, or pass `CoordinatorOptions::member()` to "
                 "join_group() for a volatile group"};
     }
     // The join validates `type` and `instance` before it uses the path.
