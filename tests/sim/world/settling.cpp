@@ -150,7 +150,17 @@ std::optional<std::string> Settling::not_settled() {
         leads |= process->loop->id() == leader &&
                  process->mailbox.lease_until() > process->clock.now().elapsed;
     }
-    if (!leads) return "nobody holds the lease";
+    // Beside a member that predates state machines, no replica can be current. The leader must
+    // then give that as the reason why it has no lease.
+    const auto lacks_machines = [](const Process* each) {
+        return each->level < consensus::level_of_machines;
+    };
+    const auto explains = [&](const Process* each) {
+        return each->loop->id() == leader &&
+               each->mailbox.status().waiting_for.find("upgrade all members") != std::string::npos;
+    };
+    if (!leads && !(std::ranges::any_of(all, lacks_machines) && std::ranges::any_of(all, explains)))
+        return "nobody holds the lease";
     const auto is_current = [](const Process* each) {
         return each->level >= consensus::level_of_pairs;
     };
