@@ -117,6 +117,8 @@ void Process::hang() {
     when_idle([this] {
         if (has_ended()) return;
         simulation_.timeline().add(host_.name(), "hung");
+        // The worker may not have run since the last resume().
+        if (!is_hung()) ++signs_while_busy_;
         hung_since_ = std::min(hung_since_, host_.clock->monotonic());
     });
 }

@@ -89,6 +89,16 @@ TEST(HungLeader, KeepsTheLeaseAmongComponentsThatEachRunOnceAMinute) {
     }
 }
 
+TEST(HungLeader, ARunOfNoVirtualTimeBetweenTwoHangsIsASignOfLife) {
+    LedRoom room;
+    for (int cycle = 0; cycle < 10; ++cycle) {
+        room.cluster.hang(room.host(0));
+        EXPECT_TRUE(room.keeps_lease(0, 3s));
+        room.cluster.resume(room.host(0));
+        room.host(0).dispatch();
+    }
+}
+
 TEST(HungLeader, AnyCallIsASignOfLifeExceptReadingTheMetrics) {
     const std::vector<std::function<void(Group&)>> calls{
         [](Group& group) { group.am_leader(); }, [](Group& group) { group.send("reading"); },
