@@ -126,6 +126,21 @@ TEST_F(LeaseData, WritesAndCheckpointsDoNotInterruptTheLease) {
     }
 }
 
+TEST_F(LeaseData, ACheckpointThatOvertakesTheHoldersReplicaDoesNotInterruptTheLease) {
+    add_replicas({.snapshot_after_bytes = 100});
+    cluster.hang(plant.host(0));
+    plant.submit_many(1, "limit 1", 50);
+    cluster.run_for(8s);
+    const int restores = plant[0].table.restores;
+    plant[0].table.before_restore = [&] { cluster.sleep(plant.host(0), 10ms); };
+    int lease_events = 0;
+    group(0).on_lease([&](const LeaseChanged&) { ++lease_events; });
+    cluster.resume(plant.host(0));
+    cluster.run_for(1s);
+    ASSERT_EQ(plant[0].table.restores, restores + 1);
+    EXPECT_EQ(lease_events, 0);
+}
+
 TEST_F(LeaseData, CreatingAReplicaOrAMirrorSuspendsTheLeaseButMovesNoLeadership) {
     const FencingToken token = *group(0).fencing_token();
     plant.add_replica(1);

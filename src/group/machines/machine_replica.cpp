@@ -137,7 +137,14 @@ void MachineReplica::inspect_view() {
     seen_snapshot_ = {machine.control->snapshot_id, machine.commands.begin()};
     seen_checkpoint_ = {machine.control->checkpoint.id, machine.control->checkpoint.offset};
     // The cursor is past the end only if a faulty leader has sent an inconsistent Raft snapshot.
-    if (cursor_ < machine.commands.begin() || cursor_ > machine.commands.end()) invalidate();
+    if (cursor_ > machine.commands.end()) invalidate();
+    if (cursor_ < machine.commands.begin()) {
+        // A checkpoint has overtaken this replica. Its state is still correct, and the restore only
+        // advances it, so the lease goes on unless update_status() finds that the restore failed.
+        const bool was_ready = status_.ready;
+        invalidate();
+        status_.ready = was_ready;
+    }
     if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
         caught_up_at_ = machine.commands.end();
         current_in_ = 0;
