@@ -35,6 +35,12 @@ struct ShownThings final : io::Mailbox {
 
 struct ShownBoard : AmongOthers {
     ShownBoard() : AmongOthers(3) {}
+    /// Enters the incarnation as a leader whose component has all data.
+    void lead() {
+        enter();
+        watch.entered();
+        leadership.data().take_over();
+    }
 
     ShownThings shown;
     SeatWatch seats{context, known, peers, detection, watch};
@@ -49,8 +55,7 @@ TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {
     ShownBoard here;
     here.board.publish();
     EXPECT_EQ(here.shown.status.state, State::outside);
-    here.enter();
-    here.watch.entered();
+    here.lead();
     here.shown.order.clear();
     here.board.publish();
     EXPECT_EQ(here.shown.order, (std::vector<std::string>{"registry", "status", "lease"}));
@@ -60,8 +65,7 @@ TEST(StatusPublisher, PublishesTheStatusWithTheFencingTokenBeforeTheLease) {
 
 TEST(StatusPublisher, WithdrawsALeaseAtOnce) {
     ShownBoard here;
-    here.enter();
-    here.watch.entered();
+    here.lead();
     here.board.publish();
     ASSERT_GT(here.shown.lease, here.context.time.elapsed);
     here.board.withdraw_lease(here.shown.lease + 1s);
@@ -72,8 +76,7 @@ TEST(StatusPublisher, WithdrawsALeaseAtOnce) {
 
 TEST(StatusPublisher, PublishesTheRegistryOnlyWhenItHasChanged) {
     ShownBoard here;
-    here.enter();
-    here.watch.entered();
+    here.lead();
     here.board.publish();
     here.shown.order.clear();
     here.board.publish();
@@ -88,8 +91,7 @@ TEST(StatusPublisher, PublishesTheRegistryOnlyWhenItHasChanged) {
 
 TEST(StatusPublisher, PublishesNoRegistryChangeUntilTheMemberHasJoined) {
     ShownBoard here;
-    here.enter();
-    here.watch.entered();
+    here.lead();
     here.board.publish();
     here.context.joined = false;
     const consensus::ChangeRegistry change{
