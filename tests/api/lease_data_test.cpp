@@ -1,5 +1,6 @@
 // Tests that am_leader() is true only once the component's replicas, mirrors and registry include
 // the former leaders' writes.
+#include <algorithm>
 #include <array>
 #include <stdexcept>
 

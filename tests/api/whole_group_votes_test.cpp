@@ -1,4 +1,5 @@
 // By default a poll counts every planned member, whether or not it is present.
+#include <algorithm>
 #include <array>
 
 #include "room.h"

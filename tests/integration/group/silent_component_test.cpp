@@ -2,6 +2,8 @@
 // threads and descriptors.
 #include <poll.h>
 
+#include <algorithm>
+#include <array>
 #include <thread>
 
 #include "members.h"

@@ -47,6 +47,9 @@ protected:
 };
 
 TEST_F(DefaultLogDeathTest, ReportsARefusalJustBeforeExit) {
+#ifdef __SANITIZE_THREAD__
+    GTEST_SKIP() << "ThreadSanitizer reports the worker of a Coordinator that is never destroyed";
+#endif
     const auto run = [] {
         const RefusedMember never_destroyed;
         std::exit(0);
