@@ -25,7 +25,17 @@ SUITES = {
 }
 # The tests that must fail because the changelog corrects a result: the name in ctest, and the result that it expects.
 CORRECTED = {
-    "Python.examples": "one of its tests expects two members of three to reach a consensus",
+    **dict.fromkeys([
+        "Consensus.is_decided_all_the_same_when_the_leader_is_killed_that_had_asked",
+        "Consensus.is_no_when_a_member_is_killed_that_was_asked_and_had_not_voted",
+        "FileComparison.FinishesTheVoteAndStartsAnotherAfterTheLeaderDies",
+        "Python.c",
+        "Python.examples",
+        *(f'WhoeverItIs/TimedActionKilled.in_the_middle_is_gone_on_with_by_the_others/"{name}"'
+          for name in ("anna", "bert", "carl")),
+    ], "it expects a consensus without a member that was killed"),
+    "ReplicatedProcesses.VolatileGroupReportsLossAndConvergesAfterMajorityIsKilled":
+        "it expects the survivor to discard its state",
 }
 
 
