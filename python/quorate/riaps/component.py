@@ -1,6 +1,7 @@
 """The Component base class, and the component lifecycle from start() to stop()."""
 
 import atexit
+import hashlib
 import logging
 import sys
 import uuid
@@ -76,9 +77,12 @@ class _Runtime:
         self.name = self.settings.name or type(component).__name__
         self.active = False
         whole_name = f"{self.settings.actor}.{self.name}"
+        # The library allows 64 characters, and a mere prefix could merge two applications.
+        app = self.settings.app
+        if len(app) > 64:
+            app = hashlib.sha256(app.encode()).hexdigest()
         # clock_error defaults to 0: RIAPS does not check clocks before an action vote, and no actuator runs here.
-        options = {"component": whole_name[-64:], "clock_error": 0.0, "application": self.settings.app,
-                   **self.settings.options}
+        options = {"component": whole_name[-64:], "clock_error": 0.0, "application": app, **self.settings.options}
         self.loop = Loop(options, _Logger(whole_name), self.end)
         self.groups: dict[str, Group] = {}  # keyed by TYPE.INSTANCE
 
